@@ -6,9 +6,7 @@
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     const PROTO: &str = "../../proto/proto";
     let files = protox::compile(["peer.proto"], [PROTO])?;
-    tonic_prost_build::configure()
-        .bytes(".")
-        .compile_fds(files)?;
+    tonic_prost_build::configure().bytes(".").compile_fds(files)?;
     println!("cargo:rerun-if-changed={PROTO}/peer.proto");
     Ok(())
 }

@@ -38,11 +38,7 @@ fn revision() -> Option<String> {
         // Naming the directory keeps git from finding an unrelated repository further up.
         let git = |words: &[&str]| {
             let mut command = Command::new("git");
-            let output = command
-                .arg("--git-dir=../../.git")
-                .args(words)
-                .output()
-                .ok()?;
+            let output = command.arg("--git-dir=../../.git").args(words).output().ok()?;
             let text = String::from_utf8(output.stdout).ok()?;
             output.status.success().then(|| text.trim().to_owned())
         };
@@ -135,10 +131,7 @@ fn npm(directory: &Path, words: &[&str]) -> io::Result<()> {
     }
     let said = [output.stdout, output.stderr].concat();
     let said = String::from_utf8_lossy(&said);
-    Err(io::Error::other(format!(
-        "{what} failed ({}):\n{said}",
-        output.status
-    )))
+    Err(io::Error::other(format!("{what} failed ({}):\n{said}", output.status)))
 }
 
 /// Copies what is in a directory, but for some names in it.

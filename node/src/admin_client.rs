@@ -122,12 +122,7 @@ impl AdminClient {
             .timeout(TIMEOUT)
             .build()
             .context("cannot create the admin socket client")?;
-        Ok(Self {
-            http,
-            socket,
-            config_file: config_file.into(),
-            coin: PoolCoin::default(),
-        })
+        Ok(Self { http, socket, config_file: config_file.into(), coin: PoolCoin::default() })
     }
 
     /// The client for the coin that the operator selected. If the pool has several coins and the
@@ -171,9 +166,7 @@ impl AdminClient {
     /// As [`AdminClient::get`], and when there are none, or they have keys of a newer version.
     pub(crate) async fn settings(&self) -> anyhow::Result<Settings> {
         let settings = self.get(paths::SETTINGS).await?.value.settings;
-        Ok(settings
-            .context("the pool has no settings yet")?
-            .try_into()?)
+        Ok(settings.context("the pool has no settings yet")?.try_into()?)
     }
 
     /// The coin that requests are about.
@@ -276,10 +269,7 @@ impl AdminClient {
         change: MemberChange,
         mut tell: impl FnMut(&str),
     ) -> anyhow::Result<()> {
-        let request = MemberRequest {
-            author: user_name(),
-            change,
-        };
+        let request = MemberRequest { author: user_name(), change };
         let mut told = String::new();
         loop {
             let question = paths::CHANGE_MEMBERS.of(request.change.name());
@@ -350,10 +340,7 @@ impl AdminClient {
     fn advice(&self) -> String {
         let last = self.socket.parent().and_then(LastStop::read);
         match last.filter(|last| last.is_ledger_wrong) {
-            Some(last) => format!(
-                "it does not participate in the cluster because {}",
-                last.reason
-            ),
+            Some(last) => format!("it does not participate in the cluster because {}", last.reason),
             None => format!(
                 "start it with `raftpool run {}`, or correct node.data_directory",
                 self.config_file.display()
@@ -364,52 +351,34 @@ impl AdminClient {
     fn missing(&self, error: reqwest::Error) -> Missing {
         let socket = self.socket.clone();
         match connect_failure(&error) {
-            Some(ErrorKind::NotFound | ErrorKind::ConnectionRefused) => Missing::NotRunning {
-                advice: self.advice(),
-                socket,
-            },
+            Some(ErrorKind::NotFound | ErrorKind::ConnectionRefused) => {
+                Missing::NotRunning { advice: self.advice(), socket }
+            }
             Some(ErrorKind::PermissionDenied) => Missing::NotAllowed(socket),
-            _ => Missing::NoAnswer {
-                socket,
-                source: error,
-            },
+            _ => Missing::NoAnswer { socket, source: error },
         }
     }
 }
 
 /// What an answer says.
 fn meaning<T: DeserializeOwned>(path: &str, answer: Value) -> Result<T, Missing> {
-    serde_json::from_value(answer).map_err(|source| Missing::Unreadable {
-        path: path.to_owned(),
-        source,
-    })
+    serde_json::from_value(answer)
+        .map_err(|source| Missing::Unreadable { path: path.to_owned(), source })
 }
 
 /// Whether there is no answer because the node does not run.
 pub(crate) fn is_not_running(error: &anyhow::Error) -> bool {
-    matches!(
-        error.downcast_ref::<Missing>(),
-        Some(Missing::NotRunning { .. })
-    )
+    matches!(error.downcast_ref::<Missing>(), Some(Missing::NotRunning { .. }))
 }
 
 /// Whether the node could not reach a leader, or is busy.
 pub(crate) fn is_transient(error: &anyhow::Error) -> bool {
-    matches!(
-        error.downcast_ref::<Missing>(),
-        Some(Missing::Refused {
-            status: 503 | 504,
-            ..
-        })
-    )
+    matches!(error.downcast_ref::<Missing>(), Some(Missing::Refused { status: 503 | 504, .. }))
 }
 
 /// Whether there is an answer that this program cannot read.
 pub(crate) fn is_unreadable(error: &anyhow::Error) -> bool {
-    matches!(
-        error.downcast_ref::<Missing>(),
-        Some(Missing::Unreadable { .. })
-    )
+    matches!(error.downcast_ref::<Missing>(), Some(Missing::Unreadable { .. }))
 }
 
 /// Where a server has the answer to a question.

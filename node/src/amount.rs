@@ -32,11 +32,7 @@ impl TypedAmount {
             Some(start) if start > 0 => (&text[..start], Some(text[start..].to_owned())),
             _ => (text, None),
         };
-        let amount = Self {
-            text: text.to_owned(),
-            number: number(digits)?,
-            symbol,
-        };
+        let amount = Self { text: text.to_owned(), number: number(digits)?, symbol };
         if amount.symbol.is_none() && !amount.number.fraction.is_empty() {
             return Err(amount.invalid(
                 "expected a whole number of atomic units, or an amount with its unit, the coin's \
@@ -65,9 +61,7 @@ impl TypedAmount {
             }
             Some(_) => format!("{whole}{fraction:0<decimals$}"),
         };
-        digits
-            .parse()
-            .map_err(|_| self.invalid("the number is too large"))
+        digits.parse().map_err(|_| self.invalid("the number is too large"))
     }
 
     fn invalid(&self, problem: &str) -> AmountError {

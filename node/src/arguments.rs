@@ -67,10 +67,7 @@ impl From<AlgorithmName> for Algorithm {
 
 /// The reason that is kept: the operator's, or that there is none.
 pub(crate) fn reason(given: Option<&str>, action: &str) -> String {
-    given.map_or_else(
-        || format!("{action} from the command line; no reason given"),
-        str::to_owned,
-    )
+    given.map_or_else(|| format!("{action} from the command line; no reason given"), str::to_owned)
 }
 
 /// Reads one of the dialects, and lists them in the help.
@@ -88,9 +85,9 @@ pub(crate) fn address(typed: &str) -> Result<String, String> {
 pub(crate) fn name(typed: &str) -> Result<String, String> {
     let name = trimmed(typed);
     match invisible_in(name) {
-        Some(character) => Err(format!(
-            "the name contains an invisible character ({character}); type it again"
-        )),
+        Some(character) => {
+            Err(format!("the name contains an invisible character ({character}); type it again"))
+        }
         None => some(name.to_owned()),
     }
 }
@@ -108,10 +105,7 @@ mod tests {
 
     #[test]
     fn what_came_along_unseen_does_not_count_or_has_a_name() {
-        assert_eq!(
-            address("\u{feff}xel:ab\n cd\u{a0}").as_deref(),
-            Ok("xel:abcd")
-        );
+        assert_eq!(address("\u{feff}xel:ab\n cd\u{a0}").as_deref(), Ok("xel:abcd"));
         assert_eq!(name(" rig 1 ").as_deref(), Ok("rig 1"));
         assert!(name("rig\u{200b}1").unwrap_err().contains("U+200B"));
         assert!(address(" ").is_err());

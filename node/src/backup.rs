@@ -37,10 +37,8 @@ pub(crate) fn attachments(config: &Config) -> Vec<Attachment> {
 /// The files of pruned segments that a backup with these `files` lacks or has damaged.
 pub(crate) fn lacking_archive_files(segments: &[Segment], files: &[BackupFile]) -> Vec<String> {
     let is_lacking = |wanted: &&ArchiveFile| {
-        let (name, hash) = (
-            format!("{ARCHIVE_ATTACHMENT}/{}", wanted.name),
-            hex::encode(&wanted.hash),
-        );
+        let (name, hash) =
+            (format!("{ARCHIVE_ATTACHMENT}/{}", wanted.name), hex::encode(&wanted.hash));
         !files.iter().any(|it| it.name == name && it.blake3 == hash)
     };
     let wanted = segments.iter().flat_map(|segment| &segment.files);
@@ -110,10 +108,7 @@ impl Index {
             version: u32,
         }
         let Version { version } = serde_json::from_slice(bytes)?;
-        ensure!(
-            version <= INDEX_VERSION,
-            "version {version} is not supported: use a newer binary"
-        );
+        ensure!(version <= INDEX_VERSION, "version {version} is not supported: use a newer binary");
         let index: Self = serde_json::from_slice(bytes)?;
         let are_names_valid = index.wanted().all(|file| is_key(&file.name));
         ensure!(are_names_valid, "a file name leads out of the backup");
@@ -123,10 +118,6 @@ impl Index {
 
 /// Identifies one version of a listed object in [`Checks`].
 fn subject_of(storage: &Storage, object: &Object) -> String {
-    let Object {
-        key,
-        size_bytes,
-        version,
-    } = object;
+    let Object { key, size_bytes, version } = object;
     format!("{storage}/{key} {size_bytes} {version}")
 }

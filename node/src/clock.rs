@@ -106,9 +106,7 @@ pub(crate) fn confirmed(
     }
     // Both the chain and the host say that it is at least so late.
     let is_later = (trusted_ms + TOLERANCE_MS..=wall_ms).contains(&stable_ms);
-    is_later
-        .then_some(stable_ms)
-        .or(is_chain_live.then_some(trusted_ms))
+    is_later.then_some(stable_ms).or(is_chain_live.then_some(trusted_ms))
 }
 
 #[cfg(test)]
@@ -119,10 +117,7 @@ mod tests {
     const YEAR: u64 = 365 * 86_400_000;
 
     fn chain_at(time_ms: u64) -> Option<ChainTime> {
-        Some(ChainTime {
-            top_ms: time_ms - 3_000,
-            stable_ms: time_ms - 120_000,
-        })
+        Some(ChainTime { top_ms: time_ms - 3_000, stable_ms: time_ms - 120_000 })
     }
 
     #[test]
@@ -139,10 +134,7 @@ mod tests {
 
     #[test]
     fn a_start_far_from_the_ledgers_time_goes_on_from_the_ledger() {
-        assert!(agree(
-            ClockGuard::new(NOW, NOW + YEAR).now_ms(NOW + YEAR),
-            NOW
-        ));
+        assert!(agree(ClockGuard::new(NOW, NOW + YEAR).now_ms(NOW + YEAR), NOW));
         assert_eq!(ClockGuard::new(0, NOW).now_ms(NOW), NOW);
     }
 
@@ -157,46 +149,23 @@ mod tests {
     #[test]
     fn witnesses_confirm_real_downtime_and_no_wrong_clock() {
         let wrong = NOW + YEAR;
-        let own_block = chain_at(NOW).map(|chain| ChainTime {
-            top_ms: wrong,
-            ..chain
-        });
+        let own_block = chain_at(NOW).map(|chain| ChainTime { top_ms: wrong, ..chain });
         let cases = [
             ("no witness", (NOW, wrong, None, None), None),
             ("live chain", (NOW, wrong, chain_at(NOW), None), Some(NOW)),
-            (
-                "all hosts wrong",
-                (NOW, wrong, chain_at(NOW), Some(wrong)),
-                Some(NOW),
-            ),
+            ("all hosts wrong", (NOW, wrong, chain_at(NOW), Some(wrong)), Some(NOW)),
             ("daemon wrong too", (NOW, wrong, own_block, None), None),
             ("peers", (NOW - YEAR, wrong, None, Some(NOW)), Some(NOW)),
-            (
-                "downtime",
-                (NOW - YEAR, NOW, chain_at(NOW), None),
-                Some(NOW),
-            ),
-            (
-                "daemon syncs",
-                (NOW - YEAR, NOW, chain_at(NOW - 2 * YEAR), Some(NOW)),
-                Some(NOW),
-            ),
+            ("downtime", (NOW - YEAR, NOW, chain_at(NOW), None), Some(NOW)),
+            ("daemon syncs", (NOW - YEAR, NOW, chain_at(NOW - 2 * YEAR), Some(NOW)), Some(NOW)),
             (
                 "downtime, wrong clock",
                 (NOW - YEAR, wrong, chain_at(NOW), None),
                 Some(NOW - 120_000),
             ),
             ("ledger ahead", (wrong, NOW, chain_at(NOW), None), Some(NOW)),
-            (
-                "corrected by 90 s",
-                (NOW - 90_000, NOW, chain_at(NOW), None),
-                Some(NOW),
-            ),
-            (
-                "off by 90 s",
-                (NOW, NOW + 90_000, chain_at(NOW), None),
-                Some(NOW),
-            ),
+            ("corrected by 90 s", (NOW - 90_000, NOW, chain_at(NOW), None), Some(NOW)),
+            ("off by 90 s", (NOW, NOW + 90_000, chain_at(NOW), None), Some(NOW)),
         ];
         for (case, (trusted, wall, chain, majority), wanted) in cases {
             assert_eq!(confirmed(trusted, wall, chain, majority), wanted, "{case}");

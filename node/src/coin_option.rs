@@ -80,9 +80,7 @@ mod tests {
     fn select(option: &CoinOption, count: usize, access: Access) -> Result<String, String> {
         let coins = [PoolCoin::default(), PoolCoin::sample()];
         let selected = option.select(&coins[..count], access);
-        selected
-            .map(|coin| coin.name)
-            .map_err(|error| error.to_string())
+        selected.map(|coin| coin.name).map_err(|error| error.to_string())
     }
 
     #[test]

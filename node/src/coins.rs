@@ -39,10 +39,7 @@ static SIMULATED: OnceLock<Xelis> = OnceLock::new();
 
 /// The default coin comes first.
 fn built_in_coins() -> Vec<Box<dyn CoinKind>> {
-    vec![
-        Box::new(Xelis::new(Coin::default(), "")),
-        Box::new(Monero::default()),
-    ]
+    vec![Box::new(Xelis::new(Coin::default(), "")), Box::new(Monero::default())]
 }
 
 /// Every supported coin, beginning with the default coin.
@@ -198,10 +195,7 @@ pub struct Recipient {
 impl Recipient {
     /// An address without data.
     pub fn plain(address: &str) -> Self {
-        Self {
-            address: address.to_owned(),
-            data: None,
-        }
+        Self { address: address.to_owned(), data: None }
     }
 }
 

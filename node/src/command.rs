@@ -242,33 +242,19 @@ mod tests {
         let parse = |line: &str| {
             let words = std::iter::once("raftpool").chain(line.split(' '));
             let parsed = Cli::try_parse_from(words);
-            format!(
-                "{:?}",
-                parsed.unwrap_or_else(|error| panic!("{line}: {error}"))
-            )
+            format!("{:?}", parsed.unwrap_or_else(|error| panic!("{line}: {error}")))
         };
         for (old, new, arguments) in [
             ("token make", "token create", "c xel:a"),
             ("notice test", "notification test", "c --to 1"),
-            (
-                "notice test --way",
-                "notification test --channel",
-                "sms c --to 1",
-            ),
+            ("notice test --way", "notification test --channel", "sms c --to 1"),
             ("payout release", "payout cancel", "c"),
             ("account key", "account create-key", "file"),
             ("account reset-factors", "account reset-2fa", "c name"),
             ("account reseal", "account reencrypt", "c"),
-            (
-                "cluster issue --with-authority",
-                "cluster issue --with-ca",
-                "1 --ca a --out b",
-            ),
+            ("cluster issue --with-authority", "cluster issue --with-ca", "1 --ca a --out b"),
         ] {
-            assert_eq!(
-                parse(&format!("{old} {arguments}")),
-                parse(&format!("{new} {arguments}"))
-            );
+            assert_eq!(parse(&format!("{old} {arguments}")), parse(&format!("{new} {arguments}")));
         }
     }
 

@@ -172,19 +172,11 @@ impl Config {
         path: &Path,
         environment: impl IntoIterator<Item = (String, String)>,
     ) -> Result<Self, ConfigError> {
-        let bytes = std::fs::read(path).map_err(|source| ConfigError::Read {
-            path: path.into(),
-            source,
-        })?;
-        let Decoded {
-            text,
-            has_unreadable,
-        } = text::decode(&bytes);
+        let bytes = std::fs::read(path)
+            .map_err(|source| ConfigError::Read { path: path.into(), source })?;
+        let Decoded { text, has_unreadable } = text::decode(&bytes);
         match has_unreadable.then(|| text::first_unreadable(&text)) {
-            Some(Some(message)) => Err(ConfigError::Parse {
-                path: path.into(),
-                message,
-            }),
+            Some(Some(message)) => Err(ConfigError::Parse { path: path.into(), message }),
             _ => Self::parse_without_secrets(path, &text, environment),
         }
     }
@@ -217,10 +209,7 @@ impl Config {
     ) -> Result<Self, ConfigError> {
         let overrides = environment::overrides(environment);
         let raw = document::read(text, &overrides).map_err(|mistake| match mistake {
-            Mistake::InFile(message) => ConfigError::Parse {
-                path: path.into(),
-                message,
-            },
+            Mistake::InFile(message) => ConfigError::Parse { path: path.into(), message },
             Mistake::InVariable { variable, message } => {
                 ConfigError::Environment { variable, message }
             }
@@ -254,11 +243,7 @@ impl Config {
         raw.normalize_coins()?;
         raw.check()?;
         paths::resolve(&mut raw, path)?;
-        Ok(Self {
-            raw,
-            pool_address,
-            wallet_passwords: BTreeMap::new(),
-        })
+        Ok(Self { raw, pool_address, wallet_passwords: BTreeMap::new() })
     }
 
     /// What can be used as it is, and is probably not what was meant.

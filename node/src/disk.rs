@@ -58,10 +58,7 @@ mod tests {
     fn the_warning_comes_earlier_for_a_larger_ledger_and_later_on_a_small_disk() {
         let level = |free: u64, size: u64, databases: u64| {
             let (free_bytes, size_bytes) = (free << 20, size << 20);
-            let space = Space {
-                free_bytes,
-                size_bytes,
-            };
+            let space = Space { free_bytes, size_bytes };
             space.level(databases << 20)
         };
         assert_eq!(level(3_000, 100_000, 100), Level::Enough);

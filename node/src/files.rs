@@ -39,11 +39,7 @@ fn usual_mode() -> u32 {
 /// Until then, and for ever when it is dropped before, nothing has changed.
 pub(crate) enum WholeFile {
     /// Written beside its place.
-    Beside {
-        file: BufWriter<NamedTempFile>,
-        place: PathBuf,
-        may_replace: bool,
-    },
+    Beside { file: BufWriter<NamedTempFile>, place: PathBuf, may_replace: bool },
     /// A terminal, a pipe or a device, whose place nothing can take.
     Through(BufWriter<File>),
 }
@@ -68,11 +64,7 @@ impl WholeFile {
         let begun = Self::beside(fs::canonicalize(path)?, found.mode() & 0o777, true)?;
         if let Self::Beside { file, .. } = &begun {
             // Only root may give files away, and only root needs to.
-            let _ = fchown(
-                file.get_ref().as_file(),
-                Some(found.uid()),
-                Some(found.gid()),
-            );
+            let _ = fchown(file.get_ref().as_file(), Some(found.uid()), Some(found.gid()));
         }
         Ok(begun)
     }
@@ -97,16 +89,10 @@ impl WholeFile {
     }
 
     fn beside(place: PathBuf, mode: u32, may_replace: bool) -> io::Result<Self> {
-        let file = tempfile::Builder::new()
-            .prefix(".raftpool-")
-            .tempfile_in(directory_of(&place))?;
-        file.as_file()
-            .set_permissions(Permissions::from_mode(mode))?;
-        Ok(Self::Beside {
-            file: BufWriter::new(file),
-            place,
-            may_replace,
-        })
+        let file =
+            tempfile::Builder::new().prefix(".raftpool-").tempfile_in(directory_of(&place))?;
+        file.as_file().set_permissions(Permissions::from_mode(mode))?;
+        Ok(Self::Beside { file: BufWriter::new(file), place, may_replace })
     }
 
     /// Puts the file into its place, durably.
@@ -116,11 +102,7 @@ impl WholeFile {
     pub(crate) fn finish(self) -> io::Result<()> {
         match self {
             Self::Through(mut file) => file.flush(),
-            Self::Beside {
-                file,
-                place,
-                may_replace,
-            } => {
+            Self::Beside { file, place, may_replace } => {
                 let file = file.into_inner().map_err(io::IntoInnerError::into_error)?;
                 file.as_file().sync_all()?;
                 match may_replace {
@@ -188,9 +170,8 @@ mod tests {
 
     fn names(directory: &Path) -> Vec<String> {
         let entries = fs::read_dir(directory).unwrap();
-        let mut names: Vec<_> = entries
-            .map(|entry| entry.unwrap().file_name().into_string().unwrap())
-            .collect();
+        let mut names: Vec<_> =
+            entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
         names.sort();
         names
     }

@@ -18,24 +18,15 @@ pub fn launcher() -> Launcher {
     let socket = std::env::var_os(SOCKET_VARIABLE).filter(|path| !path.is_empty());
     let mut command = this_binary();
     command.arg("hasher");
-    Launcher {
-        socket: socket.map(PathBuf::from),
-        command,
-    }
+    Launcher { socket: socket.map(PathBuf::from), command }
 }
 
 /// Runs this binary with the hasher's environment.
 pub(crate) fn this_binary() -> Command {
-    let name = std::env::args_os()
-        .next()
-        .unwrap_or_else(|| OsString::from("raftpool"));
+    let name = std::env::args_os().next().unwrap_or_else(|| OsString::from("raftpool"));
     // This link still works after a package upgrade has replaced the file.
     let link = Path::new("/proc/self/exe");
-    let mut command = Command::new(if link.exists() {
-        link
-    } else {
-        Path::new(&name)
-    });
+    let mut command = Command::new(if link.exists() { link } else { Path::new(&name) });
     // The node's environment can contain secrets and systemd's notification socket.
     command.arg0(&name).env_clear().env(TUNABLES.0, TUNABLES.1);
     for variable in [TUNABLES.0, "LD_LIBRARY_PATH", "PATH"] {

@@ -81,11 +81,7 @@ impl Https {
         watching.examine();
         tokio::spawn(watching.follow());
         Ok(Self {
-            tls: Some(ApiTls {
-                certificate,
-                redirects_pages,
-                hsts_seconds: tls.hsts_seconds,
-            }),
+            tls: Some(ApiTls { certificate, redirects_pages, hsts_seconds: tls.hsts_seconds }),
             shared,
             keeper,
         })

@@ -221,10 +221,7 @@ impl Node {
             peer: self.raft.peer_address(),
             health: self.health.as_ref().map(HealthServer::local_addr),
             panel: self.panel.as_ref().map(PanelServer::local_addr),
-            dns: self
-                .naming
-                .as_ref()
-                .map(|naming| naming.server.local_addr()),
+            dns: self.naming.as_ref().map(|naming| naming.server.local_addr()),
         }
     }
 
@@ -252,10 +249,7 @@ impl Node {
             Ok(Ok(Ok(()))) => {}
             Ok(Ok(Err(error))) => {
                 let error = format!("{error:#}");
-                tracing::warn!(
-                    error,
-                    "cannot record the cause of this failure for the next start"
-                );
+                tracing::warn!(error, "cannot record the cause of this failure for the next start");
             }
             _ => tracing::warn!("cannot record the cause of this failure for the next start"),
         }
@@ -368,14 +362,10 @@ async fn start_health(
         live: live.clone(),
         registry: coin.registry.clone(),
     };
-    let parts = HealthParts {
-        cluster: raft.clone(),
-        coins: coins.iter().zip(live).map(of_coin).collect(),
-    };
+    let parts =
+        HealthParts { cluster: raft.clone(), coins: coins.iter().zip(live).map(of_coin).collect() };
     let started = HealthServer::start(address, parts).await;
-    Ok(Some(
-        started.context("cannot start the health check listener")?,
-    ))
+    Ok(Some(started.context("cannot start the health check listener")?))
 }
 
 fn drain_times(config: &Config) -> DrainTimes {
@@ -409,10 +399,7 @@ async fn start_raft(
 ) -> anyhow::Result<Arc<RaftNode>> {
     let directory = &config.raw.node.data_directory;
     let on_fatal: OnFatal = Arc::new(move |reason: &str| {
-        tracing::error!(
-            reason,
-            "fatal storage or consensus error; the process must exit"
-        );
+        tracing::error!(reason, "fatal storage or consensus error; the process must exit");
         // A full channel holds a reason already.
         let _ = fatal.try_send(reason.to_owned());
     });

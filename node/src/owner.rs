@@ -51,11 +51,7 @@ impl Owner {
         });
         let (path, found) =
             found.with_context(|| format!("cannot inspect {}", directory.display()))?;
-        Ok(Self {
-            user: found.uid(),
-            group: found.gid(),
-            path: path.to_owned(),
-        })
+        Ok(Self { user: found.uid(), group: found.gid(), path: path.to_owned() })
     }
 
     fn refusal(self) -> NotOwner {
@@ -101,12 +97,7 @@ pub(crate) fn become_owner(directory: &Path) -> anyhow::Result<()> {
     let mut words = std::env::args_os();
     let name = words.next().unwrap_or_else(|| "raftpool".into());
     // Only comes back when it fails.
-    let error = Command::new(THIS_PROGRAM)
-        .arg0(name)
-        .args(words)
-        .uid(user)
-        .gid(group)
-        .exec();
+    let error = Command::new(THIS_PROGRAM).arg0(name).args(words).uid(user).gid(group).exec();
     Err(anyhow::Error::new(error).context(refusal))
 }
 

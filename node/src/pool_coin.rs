@@ -214,16 +214,10 @@ mod tests {
     fn only_the_default_coin_keeps_the_released_paths_keys_and_commands() {
         let (default, other) = (PoolCoin::default(), PoolCoin::sample());
         assert_eq!(default.path("/admin/v1/status"), "/admin/v1/status");
-        assert_eq!(
-            other.path("/admin/v1/status"),
-            "/admin/v1/coins/monero/status"
-        );
+        assert_eq!(other.path("/admin/v1/status"), "/admin/v1/coins/monero/status");
         assert_eq!(default.key("pool.address"), "pool.address");
         assert_eq!(other.key("pool.address"), "coins.monero.pool.address");
         assert_eq!(default.command("pool show"), "`raftpool pool show`");
-        assert_eq!(
-            other.command("pool show"),
-            "`raftpool pool show --coin monero`"
-        );
+        assert_eq!(other.command("pool show"), "`raftpool pool show --coin monero`");
     }
 }

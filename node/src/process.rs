@@ -132,15 +132,8 @@ impl Process {
         environment: &[(&str, &str)],
         log: &Path,
     ) -> Result<Self, ProcessError> {
-        let failed = |source| ProcessError::Start {
-            name: name.into(),
-            source,
-        };
-        let output = File::options()
-            .create(true)
-            .append(true)
-            .open(log)
-            .map_err(failed)?;
+        let failed = |source| ProcessError::Start { name: name.into(), source };
+        let output = File::options().create(true).append(true).open(log).map_err(failed)?;
         let errors = output.try_clone().map_err(failed)?;
         let child = Command::new(executable)
             .args(arguments)
@@ -152,11 +145,7 @@ impl Process {
             .kill_on_drop(true)
             .spawn()
             .map_err(failed)?;
-        Ok(Self {
-            name: name.into(),
-            child,
-            log: log.into(),
-        })
+        Ok(Self { name: name.into(), child, log: log.into() })
     }
 
     /// Waits until the child wrote `file`, and reads it.
@@ -181,11 +170,7 @@ impl Process {
             }
             if start.elapsed() > deadline {
                 let (name, log) = (self.name.clone(), self.log.clone());
-                return Err(ProcessError::Silent {
-                    name,
-                    waited: deadline,
-                    log,
-                });
+                return Err(ProcessError::Silent { name, waited: deadline, log });
             }
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
@@ -197,12 +182,7 @@ impl Process {
         let text = std::fs::read_to_string(&self.log).unwrap_or_default();
         let lines: Vec<&str> = text.lines().collect();
         let tail = lines[lines.len().saturating_sub(12)..].join("\n");
-        Some(ProcessError::Ended {
-            name: self.name.clone(),
-            status,
-            log: self.log.clone(),
-            tail,
-        })
+        Some(ProcessError::Ended { name: self.name.clone(), status, log: self.log.clone(), tail })
     }
 
     /// The process id, while it runs.

@@ -43,10 +43,7 @@ pub(crate) fn new_identity(config: &Config, old_cluster: &str) -> anyhow::Result
          create a certificate authority for the new cluster (`raftpool cluster ca init`) and \
          issue this node's certificate (`raftpool cluster issue`)"
     );
-    Ok(Identity {
-        cluster_id,
-        node_id: config.raw.node.id,
-    })
+    Ok(Identity { cluster_id, node_id: config.raw.node.id })
 }
 
 pub(crate) fn founding(config: &Config, reason: &str) -> Founding {
@@ -57,10 +54,7 @@ pub(crate) fn founding(config: &Config, reason: &str) -> Founding {
         ..PausePayouts::default()
     };
     // What was closed or revoked since is open in these books.
-    let anew = BeginAnew {
-        version: COMMAND_VERSION,
-        reason: reason.to_owned(),
-    };
+    let anew = BeginAnew { version: COMMAND_VERSION, reason: reason.to_owned() };
     let commands = [Body::BeginAnew(anew), Body::PausePayouts(pause)];
     let command = |body| compose(user_name(), now_ms(), body);
     let cluster = config.raw.cluster.as_ref();
@@ -117,11 +111,7 @@ pub(crate) fn tell_what_comes_next(config: &Config, identity: Identity) {
         "owner sessions have expired; mining tokens revoked after this state was saved are valid \
          again:"
     );
-    let each = if coins.len() > 1 {
-        " for each --coin"
-    } else {
-        ""
-    };
+    let each = if coins.len() > 1 { " for each --coin" } else { "" };
     println!("review them with `raftpool token list --restored`{each}");
     println!(
         "payment destinations removed after this state was saved are back: every holder is \

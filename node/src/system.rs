@@ -60,10 +60,7 @@ pub(crate) struct Moment {
 
 impl Moment {
     pub(crate) fn now() -> Self {
-        Self {
-            at: Instant::now(),
-            read_ms: now_ms(),
-        }
+        Self { at: Instant::now(), read_ms: now_ms() }
     }
 
     /// Milliseconds since the Unix epoch.
@@ -79,9 +76,7 @@ impl Moment {
 
 /// What the host's clock shows; 0 when it stands before the Unix epoch.
 pub(crate) fn wall_ms() -> u64 {
-    let since = SystemTime::now()
-        .duration_since(UNIX_EPOCH)
-        .unwrap_or_default();
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let now_ms = u64::try_from(since.as_millis()).unwrap_or(u64::MAX);
     SHIFT.get().map_or(now_ms, |shift| shift(now_ms))
 }
@@ -151,10 +146,7 @@ pub fn allow_open_files(wanted: u64) -> Result<(), u64> {
         return Ok(());
     }
     let raise = |current: u64, maximum: Option<u64>| {
-        let raised = Rlimit {
-            current: Some(current),
-            maximum,
-        };
+        let raised = Rlimit { current: Some(current), maximum };
         setrlimit(Resource::Nofile, raised)
     };
     match limit.maximum {

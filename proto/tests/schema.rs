@@ -24,16 +24,9 @@ fn every_field_keeps_its_number_and_its_type() {
         let line = |value: &str, number| format!("{}.{value} = {number}", kind.full_name());
         lines.extend(values.map(|value| line(value.name(), value.number())));
     }
-    for call in pool
-        .services()
-        .flat_map(|service| service.methods().collect::<Vec<_>>())
-    {
+    for call in pool.services().flat_map(|service| service.methods().collect::<Vec<_>>()) {
         let (input, output) = (call.input(), call.output());
-        let streams = if call.is_client_streaming() {
-            "stream of "
-        } else {
-            ""
-        };
+        let streams = if call.is_client_streaming() { "stream of " } else { "" };
         lines.push(format!(
             "{}({streams}{}) -> {}",
             call.full_name(),
@@ -48,9 +41,7 @@ fn every_field_keeps_its_number_and_its_type() {
         std::fs::write(&path, &now).unwrap();
     }
     let recorded = std::fs::read_to_string(&path).unwrap();
-    let gone = recorded
-        .lines()
-        .filter(|line| !lines.iter().any(|now| now == line));
+    let gone = recorded.lines().filter(|line| !lines.iter().any(|now| now == line));
     let gone: Vec<&str> = gone.collect();
     assert!(gone.is_empty(), "changed or gone: {gone:#?}");
     assert_eq!(now, recorded, "there are new lines: record them");
@@ -63,12 +54,7 @@ fn fields(message: &MessageDescriptor) -> Vec<String> {
             (false, Some(choice)) => format!("{} of ", choice.name()),
             (false, None) => String::new(),
         };
-        format!(
-            "{} = {} {label}{:?}",
-            field.full_name(),
-            field.number(),
-            field.kind()
-        )
+        format!("{} = {} {label}{:?}", field.full_name(), field.number(), field.kind())
     };
     message.fields().map(line).collect()
 }

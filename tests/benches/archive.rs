@@ -86,10 +86,7 @@ async fn main() -> Result<()> {
 fn report(scale: (u64, u64), state_bytes: [u64; 2], archive_bytes: [u64; 2], times: Times) {
     let (miners, blocks) = scale;
     println!("{miners} miners, each in every block; {blocks} blocks a day; history_days = 100\n");
-    println!(
-        "| | {} days | {} days | Ratio |\n|---|---|---|---|",
-        DAYS[0], DAYS[1]
-    );
+    println!("| | {} days | {} days | Ratio |\n|---|---|---|---|", DAYS[0], DAYS[1]);
     let row = |name: &str, unit: &str, young: f64, old: f64| {
         let ratio = match young > 0.0 {
             true => format!("{:.2}", old / young),
@@ -121,10 +118,7 @@ impl Point {
         let root = tempfile::tempdir()?;
         let files = root.path().join("archive");
         let node = start(&root.path().join("data")).await?;
-        let settings = Settings {
-            history_days: RETENTION_DAYS,
-            ..sample_settings()
-        };
+        let settings = Settings { history_days: RETENTION_DAYS, ..sample_settings() };
         node.linearize().await?;
         let version = raftpool_ledger::COMMAND_VERSION;
         node.finalize(version, "benchmark", "a new ledger").await?;
@@ -145,20 +139,10 @@ impl Point {
             made_at_ms: history.writer.now_ms(),
             program: "bench".into(),
             kept_max: 2,
-            attachments: vec![Attachment {
-                name: "archive".into(),
-                directory: files,
-            }],
+            attachments: vec![Attachment { name: "archive".into(), directory: files }],
         };
-        let mut point = Self {
-            root,
-            node,
-            history,
-            archive,
-            archive_bytes,
-            backup,
-            checkpoint: None,
-        };
+        let mut point =
+            Self { root, node, history, archive, archive_bytes, backup, checkpoint: None };
         // On a node that has run for two days, every backup replaces an expired one.
         for _ in 0..=point.backup.kept_max {
             point.back_up().await?;
@@ -242,10 +226,7 @@ async fn catch_up(data: &Path) -> Result<(Duration, u64)> {
     let started = Instant::now();
     let mut builder = source.state().get_snapshot_builder().await;
     let snapshot = builder.build_snapshot().await?.snapshot;
-    target
-        .state()
-        .install_snapshot(snapshot.meta(), snapshot.clone())
-        .await?;
+    target.state().install_snapshot(snapshot.meta(), snapshot.clone()).await?;
     let measured = (started.elapsed(), snapshot.size_bytes());
     drop((builder, snapshot));
     source.close().await?;
@@ -259,10 +240,7 @@ async fn start(data: &Path) -> Result<Arc<RaftNode>> {
 
 fn identity(node_id: u64) -> Identity {
     let cluster_id = [0xa5; 16];
-    Identity {
-        cluster_id,
-        node_id,
-    }
+    Identity { cluster_id, node_id }
 }
 
 fn on_fatal() -> OnFatal {
@@ -293,10 +271,7 @@ struct Standalone;
 
 impl Peers for Standalone {
     fn members(&self) -> Members {
-        Members {
-            voters: vec![1],
-            learners: Vec::new(),
-        }
+        Members { voters: vec![1], learners: Vec::new() }
     }
 
     fn ask(&self, _: u64, _: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>> {

@@ -31,9 +31,7 @@ const DEPTH: u64 = 64;
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 
 fn main() -> Result<()> {
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .enable_all()
-        .build()?;
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(run())
 }
 
@@ -54,11 +52,7 @@ async fn run() -> Result<()> {
 async fn liveness() -> Result<()> {
     let schedule = Schedule {
         partial: vec![
-            PartialFault::Clock {
-                who: Leader,
-                offset_ms: 365 * 86_400_000,
-                restarts: false,
-            },
+            PartialFault::Clock { who: Leader, offset_ms: 365 * 86_400_000, restarts: false },
             PartialFault::Dead(Leader, Wallet),
             PartialFault::Hanging(Leader, Wallet),
             PartialFault::Dead(Leader, Daemon),
@@ -80,10 +74,7 @@ async fn liveness() -> Result<()> {
 fn options(nodes: u64) -> ClusterOptions {
     ClusterOptions {
         nodes,
-        pool: PoolOptions {
-            share_difficulty: 1_000_000,
-            ..PoolOptions::default()
-        },
+        pool: PoolOptions { share_difficulty: 1_000_000, ..PoolOptions::default() },
         heartbeat_ms: 100,
         election_timeout_ms: 250,
         snapshot_entries: 100_000,
@@ -105,10 +96,7 @@ async fn compare(one: &Arc<ClusterPool>, three: &Arc<ClusterPool>) -> Result<()>
         let what = format!("{connections} connections, {depth} shares in flight each");
         let alone = report(&format!("one node,    {what}"), alone);
         let cluster = report(&format!("three nodes, {what}"), cluster);
-        println!(
-            "  three nodes against one: {:.2} times the rate",
-            cluster / alone
-        );
+        println!("  three nodes against one: {:.2} times the rate", cluster / alone);
     }
     Ok(())
 }
@@ -160,11 +148,7 @@ async fn send_shares(
             latencies_us.push(at.elapsed().as_micros() as u64);
         }
     }
-    ensure!(
-        miner.refused.is_empty(),
-        "refused: {:?}",
-        miner.refused.first()
-    );
+    ensure!(miner.refused.is_empty(), "refused: {:?}", miner.refused.first());
     Ok(latencies_us)
 }
 
@@ -188,13 +172,7 @@ async fn steady(pool: &Arc<ClusterPool>, seconds: u64) -> Result<()> {
     let end = Instant::now() + Duration::from_secs(seconds);
     let before = resident_mib(pool).await;
     let tasks: Vec<_> = (0..24)
-        .map(|n| {
-            tokio::spawn(keep_sending(
-                nodes[n % nodes.len()],
-                format!("load{n}"),
-                end,
-            ))
-        })
+        .map(|n| tokio::spawn(keep_sending(nodes[n % nodes.len()], format!("load{n}"), end)))
         .collect();
     let (mut lags, mut peak) = (Vec::new(), before.clone());
     while Instant::now() < end {
@@ -229,9 +207,7 @@ async fn keep_sending(node: SocketAddr, worker: String, end: Instant) -> Result<
     while Instant::now() < end {
         let until = end.min(Instant::now() + ROUND);
         // Below the limit of a connection, which an answer on its way may still fill.
-        shares += send_shares(node, worker.clone(), DEPTH / 2, until)
-            .await?
-            .len();
+        shares += send_shares(node, worker.clone(), DEPTH / 2, until).await?.len();
     }
     Ok(shares)
 }

@@ -27,9 +27,7 @@ const CONNECT_DEADLINE: Duration = Duration::from_secs(300);
 const OTHER_FILES: usize = 300;
 
 fn main() -> Result<()> {
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .enable_all()
-        .build()?;
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(run())
 }
 
@@ -89,10 +87,7 @@ async fn measure(count: usize, has_tls: bool, arguments: &[&str]) -> Result<Roun
     tokio::time::sleep(PAUSE).await;
     let report = load.stop().await?;
     ensure!(pool.node.id().await.is_some(), "the node has ended");
-    Ok(Round {
-        grown_bytes,
-        report,
-    })
+    Ok(Round { grown_bytes, report })
 }
 
 /// Asks rarely: an answer costs the node as much as many connections.

@@ -33,10 +33,7 @@ async fn main() -> Result<()> {
     let batch = number("RAFTPOOL_BENCH_SHARES", 2_000)?.div_ceil(BATCHES_PER_SECOND.into());
     ensure!(miners >= 100 * batch, "at least {} miners", 100 * batch);
     let directory = tempfile::tempdir()?;
-    let identity = Identity {
-        cluster_id: [1; 16],
-        node_id: 1,
-    };
+    let identity = Identity { cluster_id: [1; 16], node_id: 1 };
     let on_fatal = Arc::new(|reason: &str| panic!("the node stopped: {reason}"));
     let node = RaftNode::start(RaftNodeConfig::new(directory.path(), identity, on_fatal)).await?;
     let (writer, began) = (Writer::new(node.clone(), SUNDAY - days), Instant::now());
@@ -47,12 +44,7 @@ async fn main() -> Result<()> {
         "{miners} miners with {days} days of work, written in {:.0?}; {BATCHES_PER_SECOND} batches of {batch} shares a second",
         began.elapsed()
     );
-    let mut load = Load {
-        writer,
-        miners,
-        batch,
-        sent: 0,
-    };
+    let mut load = Load { writer, miners, batch, sent: 0 };
     let measured = measure(&mut load).await;
     node.shutdown().await;
     measured
@@ -102,18 +94,12 @@ async fn measure(load: &mut Load) -> Result<()> {
     let quiet = |time| Ok(time < QUIET);
     // RocksDB is still compacting what was written.
     load.send_while(quiet).await?;
-    println!(
-        "{:24}{:>9}{:>10}{:>10}{:>10}",
-        "", "count", "p50", "p99", "longest"
-    );
+    println!("{:24}{:>9}{:>10}{:>10}{:>10}", "", "count", "p50", "p99", "longest");
     show("batches before the run", load.send_while(quiet).await?);
     writer.set_clock(start_ms(SUNDAY + 1));
     let has_begun = || Ok::<_, anyhow::Error>(writer.view(|view| view.credit_run())?.day == SUNDAY);
     load.send_while(|_| Ok(!has_begun()?)).await?;
-    show(
-        "batches during the run",
-        load.send_while(|_| writer.is_due()).await?,
-    );
+    show("batches during the run", load.send_while(|_| writer.is_due()).await?);
     show("batches after the run", load.send_while(quiet).await?);
     service.shutdown().await;
 
@@ -125,14 +111,9 @@ async fn measure(load: &mut Load) -> Result<()> {
         let credit = writer.view(|view| view.credit(number, SUNDAY))?;
         ensure!(credit.is_some_and(|credit| credit.rebate_atomic > 0));
     }
-    let bonus = writer
-        .view(|view| view.bonus(SUNDAY))?
-        .context("no bonus")?;
+    let bonus = writer.view(|view| view.bonus(SUNDAY))?.context("no bonus")?;
     ensure!(bonus.addresses == load.miners && bonus.paid_atomic > 0);
-    println!(
-        "every miner got a rebate and a bonus in {:.1?}",
-        *last - *first
-    );
+    println!("every miner got a rebate and a bonus in {:.1?}", *last - *first);
     Ok(())
 }
 

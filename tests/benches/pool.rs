@@ -22,9 +22,7 @@ const ROUND: Duration = Duration::from_secs(4);
 
 fn main() -> Result<()> {
     let count = number("RAFTPOOL_BENCH_ROUNDS", 5)?.max(1);
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .enable_all()
-        .build()?;
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(without_hashing(count))?;
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     for threads in if cores > 1 { vec![1, cores] } else { vec![1] } {
@@ -43,11 +41,7 @@ async fn without_hashing(count: u64) -> Result<()> {
     println!(
         "accepted shares per second without hashing, one node, fsync on, load from the same machine"
     );
-    let pool = start(PoolOptions {
-        share_difficulty: 1_000_000,
-        ..PoolOptions::default()
-    })
-    .await?;
+    let pool = start(PoolOptions { share_difficulty: 1_000_000, ..PoolOptions::default() }).await?;
     for (connections, depth) in [(1, 1), (1, 64), (8, 64), (64, 16)] {
         let before = processor_time(&pool).await?;
         let mut rounds = Vec::new();
@@ -56,10 +50,7 @@ async fn without_hashing(count: u64) -> Result<()> {
             let arguments = ["--saturate", &in_flight, "--difficulty=0"];
             rounds.push(measure(&pool, connections, &arguments).await?);
         }
-        print(
-            &format!("{connections} connections, {depth} shares in flight each"),
-            &rounds,
-        );
+        print(&format!("{connections} connections, {depth} shares in flight each"), &rounds);
         let used = processor_time(&pool).await? - before;
         let rates: f64 = rounds.iter().map(|round| round.accepted_per_second).sum();
         println!(
@@ -109,10 +100,7 @@ async fn with_hashing(threads: usize, count: u64) -> Result<()> {
     for _ in 0..count {
         rounds.push(measure(&pool, 100, &[&half]).await?);
     }
-    print(
-        "100 connections, half of that rate, at random times",
-        &rounds,
-    );
+    print("100 connections, half of that rate, at random times", &rounds);
     Ok(())
 }
 

@@ -194,11 +194,7 @@ impl<N: Network> Pool<N> {
         }
         let default = compose("test", self.now_ms(), change_settings(sample_settings()));
         self.ledger.propose_now(default).unwrap();
-        let coin = Coin {
-            name: "other".into(),
-            display_name: "Other".into(),
-            params: self.params,
-        };
+        let coin = Coin { name: "other".into(), display_name: "Other".into(), params: self.params };
         self.done(add_coin(coin.to_definition(), settings));
     }
 
@@ -244,11 +240,7 @@ impl<N: Network> Pool<N> {
             }
             6 => {
                 let amount_atomic = self.deposit(amount_atomic).await;
-                self.done(move_funds(
-                    Account::Deposits,
-                    Account::Reserve,
-                    amount_atomic,
-                ));
+                self.done(move_funds(Account::Deposits, Account::Reserve, amount_atomic));
                 self.records.reserve_atomic += amount_atomic;
             }
             7..=8 => self.withdraw(),
@@ -361,10 +353,7 @@ impl<N: Network> Pool<N> {
             challenge: vec![1; 16],
             expires_at_ms: self.now_ms() + 60_000,
         }));
-        let proof = AddressProof {
-            miner: miner.into(),
-            owner_session_hash: vec![1; 32],
-        };
+        let proof = AddressProof { miner: miner.into(), owner_session_hash: vec![1; 32] };
         self.done(as_user("session", Change::OwnAddress(proof)));
         self.done(sample_destination("session", miner, Provider::Paypal, 1));
         if self.view(|view| view.finalized_version()).version > SALES_VERSION {
@@ -414,10 +403,8 @@ impl<N: Network> Pool<N> {
     }
 
     fn propose(&self, body: Body) -> Outcome {
-        let command = Command {
-            coin: self.params.id.field(),
-            ..compose("test", self.now_ms(), body)
-        };
+        let command =
+            Command { coin: self.params.id.field(), ..compose("test", self.now_ms(), body) };
         self.ledger.propose_now(command).unwrap().outcome
     }
 

@@ -67,11 +67,7 @@ pub struct Visitor {
 impl Visitor {
     /// One that was never there.
     pub fn new(node: SocketAddr) -> Self {
-        Self {
-            http: reqwest::Client::new(),
-            node,
-            cookie: String::new(),
-        }
+        Self { http: reqwest::Client::new(), node, cookie: String::new() }
     }
 
     /// One that has made an account with [`PASSWORD`], and is logged in.
@@ -88,10 +84,7 @@ impl Visitor {
     /// The same browser, led to another node.
     #[must_use]
     pub fn at(&self, node: SocketAddr) -> Self {
-        Self {
-            node,
-            ..self.clone()
-        }
+        Self { node, ..self.clone() }
     }
 
     /// Tries a password.
@@ -116,8 +109,7 @@ impl Visitor {
     /// # Errors
     /// As [`Visitor::ask`].
     pub async fn send(&mut self, method: &str, below: &str, body: Value) -> Result<Reply> {
-        self.ask(method, &format!("/api/v1/account{below}"), body)
-            .await
+        self.ask(method, &format!("/api/v1/account{below}"), body).await
     }
 
     /// Asks, and again for as long as the node says "later", as it does during an election.
@@ -149,17 +141,9 @@ impl Visitor {
         if !body.is_null() {
             request = request.json(body);
         }
-        let answer = request
-            .header("sec-fetch-site", "same-origin")
-            .send()
-            .await?;
+        let answer = request.header("sec-fetch-site", "same-origin").send().await?;
         if let Some(given) = answer.headers().get(SET_COOKIE) {
-            self.cookie = given
-                .to_str()?
-                .split(';')
-                .next()
-                .context("a cookie")?
-                .into();
+            self.cookie = given.to_str()?.split(';').next().context("a cookie")?.into();
         }
         Ok(Reply {
             status: answer.status().as_u16(),

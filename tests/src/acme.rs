@@ -88,12 +88,7 @@ impl Authority {
         let config = at("pebble.json").display().to_string();
         let arguments = ["-config", &config, "-dnsserver", &dns.to_string()];
         children.push(run("pebble", &arguments.map(str::to_owned))?);
-        let authority = Self {
-            _children: children,
-            directory,
-            address,
-            hosts,
-        };
+        let authority = Self { _children: children, directory, address, hosts };
         wait::until("the authority is up", DEADLINE, || async {
             // A validation fails permanently if the name server is not listening yet.
             if has_own_dns {

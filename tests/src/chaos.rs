@@ -156,11 +156,7 @@ impl Report {
     /// One line of figures.
     pub fn in_short(&self) -> String {
         let (reads, writes, unknown) = self.register;
-        let Tally {
-            accepted,
-            refused,
-            unknown: unknown_shares,
-        } = self.shares;
+        let Tally { accepted, refused, unknown: unknown_shares } = self.shares;
         format!(
             "{accepted} shares accepted, {refused} refused, {unknown_shares} unknown; {} payouts; \
              {reads} reads and {writes} writes, {unknown} of them unknown; {} violations",
@@ -189,15 +185,9 @@ pub async fn run(options: RunOptions, schedule: &Schedule, is_alone: bool) -> Re
     let pool = ClusterPool::start(options.cluster.clone()).await?;
     timeline.note("the cluster is formed");
     let keeps_files = options.keeps_files;
-    let run = Run {
-        pool: pool.clone(),
-        timeline,
-        options,
-    };
+    let run = Run { pool: pool.clone(), timeline, options };
     let report = run.carry_out(schedule, is_alone).await;
-    let is_clean = report
-        .as_ref()
-        .is_ok_and(|report| report.violations.is_empty());
+    let is_clean = report.as_ref().is_ok_and(|report| report.violations.is_empty());
     if keeps_files && !is_clean {
         pool.keep_files();
     }
@@ -213,9 +203,7 @@ struct Run {
 impl Run {
     async fn carry_out(&self, schedule: &Schedule, is_alone: bool) -> Result<Report> {
         let network = &self.pool.network;
-        network
-            .control("produce_blocks", json!({"count": 2}))
-            .await?;
+        network.control("produce_blocks", json!({"count": 2})).await?;
         let nemesis = Nemesis::new(&self.pool, &self.timeline, is_alone);
         let tallies = Tallies::default();
         // On an idle chain and without load, so that no delay can make these shares stale.
@@ -228,8 +216,7 @@ impl Run {
         let seed = self.options.seed;
         let load = Load::start_with(&self.pool, &self.options.load, seed, tallies);
         let clients = Clients::start(&self.pool, &self.options.register, seed).await?;
-        self.expect_progress(&load, HEALING_DEADLINE, "before any fault")
-            .await;
+        self.expect_progress(&load, HEALING_DEADLINE, "before any fault").await;
 
         let (links, nodes) =
             tokio::join!(nemesis.run(&schedule.links), nemesis.run(&schedule.nodes));
@@ -237,8 +224,7 @@ impl Run {
             self.record(lane);
         }
         self.record(nemesis.heal().await);
-        self.expect_progress(&load, self.options.patience, "after everything was mended")
-            .await;
+        self.expect_progress(&load, self.options.patience, "after everything was mended").await;
         if self.options.cluster.pool.hashing {
             self.record(self.wait_for_settled_block().await);
         }
@@ -293,12 +279,12 @@ impl Run {
         let verdict = tokio::task::spawn_blocking(move || checked.check());
         match verdict.await.context("check the history")? {
             Verdict::Linearizable => {}
-            Verdict::Violated(history) => self.timeline.violation(format_args!(
-                "reads and writes are not linearizable:\n{history}"
-            )),
-            Verdict::Undecided => self
+            Verdict::Violated(history) => self
                 .timeline
-                .violation("the search for an order of reads and writes took too long"),
+                .violation(format_args!("reads and writes are not linearizable:\n{history}")),
+            Verdict::Undecided => {
+                self.timeline.violation("the search for an order of reads and writes took too long")
+            }
         }
         Ok(())
     }

@@ -164,9 +164,7 @@ impl ClusterPool {
         let founders = &founders;
         wait::until("every node serves miners", DEADLINE, || async move {
             let mut all = founders.iter();
-            Ok(all
-                .all(|member| member.process.stratum().is_some())
-                .then_some(()))
+            Ok(all.all(|member| member.process.stratum().is_some()).then_some(()))
         })
         .await
     }
@@ -239,10 +237,7 @@ impl ClusterPool {
     /// # Errors
     /// When nobody knows a leader in time.
     pub async fn leader(&self) -> Result<u64> {
-        wait::until("a leader is known", DEADLINE, || async {
-            Ok(self.leader_now().await)
-        })
-        .await
+        wait::until("a leader is known", DEADLINE, || async { Ok(self.leader_now().await) }).await
     }
 
     /// As `leader`, but without waiting; `None` when nobody knows one.
@@ -291,10 +286,7 @@ impl ClusterPool {
         for member in self.members() {
             member.save_files();
         }
-        let mut directory = self
-            .directory
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut directory = self.directory.lock().unwrap_or_else(PoisonError::into_inner);
         directory.disable_cleanup(true);
         println!("the files of this run are kept in {}", self.root.display());
     }

@@ -78,14 +78,7 @@ log_entries_kept = {kept}
         snapshot = settings.snapshot_entries,
         kept = settings.log_entries_kept,
     );
-    common(
-        options,
-        network,
-        password_file,
-        settings.ip(),
-        settings.node_id,
-    )
-    .replace(NODE, &node)
+    common(options, network, password_file, settings.ip(), settings.node_id).replace(NODE, &node)
         + &cluster
         + &dns(options, settings)
         + &further(options, password_file)
@@ -130,9 +123,7 @@ impl MemberSettings {
 
 /// Where to listen: on this port of an own host, or on any of the loopback.
 fn listen(ip: Option<IpAddr>, port: u16) -> SocketAddr {
-    ip.map_or(SocketAddr::from(([127, 0, 0, 1], 0)), |ip| {
-        (ip, port).into()
-    })
+    ip.map_or(SocketAddr::from(([127, 0, 0, 1], 0)), |ip| (ip, port).into())
 }
 
 /// A name server. Without hosts, its nodes have addresses that nobody has.
@@ -214,11 +205,7 @@ filter = "info,openraft=warn"
         pool = network.pool_address,
         wallet_timeout = options.wallet_timeout_ms,
         share = options.share_difficulty,
-        verification = if options.hashing {
-            "full"
-        } else {
-            "without-hashing"
-        },
+        verification = if options.hashing { "full" } else { "without-hashing" },
         connections = options.connections_max,
         verifiers = options.verifier_threads,
         tls = match options.has_tls {

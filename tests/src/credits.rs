@@ -63,11 +63,7 @@ impl Clock for Writer {
 impl Writer {
     /// Begins at noon of a day.
     pub fn new(cluster: Arc<dyn Cluster>, day: u64) -> Arc<Self> {
-        Arc::new(Self {
-            cluster,
-            time_ms: noon_ms(day).into(),
-            sequence: 1.into(),
-        })
+        Arc::new(Self { cluster, time_ms: noon_ms(day).into(), sequence: 1.into() })
     }
 
     /// Moves its clock.
@@ -80,9 +76,7 @@ impl Writer {
         &self,
         query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
     ) -> Result<T> {
-        Ok(read(&*self.cluster, |state| {
-            query(&LedgerView::new(state))
-        })?)
+        Ok(read(&*self.cluster, |state| query(&LedgerView::new(state)))?)
     }
 
     /// Whether the daily run has steps left.
@@ -110,30 +104,18 @@ impl Writer {
             epoch: 1,
             sequence: self.sequence.fetch_add(1, Ordering::SeqCst),
         };
-        let command = CreditShares {
-            batch: Some(batch),
-            shares,
-            workers: Vec::new(),
-        };
+        let command = CreditShares { batch: Some(batch), shares, workers: Vec::new() };
         self.propose(Body::CreditShares(command)).await
     }
 
     /// Offers PPS with a rebate of 10 %, or 25 % from 4 hashes per second; of the rest 20 % go to the
     /// referrer and 10 % into a weekly pot for all. Takes yesterday's run, which has nothing to credit.
     pub async fn offer(&self, settings: Settings, reserve_atomic: u64) -> Result<()> {
-        let tier = |hashrate_min, rebate_bps| FeeTier {
-            hashrate_min,
-            days_min: 1,
-            rebate_bps,
-        };
+        let tier = |hashrate_min, rebate_bps| FeeTier { hashrate_min, days_min: 1, rebate_bps };
         let incentives = Incentives {
             tiers: vec![tier(0, 1_000), tier(4, 2_500)],
             referral_bps: 2_000,
-            bonus: Some(BonusRules {
-                days_min: 1,
-                fee_part_bps: 1_000,
-                ..BonusRules::default()
-            }),
+            bonus: Some(BonusRules { days_min: 1, fee_part_bps: 1_000, ..BonusRules::default() }),
             ..Incentives::default()
         };
         for body in [
@@ -159,10 +141,7 @@ impl Writer {
         // Its name, its session and its code.
         let word = format!("referrer{user_id}");
         let (code, hash) = (word.clone(), session_hash(&word));
-        let referrer = SetReferrer {
-            code,
-            payee: payee.into(),
-        };
+        let referrer = SetReferrer { code, payee: payee.into() };
         let binding = ChangeByOwner {
             miner: miner.into(),
             session_hash: hash.to_vec(),

@@ -44,26 +44,17 @@ impl SimulatedNetwork {
             "--wallet-port=0",
             "--control-port=0",
             &format!("--difficulty={}", options.network_difficulty),
-            &format!(
-                "--algorithm={}",
-                options.algorithm.to_string().replace("xel/", "")
-            ),
+            &format!("--algorithm={}", options.algorithm.to_string().replace("xel/", "")),
             &format!("--backends={}", options.backends),
             &format!("--dialect={}", options.dialect),
             &format!("--stable-depth={}", options.stable_depth),
-            &format!(
-                "--foreign-block-every-ms={}",
-                options.foreign_block_every_ms
-            ),
+            &format!("--foreign-block-every-ms={}", options.foreign_block_every_ms),
             &format!("--wallet-password-file={}", password_file.display()),
             &format!("--addresses-file={}", at("network.json").display()),
         ]);
         arguments.extend(options.network_arguments.iter().cloned());
         let clock_file = at("clock").display().to_string();
-        let (environment, log) = (
-            [(CLOCK_FILE_VARIABLE, clock_file.as_str())],
-            at("devnet.log"),
-        );
+        let (environment, log) = ([(CLOCK_FILE_VARIABLE, clock_file.as_str())], at("devnet.log"));
         let mut process = Process::start("devnet", &executable()?, &arguments, &environment, &log)?;
         let addresses = process.addresses(&at("network.json"), DEADLINE).await?;
         Ok(Self {
@@ -108,11 +99,7 @@ impl SimulatedNetwork {
         if !status.is_success() {
             bail!("control {action} {body}: {status} {text}");
         }
-        Ok(if text.is_empty() {
-            json!(null)
-        } else {
-            serde_json::from_str(&text)?
-        })
+        Ok(if text.is_empty() { json!(null) } else { serde_json::from_str(&text)? })
     }
 
     /// Produces a block, and waits until each of these nodes that runs has a job on top of it. A chain

@@ -30,9 +30,7 @@ impl LimitedDisk {
     pub fn mount(directory: &Path) -> Result<Option<Self>> {
         std::fs::create_dir_all(directory).context("make the directory of the disk")?;
         match mount("tmpfs", directory, "tmpfs", MountFlags::empty(), SIZE) {
-            Ok(()) => Ok(Some(Self {
-                directory: directory.into(),
-            })),
+            Ok(()) => Ok(Some(Self { directory: directory.into() })),
             Err(Errno::PERM | Errno::ACCESS | Errno::NODEV | Errno::NOSYS) => Ok(None),
             Err(error) => Err(error).context("mount a small disk"),
         }
@@ -44,10 +42,7 @@ impl LimitedDisk {
     /// # Errors
     /// When writing fails for another reason than that.
     pub fn fill(&self) -> io::Result<()> {
-        let mut ballast = File::options()
-            .create(true)
-            .append(true)
-            .open(self.ballast())?;
+        let mut ballast = File::options().create(true).append(true).open(self.ballast())?;
         let mut bytes = PIECE_BYTES;
         let piece = vec![0; PIECE_BYTES];
         while bytes > 0 {
@@ -65,10 +60,7 @@ impl LimitedDisk {
     /// # Errors
     /// When the ballast cannot be allocated.
     pub fn leave_free(&self, bytes: u64) -> io::Result<()> {
-        let ballast = File::options()
-            .create(true)
-            .append(true)
-            .open(self.ballast())?;
+        let ballast = File::options().create(true).append(true).open(self.ballast())?;
         let space = statvfs(&self.directory)?;
         let length = ballast.metadata()?.len() + space.f_bavail * space.f_frsize - bytes;
         Ok(fallocate(&ballast, FallocateFlags::empty(), 0, length)?)

@@ -12,13 +12,9 @@ pub const DIALECT_VARIABLE: &str = "RAFTPOOL_TEST_DIALECT";
 /// When there is no such dialect.
 pub fn dialect() -> Option<Dialect> {
     let name = std::env::var(DIALECT_VARIABLE).ok()?;
-    let read = |name: &str| {
-        name.parse()
-            .unwrap_or_else(|error| panic!("{DIALECT_VARIABLE}: {error}"))
-    };
-    Some(name)
-        .filter(|name| !name.is_empty())
-        .map(|name| read(&name))
+    let read =
+        |name: &str| name.parse().unwrap_or_else(|error| panic!("{DIALECT_VARIABLE}: {error}"));
+    Some(name).filter(|name| !name.is_empty()).map(|name| read(&name))
 }
 
 /// What the variable says, or what is usual.
@@ -27,9 +23,7 @@ pub fn dialect() -> Option<Dialect> {
 /// When the variable is set and is no number.
 pub fn number(variable: &str, usual: u64) -> Result<u64> {
     match std::env::var(variable) {
-        Ok(text) => text
-            .parse()
-            .with_context(|| format!("{variable} is a number")),
+        Ok(text) => text.parse().with_context(|| format!("{variable} is a number")),
         Err(_) => Ok(usual),
     }
 }

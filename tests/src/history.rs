@@ -48,13 +48,7 @@ impl History {
     ) -> Result<Self> {
         let writer = Writer::new(cluster, first_day);
         writer.offer(settings, RESERVE_ATOMIC).await?;
-        Ok(Self {
-            writer,
-            day: first_day,
-            miners,
-            blocks_per_day,
-            blocks: 0,
-        })
+        Ok(Self { writer, day: first_day, miners, blocks_per_day, blocks: 0 })
     }
 
     /// Writes the next days.
@@ -65,8 +59,7 @@ impl History {
         for _ in 0..days {
             self.credit_at(noon_ms(self.day)).await?;
             let day = self.day;
-            self.book(|miner| paid_share(&address(miner), 1 + (miner + day) % 5))
-                .await?;
+            self.book(|miner| paid_share(&address(miner), 1 + (miner + day) % 5)).await?;
             for _ in 0..self.blocks_per_day {
                 self.find_block().await?;
             }
@@ -82,9 +75,7 @@ impl History {
     pub async fn credit_at(&self, time_ms: u64) -> Result<()> {
         self.writer.set_clock(time_ms);
         while self.writer.is_due()? {
-            self.writer
-                .propose(Body::CreditMiners(CreditMiners {}))
-                .await?;
+            self.writer.propose(Body::CreditMiners(CreditMiners {})).await?;
         }
         Ok(())
     }
@@ -100,12 +91,8 @@ impl History {
         let mut hash = [1; 32];
         hash[..8].copy_from_slice(&number.to_be_bytes());
         let writer = &self.writer;
-        writer
-            .propose(record_block(hash, number, share(number % self.miners)))
-            .await?;
-        writer
-            .propose(settle_block(hash, REWARD_ATOMIC, number))
-            .await?;
+        writer.propose(record_block(hash, number, share(number % self.miners))).await?;
+        writer.propose(settle_block(hash, REWARD_ATOMIC, number)).await?;
         while !writer.view(|view| view.blocks_undistributed())?.is_empty() {
             writer.propose(distribute_block(hash)).await?;
         }

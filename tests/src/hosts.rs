@@ -56,33 +56,23 @@ where
     match enter(test, count)? {
         Entry::Passed => Ok(()),
         Entry::NotAllowed => environment::skip("this user may not create network namespaces"),
-        Entry::Among(hosts) => tokio::runtime::Builder::new_multi_thread()
-            .enable_all()
-            .build()?
-            .block_on(story(hosts)),
+        Entry::Among(hosts) => {
+            tokio::runtime::Builder::new_multi_thread().enable_all().build()?.block_on(story(hosts))
+        }
     }
 }
 
 fn enter(test: &str, count: u8) -> Result<Entry> {
     if let Ok(told) = std::env::var(HOSTS_VARIABLE) {
         let (prefix, count) = told.rsplit_once(' ').context("a prefix and a count")?;
-        return Ok(Entry::Among(Hosts {
-            prefix: prefix.into(),
-            count: count.parse()?,
-        }));
+        return Ok(Entry::Among(Hosts { prefix: prefix.into(), count: count.parse()? }));
     }
     // A name that matches no test would pass without running anything.
     let program = std::env::current_exe().context("this test's program")?;
     let mut list = Command::new(&program);
     let listed = list.args([test, "--exact", "--list"]).output()?.stdout;
-    ensure!(
-        listed.starts_with(test.as_bytes()),
-        "no test is named {test}"
-    );
-    let hosts = Hosts {
-        prefix: format!("raftpool-{}", std::process::id()),
-        count,
-    };
+    ensure!(listed.starts_with(test.as_bytes()), "no test is named {test}");
+    let hosts = Hosts { prefix: format!("raftpool-{}", std::process::id()), count };
     let Some(_made) = Made::new(&hosts)? else {
         return Ok(Entry::NotAllowed);
     };

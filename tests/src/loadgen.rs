@@ -31,10 +31,7 @@ impl Loadgen {
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
         let child = command.kill_on_drop(true).spawn();
         let mut child = child.context("start a load")?;
-        Ok(Self {
-            stdin: child.stdin.take(),
-            child,
-        })
+        Ok(Self { stdin: child.stdin.take(), child })
     }
 
     /// Waits until it ends by itself, within `duration` and some more, and returns its report.
@@ -44,11 +41,7 @@ impl Loadgen {
     pub async fn report_within(self, duration: Duration) -> Result<LoadReport> {
         let output = tokio::time::timeout(duration + DEADLINE, self.child.wait_with_output());
         let output = output.await.context("the load does not end")??;
-        ensure!(
-            output.status.success(),
-            "the load failed: {}",
-            output.status
-        );
+        ensure!(output.status.success(), "the load failed: {}", output.status);
         Ok(serde_json::from_slice(&output.stdout)?)
     }
 

@@ -40,25 +40,16 @@ async fn people(api: SocketAddr) -> Result<String> {
         tokio::time::sleep(LEAD + Duration::from_secs(second)).await;
         let began = Instant::now();
         let status = log_in(&client, api, NAME.into(), PASSWORD).await?;
-        ensure!(
-            [201, 429].contains(&status),
-            "a person was answered with {status}"
-        );
+        ensure!([201, 429].contains(&status), "a person was answered with {status}");
         Ok((status == 201).then(|| began.elapsed()))
     };
     let took = try_join_all((0..).zip(clients(2, PEOPLE)?).map(person)).await?;
     let mut took: Vec<Duration> = took.into_iter().flatten().collect();
     took.sort();
     let times = took.last().map_or_else(String::new, |longest| {
-        format!(
-            "; median {:.1?}, longest {longest:.1?}",
-            took[took.len() / 2]
-        )
+        format!("; median {:.1?}, longest {longest:.1?}", took[took.len() / 2])
     });
-    Ok(format!(
-        "{} of {PEOPLE} people got in at the first try{times}",
-        took.len()
-    ))
+    Ok(format!("{} of {PEOPLE} people got in at the first try{times}", took.len()))
 }
 
 /// Wrong logins at fixed times, whether the earlier ones were answered or not.

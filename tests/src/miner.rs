@@ -44,9 +44,7 @@ impl ScriptedMiner {
         worker: &str,
         password: &str,
     ) -> Result<Self> {
-        let stream = TcpStream::connect(pool)
-            .await
-            .context("connect to the pool")?;
+        let stream = TcpStream::connect(pool).await.context("connect to the pool")?;
         stream.set_nodelay(true).context("set nodelay")?;
         let (reader, writer) = stream.into_split();
         let mut miner = Self {
@@ -78,10 +76,7 @@ impl ScriptedMiner {
     /// # Errors
     /// When the connection is gone.
     pub async fn send(&mut self, message: &Value) -> Result<()> {
-        self.writer
-            .write_all(format!("{message}\n").as_bytes())
-            .await
-            .context("send")
+        self.writer.write_all(format!("{message}\n").as_bytes()).await.context("send")
     }
 
     /// Submits a nonce for the newest job without waiting for the answer.
@@ -167,9 +162,7 @@ impl ScriptedMiner {
 
     async fn read(&mut self) -> Result<Value> {
         let line = self.reader.next_line().await;
-        let line = line
-            .context("read")?
-            .context("the pool closed the connection")?;
+        let line = line.context("read")?.context("the pool closed the connection")?;
         let message: Value = serde_json::from_str(&line).with_context(|| line.clone())?;
         self.note(&message)?;
         Ok(message)
@@ -190,10 +183,7 @@ impl ScriptedMiner {
         match message["method"].as_str() {
             Some("mining.notify") => {
                 let text = |index: usize| {
-                    message["params"][index]
-                        .as_str()
-                        .map(String::from)
-                        .context("notify")
+                    message["params"][index].as_str().map(String::from).context("notify")
                 };
                 self.job = Some([text(0)?, text(1)?, text(2)?, text(3)?]);
             }

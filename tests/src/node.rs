@@ -83,9 +83,7 @@ impl NodeProcess {
         let mut slot = self.process.lock().await;
         ensure!(slot.is_none(), "{} runs already", self.name);
         let mut process = self.spawn(environment)?;
-        process
-            .addresses::<NodeAddresses>(&self.addresses_file(), DEADLINE)
-            .await?;
+        process.addresses::<NodeAddresses>(&self.addresses_file(), DEADLINE).await?;
         *slot = Some(process);
         Ok(())
     }
@@ -131,10 +129,7 @@ impl NodeProcess {
         // It becomes the program, so that the process id stays the node's.
         let program = program.display().to_string();
         let way = strings(&["netns", "exec", namespace, &program]);
-        (
-            PathBuf::from(crate::hosts::PROGRAM),
-            [way, arguments].concat(),
-        )
+        (PathBuf::from(crate::hosts::PROGRAM), [way, arguments].concat())
     }
 
     /// Kills the node as a crash would.
@@ -211,10 +206,7 @@ impl NodeProcess {
     /// Whether it runs. A node that has ended by itself does not, and is forgotten.
     pub async fn is_running(&self) -> bool {
         let mut slot = self.process.lock().await;
-        if slot
-            .as_mut()
-            .is_some_and(|process| process.ended().is_some())
-        {
+        if slot.as_mut().is_some_and(|process| process.ended().is_some()) {
             self.forget_addresses();
             *slot = None;
         }

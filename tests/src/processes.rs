@@ -119,11 +119,7 @@ impl Pool {
         let node = NodeProcess::new("node", directory.path(), Vec::new())?;
         std::fs::write(node.config_file(), text).context("write the configuration")?;
         node.start(&[]).await?;
-        Ok(Self {
-            directory,
-            node,
-            network,
-        })
+        Ok(Self { directory, node, network })
     }
 
     /// Starts the node, which must not be running, and waits until it listens.
@@ -212,11 +208,9 @@ impl Pool {
         probe: impl Fn(&Value) -> Option<T>,
     ) -> Result<T> {
         let probe = &probe;
-        wait::until(what, DEADLINE, || async move {
-            Ok(probe(&self.api(path).await?))
-        })
-        .await
-        .with_context(|| tail(&self.node_log(), 30))
+        wait::until(what, DEADLINE, || async move { Ok(probe(&self.api(path).await?)) })
+            .await
+            .with_context(|| tail(&self.node_log(), 30))
     }
 }
 
@@ -239,18 +233,12 @@ pub fn executable() -> Result<PathBuf> {
         .context("a test lies in target/PROFILE/deps")?
         .join("raftpool-under-test");
     if !path.is_file() {
-        bail!(
-            "{} is not built; `cargo test --workspace --test NAME` builds it",
-            path.display()
-        );
+        bail!("{} is not built; `cargo test --workspace --test NAME` builds it", path.display());
     }
     Ok(path)
 }
 
 /// Arguments of a program.
 pub(crate) fn strings(arguments: &[&str]) -> Vec<String> {
-    arguments
-        .iter()
-        .map(|argument| (*argument).to_owned())
-        .collect()
+    arguments.iter().map(|argument| (*argument).to_owned()).collect()
 }

@@ -23,10 +23,7 @@ const WINDOW: &str = "[10s]";
 const WINDOWS: [&str; 4] = ["[5m]", "[10m]", "[15m]", "[6h]"];
 /// Ages in the rules, and what they are shortened to.
 const AGES: [(&str, &str); 2] = [
-    (
-        "raftpool_template_age_seconds > 60",
-        "raftpool_template_age_seconds > 5",
-    ),
+    ("raftpool_template_age_seconds > 60", "raftpool_template_age_seconds > 5"),
     (
         r#"raftpool_payout_open_age_seconds{coin!="monero"}) > 3600"#,
         r#"raftpool_payout_open_age_seconds{coin!="monero"}) > 5"#,
@@ -78,9 +75,7 @@ impl Prometheus {
         let prometheus = Self {
             _child: child,
             directory,
-            http: reqwest::Client::builder()
-                .timeout(Duration::from_secs(5))
-                .build()?,
+            http: reqwest::Client::builder().timeout(Duration::from_secs(5)).build()?,
             url: format!("http://{address}"),
             targets: BTreeMap::new(),
         };
@@ -99,8 +94,7 @@ impl Prometheus {
     pub fn watch(&mut self, nodes: &[&NodeProcess]) -> Result<()> {
         for node in nodes {
             if let Some(address) = node.addresses().and_then(|known| known.health) {
-                self.targets
-                    .insert(node.name().to_owned(), address.to_string());
+                self.targets.insert(node.name().to_owned(), address.to_string());
             }
         }
         let targets: Vec<&String> = self.targets.values().collect();

@@ -55,11 +55,7 @@ impl Front {
         let address = listener.local_addr()?;
         let strangers = Arc::new(AtomicU64::new(0));
         let accepting = accept(listener, ways, node_id, backend, strangers.clone());
-        Ok(Self {
-            address,
-            strangers,
-            accepting: tokio::spawn(accepting),
-        })
+        Ok(Self { address, strangers, accepting: tokio::spawn(accepting) })
     }
 
     /// Where the others find the node.
@@ -101,12 +97,7 @@ async fn accept(
             reset(incoming);
             continue;
         };
-        connections.spawn(connection::carry(
-            ways.clone(),
-            (from, to),
-            incoming,
-            backend.clone(),
-        ));
+        connections.spawn(connection::carry(ways.clone(), (from, to), incoming, backend.clone()));
     }
 }
 
@@ -117,9 +108,7 @@ fn node_of(source: SocketAddr) -> Option<u64> {
     let [127, 0, 0, last] = address.octets() else {
         return None;
     };
-    u64::from(last)
-        .checked_sub(SOURCE_OFFSET)
-        .filter(|node_id| *node_id > 0)
+    u64::from(last).checked_sub(SOURCE_OFFSET).filter(|node_id| *node_id > 0)
 }
 
 /// Closes a connection so that its other end notices at once.

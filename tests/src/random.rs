@@ -26,10 +26,7 @@ pub fn rounds(usual: u32) -> u32 {
 pub fn seeds(usual: &[u64]) -> Vec<u64> {
     let number = |name: &str| {
         let text = std::env::var(name).ok()?;
-        Some(
-            text.parse::<u64>()
-                .unwrap_or_else(|_| panic!("{name} is a number")),
-        )
+        Some(text.parse::<u64>().unwrap_or_else(|_| panic!("{name} is a number")))
     };
     match (number("RAFTPOOL_TEST_SEED"), number("RAFTPOOL_TEST_SEEDS")) {
         (Some(seed), _) => vec![seed],

@@ -30,9 +30,7 @@ impl S3Server {
     /// # Errors
     /// When it does not come up, or rclone is missing in CI.
     pub async fn start() -> Result<Option<Self>> {
-        let help = Command::new("rclone")
-            .args(["serve", "s3", "--help"])
-            .output();
+        let help = Command::new("rclone").args(["serve", "s3", "--help"]).output();
         let help = help.await.map(|output| output.stdout).unwrap_or_default();
         if !String::from_utf8_lossy(&help).contains("--auth-key") {
             environment::skip("it requires rclone 1.65 or newer; run `make test-tools`")?;
@@ -41,11 +39,7 @@ impl S3Server {
         let directory = tempfile::tempdir()?;
         std::fs::create_dir_all(directory.path().join("buckets").join(BUCKET))?;
         std::fs::write(directory.path().join("secret"), SECRET_KEY)?;
-        let mut server = Self {
-            child: None,
-            directory,
-            address: free_address()?,
-        };
+        let mut server = Self { child: None, directory, address: free_address()? };
         server.resume().await?;
         Ok(Some(server))
     }

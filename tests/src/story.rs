@@ -38,10 +38,7 @@ pub struct Through<'a> {
 
 impl<'a> From<&'a Pool> for Through<'a> {
     fn from(pool: &'a Pool) -> Self {
-        Self {
-            network: &pool.network,
-            node: &pool.node,
-        }
+        Self { network: &pool.network, node: &pool.node }
     }
 }
 
@@ -77,16 +74,9 @@ pub async fn find_block<'a>(pool: impl Into<Through<'a>>) -> Result<String> {
     let stratum = node.stratum().context("the node serves no miners")?;
     let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "finder", "x").await?;
     miner.mine(NETWORK_DIFFICULTY).await?;
-    ensure!(
-        miner.accepted == 1,
-        "the solving share was refused: {:?}",
-        miner.refused
-    );
+    ensure!(miner.accepted == 1, "the solving share was refused: {:?}", miner.refused);
     // Answered after the block's entry was committed, so it is there at once.
-    ensure!(
-        number_of_blocks(node).await? == before + 1,
-        "the block is not in the ledger"
-    );
+    ensure!(number_of_blocks(node).await? == before + 1, "the block is not in the ledger");
     let blocks = node.api("/api/v1/blocks?limit=1").await?;
     let hash = blocks["items"][0]["hash"].as_str().context("hash")?;
     // A block is submitted while it is recorded, so the ledger can have it before the daemon does.
@@ -99,9 +89,7 @@ pub async fn find_block<'a>(pool: impl Into<Through<'a>>) -> Result<String> {
 }
 
 async fn number_of_blocks(node: &NodeProcess) -> Result<u64> {
-    node.api("/api/v1/pool").await?["totals"]["blocks"]
-        .as_u64()
-        .context("totals.blocks")
+    node.api("/api/v1/pool").await?["totals"]["blocks"].as_u64().context("totals.blocks")
 }
 
 /// Lets the chain grow block by block until `path` of the API answers what `probe` accepts.
@@ -116,9 +104,7 @@ pub async fn mine_until<'a, T>(
 ) -> Result<T> {
     let (probe, Through { network, node }) = (&probe, pool.into());
     wait::until(what, DEADLINE, || async move {
-        network
-            .control("produce_blocks", json!({"count": 1}))
-            .await?;
+        network.control("produce_blocks", json!({"count": 1})).await?;
         Ok(probe(&node.api(path).await?))
     })
     .await
@@ -130,12 +116,9 @@ pub async fn mine_until<'a, T>(
 /// # Errors
 /// At the deadline.
 pub async fn mine_until_quiet<'a>(pool: impl Into<Through<'a>>) -> Result<()> {
-    mine_until(
-        pool,
-        "everything settled and paid",
-        "/api/v1/pool",
-        |answer| is_quiet(answer)?.then_some(()),
-    )
+    mine_until(pool, "everything settled and paid", "/api/v1/pool", |answer| {
+        is_quiet(answer)?.then_some(())
+    })
     .await
 }
 
@@ -169,13 +152,8 @@ pub async fn audit_payouts<'a>(pool: impl Into<Through<'a>>) -> Result<u64> {
         }
         confirmed += 1;
         let hash = payout["tx_hash"].as_str().context("tx_hash")?;
-        ensure!(
-            hashes.iter().any(|known| known == hash),
-            "{hash} was never executed"
-        );
-        let detail = node
-            .api(&format!("/api/v1/payouts/{}", payout["id"]))
-            .await?;
+        ensure!(hashes.iter().any(|known| known == hash), "{hash} was never executed");
+        let detail = node.api(&format!("/api/v1/payouts/{}", payout["id"])).await?;
         for transfer in detail["transfers"].as_array().context("transfers")? {
             let payee = transfer["address"].as_str().context("address")?.to_owned();
             *in_ledger.entry(payee).or_default() +=
@@ -187,10 +165,7 @@ pub async fn audit_payouts<'a>(pool: impl Into<Through<'a>>) -> Result<u64> {
         "{} transactions were executed, {confirmed} payouts are confirmed",
         hashes.len()
     );
-    ensure!(
-        on_chain == in_ledger,
-        "on the chain {on_chain:?}, in the ledger {in_ledger:?}"
-    );
+    ensure!(on_chain == in_ledger, "on the chain {on_chain:?}, in the ledger {in_ledger:?}");
     Ok(confirmed as u64)
 }
 

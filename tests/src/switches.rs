@@ -78,10 +78,7 @@ fn wrap_as(cluster: Arc<dyn Cluster>, sabotage: Option<Sabotage>) -> Arc<dyn Clu
     match sabotage {
         None | Some(Sabotage::NoFsync | Sabotage::NoPayoutFailover) => cluster,
         Some(sabotage) => {
-            tracing::warn!(
-                ?sabotage,
-                "a switch for tests is on: this node breaks its promises"
-            );
+            tracing::warn!(?sabotage, "a switch for tests is on: this node breaks its promises");
             Arc::new(Sabotaged::new(cluster, sabotage))
         }
     }
@@ -104,10 +101,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("faults").display().to_string();
         assert!(fault_of(None, None).unwrap().is_none());
-        let harmless = [
-            Sabotage::AcknowledgeBeforeCommit,
-            Sabotage::NoDuplicateFilter,
-        ];
+        let harmless = [Sabotage::AcknowledgeBeforeCommit, Sabotage::NoDuplicateFilter];
         for sabotage in harmless {
             assert!(fault_of(None, Some(sabotage)).unwrap().is_none());
         }

@@ -88,10 +88,7 @@ impl Release {
             .args(["-C", env!("CARGO_MANIFEST_DIR"), "cat-file", "-e", commit])
             .output();
         if known.is_ok_and(|output| output.status.success()) {
-            bail!(
-                "{} is not built; run ops/setup/previous-release.sh",
-                program.display()
-            );
+            bail!("{} is not built; run ops/setup/previous-release.sh", program.display());
         }
         environment::skip(&format!("commit {commit} is not in this clone")).map(|()| None)
     }
@@ -109,9 +106,7 @@ impl Release {
         if !self.is_to_be_recorded(name) {
             return Ok(None);
         }
-        self.program()?
-            .context("recording needs the binary")
-            .map(Some)
+        self.program()?.context("recording needs the binary").map(Some)
     }
 
     /// The content of a fixture, decompressed if its name ends in `.gz`.
@@ -155,14 +150,9 @@ impl Release {
     /// # Errors
     /// When the lists of releases lack it.
     pub fn commit(self) -> Result<&'static str> {
-        let lists = [
-            include_str!("../earlier-releases"),
-            include_str!("../previous-release"),
-        ];
+        let lists = [include_str!("../earlier-releases"), include_str!("../previous-release")];
         let lines = lists.into_iter().flat_map(str::lines);
-        let commit = lines
-            .filter(|line| !line.starts_with('#'))
-            .nth(self as usize);
+        let commit = lines.filter(|line| !line.starts_with('#')).nth(self as usize);
         commit.with_context(|| format!("no commit is named for {self:?}"))
     }
 }
@@ -215,10 +205,7 @@ impl Installable {
     /// When `strip` fails.
     pub fn stripped(old: &Path) -> Result<Self> {
         Self::make(old, |binary, file| {
-            let status = Command::new("strip")
-                .arg("-o")
-                .args([file, binary])
-                .status();
+            let status = Command::new("strip").arg("-o").args([file, binary]).status();
             let status = status.context("run strip")?;
             ensure!(status.success(), "strip {}: {status}", binary.display());
             Ok(())
@@ -230,11 +217,7 @@ impl Installable {
         let [old, new] = ["old", "new"].map(|name| directory.path().join(name));
         write(binary, &old)?;
         write(&executable()?, &new)?;
-        Ok(Self {
-            old,
-            new,
-            _directory: directory,
-        })
+        Ok(Self { old, new, _directory: directory })
     }
 }
 
@@ -346,10 +329,7 @@ impl JobWatch {
             miners.insert(member.id, (seen, 0));
             tasks.spawn(watch_jobs(member, sender));
         }
-        let mut watch = Self {
-            miners,
-            _tasks: tasks,
-        };
+        let mut watch = Self { miners, _tasks: tasks };
         watch.check(None).await?;
         Ok(watch)
     }

@@ -24,10 +24,7 @@ where
         match answer {
             Ok(Some(value)) => return Ok(value),
             other if start.elapsed() > deadline => {
-                bail!(
-                    "{what}: not within {deadline:?}; last answer: {}",
-                    describe(&other)
-                )
+                bail!("{what}: not within {deadline:?}; last answer: {}", describe(&other))
             }
             // A probe that starts a process would otherwise take the processor from what it waits for.
             _ => tokio::time::sleep((2 * asked.elapsed()).clamp(PAUSE_MIN, PAUSE_MAX)).await,

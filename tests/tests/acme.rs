@@ -27,9 +27,7 @@ fn held(data_directory: &Path) -> Option<String> {
 async fn shows(node: &NodeProcess, pem: &str) -> Result<bool> {
     let directory = tempfile::tempdir()?;
     let [trusted, _] = tls::paths(directory.path());
-    let (_, issuer) = pem
-        .split_once("-----END CERTIFICATE-----")
-        .context("no certificate")?;
+    let (_, issuer) = pem.split_once("-----END CERTIFICATE-----").context("no certificate")?;
     std::fs::write(trusted, issuer)?;
     let api = node.addresses().context("it does not run")?.api;
     let stream = TcpStream::connect(api).await?;
@@ -50,9 +48,7 @@ fn files_with(directory: &Path, text: &str, found: &mut Vec<String>) -> Result<(
             files_with(&path, text, found)?;
         } else if path.is_file() {
             let bytes = std::fs::read(&path).unwrap_or_default();
-            let has_text = bytes
-                .windows(text.len())
-                .any(|window| window == text.as_bytes());
+            let has_text = bytes.windows(text.len()).any(|window| window == text.as_bytes());
             found.extend(has_text.then(|| path.display().to_string()));
         }
     }
@@ -121,10 +117,7 @@ async fn all_nodes_of_a_name_have_one_certificate_which_the_next_leader_renews()
     }
     let start = async |member: &Member| {
         let listen = format!("\"{}\"", hosts[&member.id]);
-        let variables = [
-            (VARIABLE, section.as_str()),
-            ("RAFTPOOL__API__LISTEN", listen.as_str()),
-        ];
+        let variables = [(VARIABLE, section.as_str()), ("RAFTPOOL__API__LISTEN", listen.as_str())];
         member.process.start(&variables).await
     };
     // The one that leads comes last, so that the others can answer when one of them orders.
@@ -193,12 +186,8 @@ async fn the_pools_own_name_server_proves_its_name() -> Result<()> {
     ];
     pool.start_node(&variables).await?;
     let data = pool.directory().join("data");
-    let pem = wait::until("there is a certificate", DEADLINE, || async {
-        Ok(held(&data))
-    });
-    let pem = pem
-        .await
-        .with_context(|| pool.node_log() + &authority.log())?;
+    let pem = wait::until("there is a certificate", DEADLINE, || async { Ok(held(&data)) });
+    let pem = pem.await.with_context(|| pool.node_log() + &authority.log())?;
     wait::until("the node shows it", DEADLINE, || async {
         Ok(shows(&pool.node, &pem).await?.then_some(()))
     })
@@ -225,10 +214,7 @@ async fn a_name_that_nobody_answers_for_is_told_and_plain_http_goes_on() -> Resu
     let http = http.build()?;
     let page = http.get(format!("http://{api}/"));
     let page = page.header("host", tls::NAME).header("accept", "text/html");
-    ensure!(
-        page.send().await?.status() == 200,
-        "there is no HTTPS to go to"
-    );
+    ensure!(page.send().await?.status() == 200, "there is no HTTPS to go to");
 
     // What the authority asks for is answered, and nothing else can be had there.
     let ask = async |question: &str| {

@@ -44,11 +44,7 @@ impl Scene {
             habit: Habit::Wandering,
         };
         let load = Load::start(&pool, &options, 7);
-        let mut scene = Self {
-            pool,
-            prometheus: Prometheus::start().await?,
-            load,
-        };
+        let mut scene = Self { pool, prometheus: Prometheus::start().await?, load };
         scene.watch()?;
         scene.prometheus.has_seen_enough().await?;
         Ok(scene)
@@ -88,11 +84,7 @@ impl Scene {
 
     async fn daemon_down(&self) -> Result<()> {
         let alerts = ["DaemonUnhealthy", "TemplateStale"];
-        let switch = |on| {
-            self.pool
-                .network
-                .control("daemon", json!({"daemon": 0, "on": on}))
-        };
+        let switch = |on| self.pool.network.control("daemon", json!({"daemon": 0, "on": on}));
         switch(false).await?;
         self.prometheus.fires(&alerts).await?;
         switch(true).await?;
@@ -109,12 +101,7 @@ impl Scene {
 
     /// A follower dies, and then the leader: who leads goes on to call itself that when it is alone.
     async fn deaths(&mut self) -> Result<()> {
-        let alerts = [
-            "NodeDown",
-            "NoLeader",
-            "InsufficientMembers",
-            "NoSharesAccepted",
-        ];
+        let alerts = ["NodeDown", "NoLeader", "InsufficientMembers", "NoSharesAccepted"];
         let first = self.pool.member(self.pool.leader().await? % 3 + 1)?;
         first.process.kill().await;
         self.prometheus.fires(&alerts[..1]).await?;
@@ -187,10 +174,7 @@ async fn a_node_with_wrong_books_is_gone_at_once_and_its_next_start_raises_the_a
     ensure!((alive, ready) == (200, 503), "{alive} and {ready}");
     let refused = wrong.process.refusal(&["node", "status"], &[])?;
     ensure!(refused.contains("cluster replace"), "{refused}");
-    ensure!(
-        wrong.process.stop().await,
-        "it does not end when it is told to"
-    );
+    ensure!(wrong.process.stop().await, "it does not end when it is told to");
     load.stop().await;
     Ok(())
 }
@@ -230,12 +214,9 @@ async fn payouts_that_wait_for_a_person_and_coins_that_somebody_takes_raise_aler
     prometheus.fires(&["ApprovalWanted", "PayoutStuck"]).await?;
     node.tell(&["payout", "approve"], &[])?;
     mine_until_quiet(&pool).await?;
-    prometheus
-        .is_over(&["ApprovalWanted", "PayoutStuck"])
-        .await?;
+    prometheus.is_over(&["ApprovalWanted", "PayoutStuck"]).await?;
 
-    pool.control("foreign_spend", json!({"amount_atomic": 1}))
-        .await?;
+    pool.control("foreign_spend", json!({"amount_atomic": 1})).await?;
     find_block(&pool).await?;
     mine_until(&pool, "payouts are paused", "/api/v1/pool", |answer| {
         answer["payouts"]["paused_reason"].as_str().map(drop)
@@ -246,10 +227,7 @@ async fn payouts_that_wait_for_a_person_and_coins_that_somebody_takes_raise_aler
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_wallet_that_covers_too_little_and_a_block_nobody_booked_raise_alerts() -> Result<()> {
-    let options = PoolOptions {
-        payout_threshold_atomic: OUT_OF_REACH,
-        ..hashing_options()
-    };
+    let options = PoolOptions { payout_threshold_atomic: OUT_OF_REACH, ..hashing_options() };
     let (pool, prometheus) = watched(options).await?;
     let node = &pool.node;
     find_block(&pool).await?;
@@ -257,16 +235,8 @@ async fn a_wallet_that_covers_too_little_and_a_block_nobody_booked_raise_alerts(
         (answer["totals"]["blocks_maturing"] == json!(0)).then_some(())
     })
     .await?;
-    let uncovered = [
-        MINERS[1],
-        "--credit",
-        "5000 XEL",
-        "--account",
-        "deposits",
-        "--force",
-        "--reason",
-        "test",
-    ];
+    let uncovered =
+        [MINERS[1], "--credit", "5000 XEL", "--account", "deposits", "--force", "--reason", "test"];
     node.tell(&["miner", "adjust"], &uncovered)?;
     let file = std::fs::read_to_string(node.config_file())?;
     let low = file.replace(&OUT_OF_REACH.to_string(), "1000000");

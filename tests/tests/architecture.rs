@@ -10,49 +10,27 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("raftpool-proto", &[]),
     ("raftpool-ledger", &["raftpool-proto"]),
     ("raftpool-store", &["raftpool-proto", "raftpool-ledger"]),
-    (
-        "raftpool-raft",
-        &["raftpool-proto", "raftpool-ledger", "raftpool-store"],
-    ),
+    ("raftpool-raft", &["raftpool-proto", "raftpool-ledger", "raftpool-store"]),
     ("raftpool-pow", &[]),
     ("raftpool-chain", &["raftpool-pow"]),
-    (
-        "raftpool-monero-chain",
-        &["raftpool-coin", "raftpool-ledger"],
-    ),
+    ("raftpool-monero-chain", &["raftpool-coin", "raftpool-ledger"]),
     ("raftpool-devnet", &["raftpool-chain", "raftpool-pow"]),
     ("raftpool-coin", &["raftpool-ledger"]),
     ("raftpool-stratum", &["raftpool-ledger", "raftpool-coin"]),
     (
         "raftpool-xelis-mining",
-        &[
-            "raftpool-ledger",
-            "raftpool-coin",
-            "raftpool-stratum",
-            "raftpool-chain",
-            "raftpool-pow",
-        ],
+        &["raftpool-ledger", "raftpool-coin", "raftpool-stratum", "raftpool-chain", "raftpool-pow"],
     ),
     ("raftpool-payout", &["raftpool-ledger", "raftpool-coin"]),
     (
         "raftpool-xelis-payout",
         // The payout service only for its tests.
-        &[
-            "raftpool-ledger",
-            "raftpool-coin",
-            "raftpool-chain",
-            "raftpool-payout",
-        ],
+        &["raftpool-ledger", "raftpool-coin", "raftpool-chain", "raftpool-payout"],
     ),
     (
         "raftpool-monero-payout",
         // The payout service only for its tests.
-        &[
-            "raftpool-ledger",
-            "raftpool-coin",
-            "raftpool-monero-chain",
-            "raftpool-payout",
-        ],
+        &["raftpool-ledger", "raftpool-coin", "raftpool-monero-chain", "raftpool-payout"],
     ),
     ("raftpool-randomx", &[]),
     (
@@ -67,10 +45,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("raftpool-secrets", &[]),
     ("raftpool-storage", &[]),
-    (
-        "raftpool-archive",
-        &["raftpool-proto", "raftpool-ledger", "raftpool-storage"],
-    ),
+    ("raftpool-archive", &["raftpool-proto", "raftpool-ledger", "raftpool-storage"]),
     ("raftpool-notify", &["raftpool-ledger", "raftpool-secrets"]),
     (
         "raftpool-gateway",
@@ -86,10 +61,7 @@ const MAY_USE_ALL: &[&str] = &["raftpool-node", "raftpool-tests"];
 
 /// Libraries that must never reach a crate: they would make it impure, or slow to build.
 const UNREACHABLE: &[(&str, &[&str])] = &[
-    (
-        "raftpool-ledger",
-        &["tokio", "rocksdb", "librocksdb-sys", "openraft"],
-    ),
+    ("raftpool-ledger", &["tokio", "rocksdb", "librocksdb-sys", "openraft"]),
     ("raftpool-stratum", &["rocksdb", "openraft"]),
     ("raftpool-xelis-mining", &["rocksdb", "openraft"]),
     ("raftpool-monero-mining", &["rocksdb", "openraft"]),
@@ -100,10 +72,7 @@ const UNREACHABLE: &[(&str, &[&str])] = &[
 ];
 
 fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-        .parent()
-        .expect("tests lie in the root")
-        .to_owned()
+    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("tests lie in the root").to_owned()
 }
 
 fn metadata() -> Metadata {
@@ -117,27 +86,19 @@ fn metadata() -> Metadata {
 #[test]
 fn crates_depend_only_along_the_allowed_edges() {
     let metadata = metadata();
-    let ours: BTreeSet<String> = metadata
-        .workspace_packages()
-        .iter()
-        .map(|package| package.name.to_string())
-        .collect();
+    let ours: BTreeSet<String> =
+        metadata.workspace_packages().iter().map(|package| package.name.to_string()).collect();
     let known: BTreeSet<String> = ALLOWED
         .iter()
         .map(|(name, _)| *name)
         .chain(MAY_USE_ALL.iter().copied())
         .map(String::from)
         .collect();
-    assert_eq!(
-        ours, known,
-        "the crate map of ARCHITECTURE and this table must name every crate"
-    );
+    assert_eq!(ours, known, "the crate map of ARCHITECTURE and this table must name every crate");
 
     let mut wrong = Vec::new();
     for package in metadata.workspace_packages() {
-        let Some((_, allowed)) = ALLOWED
-            .iter()
-            .find(|(name, _)| *name == package.name.as_str())
+        let Some((_, allowed)) = ALLOWED.iter().find(|(name, _)| *name == package.name.as_str())
         else {
             continue;
         };
@@ -147,21 +108,15 @@ fn crates_depend_only_along_the_allowed_edges() {
             }
         }
     }
-    assert!(
-        wrong.is_empty(),
-        "edges that the architecture does not allow: {wrong:?}"
-    );
+    assert!(wrong.is_empty(), "edges that the architecture does not allow: {wrong:?}");
 }
 
 #[test]
 fn pure_crates_stay_pure() {
     let metadata = metadata();
     let resolve = metadata.resolve.as_ref().expect("a resolved graph");
-    let names: BTreeMap<&PackageId, &str> = metadata
-        .packages
-        .iter()
-        .map(|package| (&package.id, package.name.as_str()))
-        .collect();
+    let names: BTreeMap<&PackageId, &str> =
+        metadata.packages.iter().map(|package| (&package.id, package.name.as_str())).collect();
     for (crate_name, forbidden) in UNREACHABLE {
         let start = metadata
             .workspace_packages()
@@ -174,25 +129,16 @@ fn pure_crates_stay_pure() {
             if !reached.insert(names[id]) {
                 continue;
             }
-            let node = resolve
-                .nodes
-                .iter()
-                .find(|node| &node.id == id)
-                .expect("a node");
+            let node = resolve.nodes.iter().find(|node| &node.id == id).expect("a node");
             for dependency in &node.deps {
-                let is_normal = dependency
-                    .dep_kinds
-                    .iter()
-                    .any(|kind| kind.kind == DependencyKind::Normal);
+                let is_normal =
+                    dependency.dep_kinds.iter().any(|kind| kind.kind == DependencyKind::Normal);
                 if is_normal {
                     open.push(&dependency.pkg);
                 }
             }
         }
-        let found: Vec<_> = forbidden
-            .iter()
-            .filter(|name| reached.contains(*name))
-            .collect();
+        let found: Vec<_> = forbidden.iter().filter(|name| reached.contains(*name)).collect();
         assert!(found.is_empty(), "{found:?} must not reach {crate_name}");
     }
 }
@@ -201,16 +147,8 @@ fn pure_crates_stay_pure() {
 fn only_the_store_links_rocksdb() {
     let metadata = metadata();
     for package in metadata.workspace_packages() {
-        let links = package
-            .dependencies
-            .iter()
-            .any(|dependency| dependency.name == "rocksdb");
-        assert_eq!(
-            links,
-            package.name.as_str() == "raftpool-store",
-            "{}",
-            package.name
-        );
+        let links = package.dependencies.iter().any(|dependency| dependency.name == "rocksdb");
+        assert_eq!(links, package.name.as_str() == "raftpool-store", "{}", package.name);
     }
 }
 
@@ -259,16 +197,9 @@ fn source_files_hold_one_idea_each() {
     let mut wrong = Vec::new();
     for file in source_files() {
         let text = std::fs::read_to_string(&file).expect("read a source file");
-        let name = file
-            .strip_prefix(root())
-            .expect("inside the root")
-            .display()
-            .to_string();
+        let name = file.strip_prefix(root()).expect("inside the root").display().to_string();
         let is_test = name.contains("/tests") || is_tool(&name);
-        let code = text
-            .split("#[cfg(test)]\nmod tests {")
-            .next()
-            .unwrap_or_default();
+        let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
         let lines = code.lines().count();
         if !is_test && lines > 500 {
             wrong.push(format!("{name}: {lines} lines, 500 at most"));
@@ -279,11 +210,7 @@ fn source_files_hold_one_idea_each() {
         }
         for (number, line) in text.lines().enumerate().filter(|_| !is_test) {
             // Spelled apart so that this file does not find itself.
-            for mark in [
-                concat!("TO", "DO"),
-                concat!("FIX", "ME"),
-                concat!("unimple", "mented!"),
-            ] {
+            for mark in [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("unimple", "mented!")] {
                 if line.contains(mark) {
                     wrong.push(format!("{name}:{}: {mark}", number + 1));
                 }
@@ -317,10 +244,8 @@ fn is_tool(name: &str) -> bool {
 
 fn source_files() -> Vec<PathBuf> {
     let mut files = Vec::new();
-    let mut open: Vec<PathBuf> = ["proto", "cluster", "node", "tests"]
-        .iter()
-        .map(|name| root().join(name))
-        .collect();
+    let mut open: Vec<PathBuf> =
+        ["proto", "cluster", "node", "tests"].iter().map(|name| root().join(name)).collect();
     while let Some(directory) = open.pop() {
         for entry in std::fs::read_dir(directory).expect("list a directory") {
             let path = entry.expect("an entry").path();

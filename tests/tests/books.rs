@@ -9,8 +9,7 @@ use serde_json::{Value, json};
 
 /// Offers PPS and fills its reserve.
 fn offer_pps(pool: &Pool) -> Result<()> {
-    pool.node
-        .apply("schemes = [\"pplns\", \"solo\", \"pps\"]\npps_fee_bps = 200")?;
+    pool.node.apply("schemes = [\"pplns\", \"solo\", \"pps\"]\npps_fee_bps = 200")?;
     let options = [
         "--from=deposits",
         "--to=reserve",
@@ -36,8 +35,7 @@ async fn work_for_pps(pool: &Pool, shares: u64) -> Result<()> {
 /// Exports, adds up, and returns the export.
 fn export(pool: &Pool, name: &str) -> Result<String> {
     let file = pool.directory().join(name).display().to_string();
-    pool.node
-        .tell(&["ledger", "export"], &["--output", &file])?;
+    pool.node.tell(&["ledger", "export"], &["--output", &file])?;
     let replayed = tell(&["ledger", "replay", &file])?;
     holds(&replayed, "every balance is the sum")?;
     Ok(std::fs::read_to_string(&file)?)
@@ -60,8 +58,7 @@ fn selections(pool: &Pool, reason: &str) -> Result<()> {
     let none = select(&["--until=2026-01-01"])?;
     ensure!(none.lines().count() == 1, "{none}");
     let file = pool.directory().join("part.jsonl").display().to_string();
-    pool.node
-        .tell(&["ledger", "export"], &["--block=1", "--output", &file])?;
+    pool.node.tell(&["ledger", "export"], &["--block=1", "--output", &file])?;
     refusal(&["ledger", "replay", &file]).map(drop)
 }
 
@@ -82,9 +79,7 @@ async fn paid_work_is_in_the_journal_and_exports_add_up_running_or_stopped() -> 
     mine_until(&pool, "the block is settled", &path, settled).await?;
 
     // A share of 4 on a network of 24 is a sixth of a block, less 2 %.
-    let statement = pool
-        .api(&format!("/api/v1/miners/{}/statement", MINERS[1]))
-        .await?;
+    let statement = pool.api(&format!("/api/v1/miners/{}/statement", MINERS[1])).await?;
     let entries = statement["items"].as_array().context("no statement")?;
     let paid = entries.iter().find(|entry| entry["kind"] == "work_paid");
     let paid = paid.with_context(|| format!("no paid work in {statement}"))?;
@@ -104,20 +99,14 @@ async fn paid_work_is_in_the_journal_and_exports_add_up_running_or_stopped() -> 
     // The proof of the block names every part, and they add up.
     let proof = pool.api(&format!("{path}/proof")).await?;
     let parts = proof["items"].as_array().context("no parts")?;
-    let sum: u128 = parts
-        .iter()
-        .filter_map(|part| atomic(&part["amount_atomic"]))
-        .sum();
+    let sum: u128 = parts.iter().filter_map(|part| atomic(&part["amount_atomic"])).sum();
     ensure!(Some(sum) == atomic(&proof["shared_atomic"]), "{proof}");
 
     let exported = export(&pool, "running.jsonl")?;
     let verified = pool.node.tell(&["ledger", "verify"], &[])?;
     holds(&verified, "every invariant holds")?;
     let csv = pool.node.tell(&["ledger", "export"], &["--format=csv"])?;
-    ensure!(
-        csv.starts_with("index,kind,time_ms,author,reason,"),
-        "{csv}"
-    );
+    ensure!(csv.starts_with("index,kind,time_ms,author,reason,"), "{csv}");
     holds(&csv, "sent from the cold wallet")?;
     selections(&pool, "sent from the cold wallet")?;
     let accounts = pool.node.tell(&["pool", "accounts"], &[])?;
@@ -142,11 +131,7 @@ async fn paid_work_is_in_the_journal_and_exports_add_up_running_or_stopped() -> 
 async fn money_moves_only_where_it_may() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
     for (from, to, complaint) in [
-        (
-            "income",
-            "reserve",
-            "funds can be moved from deposits to the reserve",
-        ),
+        ("income", "reserve", "funds can be moved from deposits to the reserve"),
         ("fees_pplns", "reserve", "fees_pplns holds only 0 XEL"),
         ("petty_cash", "reserve", "unknown account \"petty_cash\""),
     ] {

@@ -56,14 +56,8 @@ async fn run(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     add_coin(pool, sim).await?;
     let (first, third) = (pool.member(1)?, pool.member(3)?);
     let first_sim = first.process.of_coin(SIMCOIN)?;
-    let xelis = Through {
-        network: &pool.network,
-        node: &first.process,
-    };
-    let simcoin = Through {
-        network: sim,
-        node: &first_sim,
-    };
+    let xelis = Through { network: &pool.network, node: &first.process };
+    let simcoin = Through { network: sim, node: &first_sim };
 
     // The leader has no section, and pays all the same.
     pool.insist(&["transfer"], &["3"]).await?;
@@ -132,10 +126,7 @@ async fn add_coin(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     let third_sim = third.of_coin(SIMCOIN)?;
     ensure!(third_sim.stratum().is_none(), "it has no section");
     let summary = third_sim.api("/api/v1/pool").await?;
-    ensure!(
-        summary["settings"]["schemes"][0]["fee_bps"] == 300,
-        "{summary}"
-    );
+    ensure!(summary["settings"]["schemes"][0]["fee_bps"] == 300, "{summary}");
 
     let server = third.addresses().and_then(|all| all.dns).context("DNS")?;
     let serving = BTreeSet::from(["192.0.2.1", "192.0.2.2"].map(String::from));

@@ -74,10 +74,7 @@ async fn whatever_is_asked_the_answers_are_those_of_the_document() -> Result<()>
         .arg(&file)
         .arg(format!("--url=http://{api}"))
         .arg(format!("--seed={seed}"))
-        .arg(format!(
-            "--max-examples={}",
-            number("RAFTPOOL_TEST_CASES", CASES)?
-        ))
+        .arg(format!("--max-examples={}", number("RAFTPOOL_TEST_CASES", CASES)?))
         // What it remembers of a run must not change the next one.
         .current_dir(pool.directory())
         .stdin(Stdio::null())
@@ -86,11 +83,7 @@ async fn whatever_is_asked_the_answers_are_those_of_the_document() -> Result<()>
         .await
         .context("run schemathesis")?;
     let told = String::from_utf8_lossy(&run.stdout);
-    ensure!(
-        run.status.success(),
-        "seed {seed}:\n{told}\n{}",
-        String::from_utf8_lossy(&run.stderr)
-    );
+    ensure!(run.status.success(), "seed {seed}:\n{told}\n{}", String::from_utf8_lossy(&run.stderr));
     println!("{}", tail(&told, 12));
     // A node that fell over answers nothing, and one that stood still might answer the same for ever.
     find_block(&pool).await?;
@@ -139,9 +132,7 @@ fn give_examples(document: &mut Value, of: &dyn Fn(&str) -> Vec<Value>) {
     let paths = document["paths"].as_object_mut().into_iter().flatten();
     let operations = paths.flat_map(|(_, item)| item.as_object_mut().into_iter().flatten());
     for (_, operation) in operations {
-        let parameters = operation
-            .get_mut("parameters")
-            .and_then(Value::as_array_mut);
+        let parameters = operation.get_mut("parameters").and_then(Value::as_array_mut);
         for parameter in parameters.into_iter().flatten() {
             let values = of(parameter["name"].as_str().unwrap_or_default());
             if !values.is_empty() {
@@ -163,10 +154,6 @@ fn program() -> Result<PathBuf> {
         None => PathBuf::from(std::env::var_os("HOME").context("HOME")?).join(".cache/raftpool"),
     };
     let program = cache.join(format!("schemathesis-{}/bin/schemathesis", &digest[..16]));
-    ensure!(
-        program.is_file(),
-        "{} is missing; `make test-tools` installs it",
-        program.display()
-    );
+    ensure!(program.is_file(), "{} is missing; `make test-tools` installs it", program.display());
     Ok(program)
 }

@@ -101,10 +101,7 @@ async fn extract(
     has_accounts: bool,
 ) -> Result<(TempDir, SimulatedNetwork, NodeProcess)> {
     let directory = tempfile::tempdir()?;
-    let options = PoolOptions {
-        has_accounts,
-        ..PoolOptions::default()
-    };
+    let options = PoolOptions { has_accounts, ..PoolOptions::default() };
     let network = SimulatedNetwork::start(directory.path(), &options).await?;
     let text = configuration::alone(&options, &network.addresses, network.password_file());
     let node = NodeProcess::new("node", directory.path(), Vec::new())?;
@@ -117,10 +114,7 @@ async fn extract(
 /// Starts the node, and returns its address for miners.
 async fn serve(node: &NodeProcess) -> Result<SocketAddr> {
     node.start(&[]).await?;
-    wait::until("miners are served", DEADLINE, || async {
-        Ok(node.stratum())
-    })
-    .await
+    wait::until("miners are served", DEADLINE, || async { Ok(node.stratum()) }).await
 }
 
 fn backup_in(directory: &Path) -> Result<String> {
@@ -160,15 +154,9 @@ async fn every_version_that_can_be_opened_is_recorded_and_small() -> Result<()> 
 async fn history_of(node: &NodeProcess) -> Result<Vec<Value>> {
     let mut rows = Vec::new();
     for list in ["statement", "rewards", "payouts"] {
-        let page = node
-            .api(&format!("/api/v1/miners/{}/{list}", MINERS[1]))
-            .await?;
+        let page = node.api(&format!("/api/v1/miners/{}/{list}", MINERS[1])).await?;
         let oldest = page["items"].as_array().and_then(|items| items.last());
-        rows.push(
-            oldest
-                .with_context(|| format!("no {list}: {page}"))?
-                .clone(),
-        );
+        rows.push(oldest.with_context(|| format!("no {list}: {page}"))?.clone());
     }
     Ok(rows)
 }
@@ -224,10 +212,7 @@ async fn the_books_of_every_recorded_directory_are_found_and_go_on() -> Result<(
         ensure!(status["finalized_version"] == finalized, "{status}");
         let told = node.tell(&["cluster", "finalize"], &[])?;
         holds(&told, &format!("version {COMMAND_VERSION} is finalized"))?;
-        ensure!(
-            history_of(&node).await? == history,
-            "the history has changed"
-        );
+        ensure!(history_of(&node).await? == history, "the history has changed");
         if contents < Contents::Coins {
             let archive = node.tell(&["ledger", "archive"], &[])?;
             holds(&archive, "no history has been archived")?;

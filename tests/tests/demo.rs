@@ -34,8 +34,7 @@ async fn the_printed_urls_and_logins_survive_a_killed_node_and_a_restart() -> Re
     let email = demo.line_with("New login as demo").await?;
     holds(&email, "email to demo@example.org")?;
     let port = miner.node.port();
-    demo.line_with(&format!("http://localhost:{port}/account/security"))
-        .await?;
+    demo.line_with(&format!("http://localhost:{port}/account/security")).await?;
 
     let mut owner = demo.log_in("/panel     user").await?;
     let killed = get(&mut miner, "/api/v1/pool").await?["node"]["id"].to_string();
@@ -68,10 +67,7 @@ async fn without_sample_data_the_pool_is_new_and_the_visitor_has_the_whole_rate_
     demo.line_with("XEL paid").await?;
     let site = demo.address_in("site     http").await?;
     let http = reqwest::Client::builder().no_proxy().build()?;
-    let response = http
-        .get(format!("http://{site}/api/v1/pool"))
-        .send()
-        .await?;
+    let response = http.get(format!("http://{site}/api/v1/pool")).send().await?;
     holds(response.headers()["ratelimit"].to_str()?, "r=9;")?;
     let pool: Value = response.json().await?;
     assert_eq!(pool["price"], Value::Null);
@@ -121,10 +117,7 @@ async fn check_history(demo: &Demo, visitor: &mut Visitor) -> Result<()> {
         Ok(Some(()))
     })
     .await?;
-    holds(
-        &tell(&["ledger", "verify", &config])?,
-        "every invariant holds",
-    )
+    holds(&tell(&["ledger", "verify", &config])?, "every invariant holds")
 }
 
 async fn check_sample_data(miner: &mut Visitor) -> Result<()> {
@@ -184,11 +177,7 @@ impl Demo {
             .stdout(file)
             .kill_on_drop(true)
             .spawn()?;
-        Ok(Self {
-            child,
-            directory,
-            output,
-        })
+        Ok(Self { child, directory, output })
     }
 
     /// Waits until the demo has printed a whole line that contains `text`.
@@ -215,11 +204,7 @@ impl Demo {
         let control = network["control"].as_str().context("no control URL")?;
         let http = reqwest::Client::builder().no_proxy().build()?;
         let request = http.post(format!("{control}/control/produce_blocks"));
-        request
-            .json(&json!({"count": count}))
-            .send()
-            .await?
-            .error_for_status()?;
+        request.json(&json!({"count": count})).send().await?.error_for_status()?;
         Ok(())
     }
 
@@ -238,11 +223,7 @@ impl Demo {
         let id = Pid::from_raw(id.try_into()?).context("invalid process ID")?;
         kill_process(id, Signal::INT)?;
         let status = tokio::time::timeout(DEADLINE, self.child.wait()).await??;
-        ensure!(
-            status.success(),
-            "{}",
-            std::fs::read_to_string(&self.output)?
-        );
+        ensure!(status.success(), "{}", std::fs::read_to_string(&self.output)?);
         Ok(())
     }
 }

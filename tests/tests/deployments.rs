@@ -37,9 +37,7 @@ fn items(list: &Value) -> impl Iterator<Item = &Value> {
 }
 
 fn text(value: &Value) -> Result<&str> {
-    value
-        .as_str()
-        .with_context(|| format!("{value} is no text"))
+    value.as_str().with_context(|| format!("{value} is no text"))
 }
 
 async fn get(url: &str) -> Result<Value> {
@@ -68,9 +66,8 @@ async fn wait_for_payout(node: IpAddr, control: &str) -> Result<()> {
     let state = get(&format!("{control}/control/state")).await?;
     let executed = items(&state["executed"]).find(|tx| tx["hash"] == payout["tx_hash"]);
     let paid = items(&executed.context("the chain has no such transaction")?["payments"]);
-    let paid: Vec<_> = paid
-        .map(|payment| (&payment[0], payment[1].as_u64().map(u128::from)))
-        .collect();
+    let paid: Vec<_> =
+        paid.map(|payment| (&payment[0], payment[1].as_u64().map(u128::from))).collect();
     let reported: Vec<_> = items(&payout["transfers"])
         .map(|transfer| (&transfer["address"], atomic(&transfer["transfer_atomic"])))
         .collect();

@@ -77,11 +77,7 @@ impl Fresh {
         let text = configuration::member(&hashing_options(), addresses, password, &settings);
         let node = NodeProcess::new(&format!("fresh-{id}"), &directory, Vec::new())?;
         std::fs::write(node.config_file(), text)?;
-        Ok(Self {
-            node,
-            authority: authority.to_owned(),
-            address,
-        })
+        Ok(Self { node, authority: authority.to_owned(), address })
     }
 }
 
@@ -102,11 +98,7 @@ impl LetIn {
         node.tell(&["token", "make"], &[&[MINERS[0]], &label[..]].concat())?;
         let tokens = node.tell_json(&["token", "list"], &[MINERS[0]])?;
         let token = tokens["items"][0]["id"].as_str().context("an id")?;
-        Ok(Self {
-            token: token.to_owned(),
-            owner,
-            session,
-        })
+        Ok(Self { token: token.to_owned(), owner, session })
     }
 
     async fn shut_out(&self, node: &NodeProcess) -> Result<()> {
@@ -131,19 +123,14 @@ impl LetIn {
 }
 
 async fn serves_miners(node: &NodeProcess) -> Result<()> {
-    wait::until("the node serves miners", DEADLINE, || async {
-        Ok(node.stratum().map(drop))
-    })
-    .await
+    wait::until("the node serves miners", DEADLINE, || async { Ok(node.stratum().map(drop)) }).await
 }
 
 /// Compares the books with the chain and books what they lack, as soon as nothing is in the way.
 async fn reconcile(through: Through<'_>) -> Result<String> {
     let Through { network, node } = through;
     wait::until("the books are reconciled", HEALING, || async {
-        network
-            .control("produce_blocks", json!({"count": 1}))
-            .await?;
+        network.control("produce_blocks", json!({"count": 1})).await?;
         let words = ["--apply", "--reason", "restore drill"];
         node.tell(&["payout", "reconcile"], &words).map(Some)
     })
@@ -152,11 +139,8 @@ async fn reconcile(through: Through<'_>) -> Result<String> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_payout_sent_after_the_backup_is_not_paid_again_when_all_nodes_are_lost() -> Result<()> {
-    let options = ClusterOptions {
-        pool: hashing_options(),
-        is_plain: true,
-        ..ClusterOptions::default()
-    };
+    let options =
+        ClusterOptions { pool: hashing_options(), is_plain: true, ..ClusterOptions::default() };
     let pool = ClusterPool::start(options).await?;
     let story = restore_drill(&pool).await;
     if story.is_err() {
@@ -172,13 +156,8 @@ async fn restore_drill(pool: &Arc<ClusterPool>) -> Result<()> {
     keep_backups(&first.process, &backups, "after_payouts = false")?;
     first.process.start(&[]).await?;
     serves_miners(&first.process).await?;
-    let through = Through {
-        network,
-        node: &first.process,
-    };
-    network
-        .control("produce_blocks", json!({"count": 2}))
-        .await?;
+    let through = Through { network, node: &first.process };
+    network.control("produce_blocks", json!({"count": 2})).await?;
     find_block(through).await?;
     mine_until_quiet(through).await?;
     ensure!(audit_payouts(through).await? == 1, "the first payout");
@@ -199,26 +178,16 @@ async fn restore_drill(pool: &Arc<ClusterPool>) -> Result<()> {
 
     fresh.node.start(&[]).await?;
     serves_miners(&fresh.node).await?;
-    let through = Through {
-        network,
-        node: &fresh.node,
-    };
+    let through = Through { network, node: &fresh.node };
     let_in.is_not_forgotten(&fresh.node).await?;
-    let refused = fresh
-        .node
-        .refusal(&["payout", "resume"], &["--reason", "drill"])?;
+    let refused = fresh.node.refusal(&["payout", "resume"], &["--reason", "drill"])?;
     holds(&refused, "reconcile it with the chain first")?;
     let dry = fresh.node.tell(&["payout", "reconcile"], &[])?;
     holds(&dry, "nothing was changed")?;
     holds(&dry, "not in the ledger")?;
     reconcile(through).await?;
-    ensure!(
-        audit_payouts(through).await? == 2,
-        "after the reconciliation"
-    );
-    fresh
-        .node
-        .tell(&["payout", "resume"], &["--reason", "drill"])?;
+    ensure!(audit_payouts(through).await? == 2, "after the reconciliation");
+    fresh.node.tell(&["payout", "resume"], &["--reason", "drill"])?;
     // The next block is paid, and nothing of what was paid before.
     find_block(through).await?;
     mine_until_quiet(through).await?;
@@ -268,11 +237,8 @@ async fn lose_all(pool: &ClusterPool) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_survivor_of_a_lost_majority_goes_on_as_another_cluster() -> Result<()> {
-    let options = ClusterOptions {
-        pool: hashing_options(),
-        is_plain: true,
-        ..ClusterOptions::default()
-    };
+    let options =
+        ClusterOptions { pool: hashing_options(), is_plain: true, ..ClusterOptions::default() };
     let pool = ClusterPool::start(options).await?;
     let story = force_new(&pool).await;
     if story.is_err() {
@@ -283,14 +249,8 @@ async fn a_survivor_of_a_lost_majority_goes_on_as_another_cluster() -> Result<()
 
 async fn force_new(pool: &Arc<ClusterPool>) -> Result<()> {
     let survivor: Arc<Member> = pool.member(2)?;
-    let through = Through {
-        network: &pool.network,
-        node: &survivor.process,
-    };
-    through
-        .network
-        .control("produce_blocks", json!({"count": 2}))
-        .await?;
+    let through = Through { network: &pool.network, node: &survivor.process };
+    through.network.control("produce_blocks", json!({"count": 2})).await?;
     find_block(through).await?;
     mine_until_quiet(through).await?;
     for id in [1, 3] {
@@ -413,10 +373,7 @@ async fn a_damaged_cut_or_newer_backup_is_refused_by_name() -> Result<()> {
     std::fs::write(&about, text.replace("\"version\": 1", "\"version\": 9"))?;
     let refused = pool.node.refusal(&["backup", "verify"], &[&name])?;
     holds(&refused, "use a newer binary")?;
-    ensure!(
-        complete_backups(&pool.node)?.is_empty(),
-        "it is listed as usable"
-    );
+    ensure!(complete_backups(&pool.node)?.is_empty(), "it is listed as usable");
     std::fs::write(&about, text)?;
     pool.node.tell(&["backup", "verify"], &[&name]).map(drop)
 }

@@ -20,10 +20,7 @@ const ALL: [&str; 3] = ["192.0.2.1", "192.0.2.2", "192.0.2.3"];
 
 async fn three_nodes() -> Result<Arc<ClusterPool>> {
     ClusterPool::start(ClusterOptions {
-        pool: PoolOptions {
-            has_dns: true,
-            ..PoolOptions::default()
-        },
+        pool: PoolOptions { has_dns: true, ..PoolOptions::default() },
         is_plain: true,
         ..ClusterOptions::default()
     })
@@ -32,9 +29,7 @@ async fn three_nodes() -> Result<Arc<ClusterPool>> {
 
 fn server(pool: &ClusterPool, node: u64) -> Result<SocketAddr> {
     let addresses = pool.member(node)?.process.addresses();
-    addresses
-        .and_then(|known| known.dns)
-        .context("no name server")
+    addresses.and_then(|known| known.dns).context("no name server")
 }
 
 async fn ask_over_tcp(server: SocketAddr, name: &str, kind: RecordType) -> Result<Message> {
@@ -93,9 +88,7 @@ async fn the_name_points_to_nodes_that_are_alive_and_not_drained() -> Result<()>
     for server in [first, second] {
         points_to(server, &ALL).await?;
     }
-    pool.member(2)?
-        .process
-        .tell(&["node", "drain"], &["--over", "0s"])?;
+    pool.member(2)?.process.tell(&["node", "drain"], &["--over", "0s"])?;
     let started = Instant::now();
     points_to(first, &["192.0.2.1", "192.0.2.3"]).await?;
     points_to(second, &["192.0.2.1", "192.0.2.3"]).await?;
@@ -126,10 +119,8 @@ async fn questions_are_answered_by_the_book_and_not_without_bounds() -> Result<(
     ensure!(answer.answers.len() == 3, "{answer}");
     ensure!(answer.metadata.authoritative && !answer.metadata.recursion_available);
     ensure!(answer.answers.iter().all(|record| record.ttl == 20));
-    let codes = [
-        ("nobody.pool.example.", ResponseCode::NXDomain),
-        ("example.com.", ResponseCode::Refused),
-    ];
+    let codes =
+        [("nobody.pool.example.", ResponseCode::NXDomain), ("example.com.", ResponseCode::Refused)];
     for (name, code) in codes {
         let answer = ask(server, name, RecordType::A).await?;
         let answer = answer.context("no answer")?;

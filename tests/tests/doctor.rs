@@ -26,9 +26,7 @@ fn examine(pool: &Pool, environment: &[(&str, &str)]) -> Result<(Vec<Value>, Opt
 }
 
 fn severity(findings: &[Value], subject: &str) -> Result<String> {
-    let finding = findings
-        .iter()
-        .find(|finding| finding["subject"] == subject);
+    let finding = findings.iter().find(|finding| finding["subject"] == subject);
     let finding = finding.with_context(|| format!("no {subject} in {findings:?}"))?;
     Ok(finding["severity"].as_str().unwrap_or_default().to_owned())
 }
@@ -36,42 +34,23 @@ fn severity(findings: &[Value], subject: &str) -> Result<String> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_host_is_examined_before_the_node_starts_and_the_node_while_it_runs() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
-    pool.control("produce_blocks", serde_json::json!({"count": 2}))
-        .await?;
+    pool.control("produce_blocks", serde_json::json!({"count": 2})).await?;
     let well = wait::until("the doctor finds all well", DEADLINE, || async {
         let (findings, _) = examine(&pool, &[])?;
         let parts = ["cluster", "daemon", "clock", "wallet"].map(|part| severity(&findings, part));
-        let is_well = parts
-            .into_iter()
-            .all(|found| found.is_ok_and(|word| word == "fine"));
+        let is_well = parts.into_iter().all(|found| found.is_ok_and(|word| word == "fine"));
         Ok(is_well.then_some(findings))
     });
     let findings = well.await?;
-    ensure!(
-        severity(&findings, "api.listen").is_err(),
-        "its own port is not taken by others"
-    );
-    pool.node
-        .tell(&["payout", "pause"], &["--reason", "a look at the books"])?;
+    ensure!(severity(&findings, "api.listen").is_err(), "its own port is not taken by others");
+    pool.node.tell(&["payout", "pause"], &["--reason", "a look at the books"])?;
     let (findings, code) = examine(&pool, &[])?;
-    ensure!(
-        severity(&findings, "payouts")? == "warning" && code == Some(1),
-        "{findings:?}"
-    );
+    ensure!(severity(&findings, "payouts")? == "warning" && code == Some(1), "{findings:?}");
 
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
     let (findings, _) = examine(&pool, &[])?;
-    for subject in [
-        "stratum.listen",
-        "api.listen",
-        "disk speed",
-        "daemon",
-        "wallet",
-    ] {
-        ensure!(
-            severity(&findings, subject)? != "problem",
-            "{subject}: {findings:?}"
-        );
+    for subject in ["stratum.listen", "api.listen", "disk speed", "daemon", "wallet"] {
+        ensure!(severity(&findings, subject)? != "problem", "{subject}: {findings:?}");
     }
     let config = pool.config_file();
     let output = run(&["doctor".as_ref(), config.as_os_str()])?;
@@ -88,11 +67,7 @@ async fn who_asks_a_node_needs_not_the_wallets_password() -> Result<()> {
         let command = command.args(words).arg(pool.config_file());
         anyhow::Ok(command.envs([nowhere]).output()?)
     };
-    for words in [
-        ["payout", "status"],
-        ["node", "status"],
-        ["ledger", "verify"],
-    ] {
+    for words in [["payout", "status"], ["node", "status"], ["ledger", "verify"]] {
         let output = ask(&words)?;
         ensure!(output.status.success(), "{words:?}: {output:?}");
     }
@@ -119,16 +94,8 @@ async fn what_keeps_a_node_from_working_comes_first_with_what_to_do() -> Result<
         let (findings, code) = examine(&pool, &[(variable, value)])?;
         ensure!(code == Some(2), "{variable}: {findings:?}");
         let first = &findings[0];
-        ensure!(
-            first["severity"] == "problem" && first["subject"] == subject,
-            "{first}"
-        );
-        ensure!(
-            first["advice"]
-                .as_str()
-                .is_some_and(|advice| !advice.is_empty()),
-            "{first}"
-        );
+        ensure!(first["severity"] == "problem" && first["subject"] == subject, "{first}");
+        ensure!(first["advice"].as_str().is_some_and(|advice| !advice.is_empty()), "{first}");
     }
     Ok(())
 }
@@ -153,9 +120,8 @@ async fn a_supervisor_hears_that_the_node_is_ready_lives_and_stops() -> Result<(
     let mut heard = String::new();
     let mut hear_until = |wanted: &str| -> Result<()> {
         while !heard.contains(wanted) {
-            let message: String = messages
-                .recv_timeout(DEADLINE)
-                .with_context(|| format!("no {wanted}: {heard}"))?;
+            let message: String =
+                messages.recv_timeout(DEADLINE).with_context(|| format!("no {wanted}: {heard}"))?;
             heard += &message;
         }
         heard.clear();
@@ -175,51 +141,26 @@ fn a_new_configuration_is_valid_and_never_replaces_one() -> Result<()> {
     let directory = tempfile::tempdir()?;
     let file = directory.path().join("raftpool.toml");
     let file = file.to_str().context("a path in UTF-8")?;
-    let place = [
-        "--cluster-address",
-        "node-2.pool.example:5078",
-        "--peer",
-        "node-1.pool.example:5078",
-    ];
-    let words = [
-        "config",
-        "init",
-        "member",
-        "--id",
-        "2",
-        "--pool-address",
-        ADDRESS,
-        "--output",
-        file,
-    ];
+    let place =
+        ["--cluster-address", "node-2.pool.example:5078", "--peer", "node-1.pool.example:5078"];
+    let words =
+        ["config", "init", "member", "--id", "2", "--pool-address", ADDRESS, "--output", file];
     let words: Vec<_> = words.iter().chain(&place).copied().collect();
     let written = run(&words)?;
     ensure!(written.status.success(), "{written:?}");
-    holds(
-        &String::from_utf8(written.stdout)?,
-        "raftpool cluster issue 2",
-    )?;
+    holds(&String::from_utf8(written.stdout)?, "raftpool cluster issue 2")?;
     let before = std::fs::read(file)?;
     let again = run(&words)?;
-    ensure!(
-        !again.status.success() && std::fs::read(file)? == before,
-        "{again:?}"
-    );
+    ensure!(!again.status.success() && std::fs::read(file)? == before, "{again:?}");
     holds(&String::from_utf8(again.stderr)?, "never overwritten")?;
     let checked = run(&["config", "check", file])?;
-    holds(
-        &String::from_utf8(checked.stdout)?,
-        "is valid: node 2 of a mainnet pool",
-    )?;
+    holds(&String::from_utf8(checked.stdout)?, "is valid: node 2 of a mainnet pool")?;
 
     let edge = ["config", "init", "edge", "--pool-address", ADDRESS];
     let incomplete = run(&edge)?;
     holds(&String::from_utf8(incomplete.stderr)?, "--cluster-address")?;
     let wallet = [&edge[..], &place, &["--wallet", "http://127.0.0.1:8081"]].concat();
-    holds(
-        &String::from_utf8(run(&wallet)?.stderr)?,
-        "an edge node sends no payouts",
-    )
+    holds(&String::from_utf8(run(&wallet)?.stderr)?, "an edge node sends no payouts")
 }
 
 #[test]

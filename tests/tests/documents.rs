@@ -15,16 +15,8 @@ use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
 use raftpool_tests::wait;
 
 /// What a path in a page begins with.
-const FOLDERS: [&str; 8] = [
-    "cluster/",
-    "dashboard/",
-    "docker/",
-    "docs/",
-    "node/",
-    "ops/",
-    "proto/",
-    "tests/",
-];
+const FOLDERS: [&str; 8] =
+    ["cluster/", "dashboard/", "docker/", "docs/", "node/", "ops/", "proto/", "tests/"];
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
@@ -68,9 +60,7 @@ fn anchors(text: &str) -> BTreeSet<String> {
     let headings = prose.lines().filter(|line| line.starts_with('#'));
     let anchor = |heading: &str| {
         let words = heading.trim_start_matches('#').trim().to_lowercase();
-        let kept = words
-            .chars()
-            .filter(|c| c.is_alphanumeric() || [' ', '-', '_'].contains(c));
+        let kept = words.chars().filter(|c| c.is_alphanumeric() || [' ', '-', '_'].contains(c));
         kept.collect::<String>().replace(' ', "-")
     };
     headings.map(anchor).collect()
@@ -121,16 +111,10 @@ fn every_file_that_a_page_names_is_there() -> Result<()> {
         let quoted = text.split('`').skip(1).step_by(2);
         let is_path = |word: &&str| {
             FOLDERS.iter().any(|folder| word.starts_with(folder))
-                && word
-                    .chars()
-                    .all(|c| c.is_ascii_alphanumeric() || "_./-".contains(c))
+                && word.chars().all(|c| c.is_ascii_alphanumeric() || "_./-".contains(c))
         };
         for path in quoted.filter(is_path) {
-            ensure!(
-                root().join(path).exists(),
-                "{}: there is no {path}",
-                page.display()
-            );
+            ensure!(root().join(path).exists(), "{}: there is no {path}", page.display());
             named += 1;
         }
     }
@@ -169,9 +153,8 @@ fn documented(page: &str) -> Metrics {
 }
 
 fn written(metrics: &Metrics) -> String {
-    let rows = metrics
-        .iter()
-        .map(|(name, (kind, help))| format!("| `{name}` | {kind} | {help} |\n"));
+    let rows =
+        metrics.iter().map(|(name, (kind, help))| format!("| `{name}` | {kind} | {help} |\n"));
     format!(
         "# Metrics\n\n\
          This page is generated from the metrics that nodes export at `/metrics`. Do not edit it.\n\
@@ -187,10 +170,7 @@ fn written(metrics: &Metrics) -> String {
 async fn the_committed_reference_has_every_metric_that_a_node_exports() -> Result<()> {
     let options = ClusterOptions {
         nodes: 1,
-        pool: PoolOptions {
-            has_accounts: true,
-            ..PoolOptions::default()
-        },
+        pool: PoolOptions { has_accounts: true, ..PoolOptions::default() },
         ..ClusterOptions::default()
     };
     let pool = ClusterPool::start(options).await?;
@@ -207,9 +187,7 @@ async fn the_committed_reference_has_every_metric_that_a_node_exports() -> Resul
     Visitor::new(api).log_in("nobody", PASSWORD).await?;
     let seen = wait::until("shares are counted", DEADLINE, || async {
         let seen = exported(&process.metrics().await?);
-        Ok(seen
-            .contains_key("raftpool_shares_accepted_total")
-            .then_some(seen))
+        Ok(seen.contains_key("raftpool_shares_accepted_total").then_some(seen))
     })
     .await?;
     let file = root().join("docs/reference/metrics.md");

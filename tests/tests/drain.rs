@@ -56,10 +56,7 @@ impl Scene {
     }
 
     async fn connections(&self, id: u64) -> Result<u64> {
-        let status = self
-            .member(id)?
-            .process
-            .tell_json(&["node", "status"], &[])?;
+        let status = self.member(id)?.process.tell_json(&["node", "status"], &[])?;
         Ok(status["connections"].as_u64().unwrap_or(0))
     }
 
@@ -137,18 +134,13 @@ impl Scene {
         let nodes = self.member(asked)?.process.api("/api/v1/nodes").await?;
         let items = nodes["items"].as_array().into_iter().flatten();
         let mut found = items.filter(|node| node["id"] == id);
-        Ok(found
-            .next()
-            .map_or(Value::Null, |node| node["drain_phase"].clone()))
+        Ok(found.next().map_or(Value::Null, |node| node["drain_phase"].clone()))
     }
 
     /// Ends the load and compares what miners were told with the books of a node.
     async fn nothing_is_lost(self, asked: u64) -> Result<()> {
         let Self { pool, load } = self;
-        ensure!(
-            load.progresses(50, HEALING_DEADLINE).await,
-            "no share is accepted any more"
-        );
+        ensure!(load.progresses(50, HEALING_DEADLINE).await, "no share is accepted any more");
         load.stop_and_compare(&[pool.member(asked)?]).await?;
         Ok(())
     }
@@ -191,17 +183,11 @@ async fn a_drained_leader_loses_readiness_lead_and_miners_and_no_share_and_comes
     })
     .await?;
     let newcomer = ScriptedMiner::connect(address.expect("it serves"), MINERS[0], "late", "x");
-    let error = newcomer
-        .await
-        .err()
-        .context("a drained node takes miners")?;
+    let error = newcomer.await.err().context("a drained node takes miners")?;
     ensure!(!error.is::<Elapsed>(), "a drained node lets miners wait");
 
     // The lead that is forced upon it does not stay.
-    scene
-        .pool
-        .insist(&["transfer"], &[&drained.to_string()])
-        .await?;
+    scene.pool.insist(&["transfer"], &[&drained.to_string()]).await?;
     scene.has_handed_over(drained).await?;
 
     process.tell(&["node", "undrain"], &[])?;
@@ -225,21 +211,15 @@ async fn a_leader_that_is_told_to_stop_lets_go_first_and_ends_with_success() -> 
     let positions = phases.map(|phase| log.find(&format!("phase=\"{phase}\"")));
     ensure!(positions[0].is_some() && positions.is_sorted(), "{log}");
     ensure!(scene.pool.leader().await? != stopped);
-    let obstacle = scene
-        .member(other)?
-        .process
-        .refusal(&["node", "drain"], &[])?;
+    let obstacle = scene.member(other)?.process.refusal(&["node", "drain"], &[])?;
     holds(&obstacle, &format!("node {stopped} is unreachable"))?;
     scene.nothing_is_lost(other).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_second_signal_stops_a_node_at_once() -> Result<()> {
-    let scene = Scene::start_with(PoolOptions {
-        stop_wait_ms: 600_000,
-        ..PoolOptions::default()
-    })
-    .await?;
+    let scene =
+        Scene::start_with(PoolOptions { stop_wait_ms: 600_000, ..PoolOptions::default() }).await?;
     let process = &scene.member(1)?.process;
     scene.is_ready(1, 200).await?;
     process.terminate().await?;
@@ -273,16 +253,11 @@ async fn the_upgrade_script_takes_every_node_in_turn_and_no_share_is_lost() -> R
     let leader = scene.pool.leader().await?;
     let command = upgrade(&scene.pool)?;
     let output = run_script(&scene.pool, command, async |_| Ok(())).await?;
-    let (said, complained) = (
-        String::from_utf8_lossy(&output.stdout),
-        String::from_utf8_lossy(&output.stderr),
-    );
+    let (said, complained) =
+        (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     println!("{said}{complained}");
     ensure!(output.status.success(), "{said}{complained}");
-    holds(
-        &said,
-        &format!("node {leader} is the leader and will be upgraded last"),
-    )?;
+    holds(&said, &format!("node {leader} is the leader and will be upgraded last"))?;
     let last = said.lines().rfind(|line| line.contains("restarting"));
     holds(last.unwrap_or_default(), &format!("node {leader}:"))?;
     let program = wrapper("new")?.into_bytes();

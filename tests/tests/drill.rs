@@ -86,10 +86,8 @@ impl Drill {
 
     /// Waits until the server of node `asked` answers with these nodes and no other.
     async fn name_points_to(&self, wanted: &[u64], asked: u64) -> Result<()> {
-        let wanted: BTreeSet<String> = wanted
-            .iter()
-            .map(|id| self.hosts.host(*id).ip.to_string())
-            .collect();
+        let wanted: BTreeSet<String> =
+            wanted.iter().map(|id| self.hosts.host(*id).ip.to_string()).collect();
         let server: SocketAddr = (self.hosts.host(asked).ip, DNS_PORT).into();
         wait::until("the name points to the right nodes", DEADLINE, || async {
             let answer = ask(server, "pool.example.", RecordType::A).await?;
@@ -197,10 +195,7 @@ impl Drill {
 
     async fn nothing_is_lost(self) -> Result<()> {
         let Self { pool, load, .. } = self;
-        ensure!(
-            load.progresses(100, HEALING_DEADLINE).await,
-            "no share is accepted any more"
-        );
+        ensure!(load.progresses(100, HEALING_DEADLINE).await, "no share is accepted any more");
         load.stop_and_compare(&pool.members()).await?;
         Ok(())
     }

@@ -62,10 +62,7 @@ impl Way {
 
     /// It asks for a difficulty of its own, which the pool does not move.
     fn is_fixed(self) -> bool {
-        matches!(
-            self,
-            Self::Plain(Kind::SrbMiner) | Self::Tls(Kind::SrbMiner)
-        )
+        matches!(self, Self::Plain(Kind::SrbMiner) | Self::Tls(Kind::SrbMiner))
     }
 }
 
@@ -168,10 +165,7 @@ async fn mine(
     }
     let reached = miner.difficulty();
     // A difficulty is reported behind a share, within seconds, and is then on all nodes.
-    let survivor = pool
-        .members()
-        .into_iter()
-        .find(|member| member.id != leader);
+    let survivor = pool.members().into_iter().find(|member| member.id != leader);
     let survivor = survivor.context("another node")?;
     let stored = tokio::spawn(async move {
         wait::until("the difficulty is in the books", DEADLINE, || async {
@@ -201,10 +195,7 @@ async fn mine(
         way.worker()
     );
     for _ in 0..SHARES_AFTER {
-        ensure!(
-            share(miner.share().await, &mut count)?,
-            "a living node closed"
-        );
+        ensure!(share(miner.share().await, &mut count)?, "a living node closed");
     }
     Ok((way, count))
 }
@@ -249,15 +240,9 @@ async fn audit(pool: &ClusterPool, counts: Vec<(Way, Count)>) -> Result<()> {
         let booked = row["shares"].as_u64().context("shares")?;
         println!("{}: {count:?}, {booked} booked", way.worker());
         let most = count.accepted + count.unanswered;
-        ensure!(
-            (count.accepted..=most).contains(&booked),
-            "{way:?}: {booked} booked, {count:?}"
-        );
+        ensure!((count.accepted..=most).contains(&booked), "{way:?}: {booked} booked, {count:?}");
         let rejects = row["rejects"].as_object().context("rejects")?;
-        ensure!(
-            rejects.values().all(|count| count == &json!(0)),
-            "{way:?}: {rejects:?}"
-        );
+        ensure!(rejects.values().all(|count| count == &json!(0)), "{way:?}: {rejects:?}");
     }
     Ok(())
 }
@@ -298,11 +283,7 @@ async fn survive(algorithm: Algorithm, ways: Vec<Way>) -> Result<()> {
     };
     audit(&pool, counts).await?;
     for member in pool.running().await {
-        ensure!(
-            member.process.stop().await,
-            "node {} did not stop cleanly",
-            member.id
-        );
+        ensure!(member.process.stop().await, "node {} did not stop cleanly", member.id);
         member.process.verify_books()?;
     }
     Ok(())
@@ -325,13 +306,7 @@ async fn mine_across_failover(pool: &Arc<ClusterPool>, ways: &[Way]) -> Result<V
     let tasks: Vec<_> = ways
         .iter()
         .map(|way| {
-            let mining = mine(
-                *way,
-                pool.clone(),
-                leader,
-                is_killed.clone(),
-                is_ready.clone(),
-            );
+            let mining = mine(*way, pool.clone(), leader, is_killed.clone(), is_ready.clone());
             let name = way.worker();
             tokio::spawn(async move { mining.await.context(name) })
         })
@@ -344,8 +319,6 @@ async fn mine_across_failover(pool: &Arc<ClusterPool>, ways: &[Way]) -> Result<V
     }
     pool.member(leader)?.process.kill().await;
     killed.send_replace(true);
-    let done = try_join_all(tasks)
-        .await
-        .context("a miner could not read the pool")?;
+    let done = try_join_all(tasks).await.context("a miner could not read the pool")?;
     done.into_iter().collect()
 }

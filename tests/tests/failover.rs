@@ -27,12 +27,7 @@ const NO_QUORUM_WAIT: Duration = Duration::from_secs(10);
 
 /// The chain is idle. On a growing one, a stall of half a second makes a share stale or orphans a block.
 async fn three_nodes(pool: PoolOptions) -> Result<std::sync::Arc<ClusterPool>> {
-    ClusterPool::start(ClusterOptions {
-        pool,
-        is_plain: true,
-        ..ClusterOptions::default()
-    })
-    .await
+    ClusterPool::start(ClusterOptions { pool, is_plain: true, ..ClusterOptions::default() }).await
 }
 
 async fn auto_mine(pool: &ClusterPool) -> Result<()> {
@@ -51,20 +46,14 @@ async fn stored_difficulty(pool: &ClusterPool, node: u64) -> Result<u64> {
     let path = format!("/api/v1/miners/{}/workers", MINERS[0]);
     let workers = pool.member(node)?.process.api(&path).await?;
     let workers = workers["items"].as_array().context("items")?;
-    let mover = workers
-        .iter()
-        .find(|worker| worker["name"] == json!("mover"));
+    let mover = workers.iter().find(|worker| worker["name"] == json!("mover"));
     let difficulty = mover.and_then(|worker| worker["difficulty"].as_str()?.parse().ok());
     Ok(difficulty.unwrap_or(0))
 }
 
 async fn submit_for_newest_job(miner: &mut ScriptedMiner) -> Result<()> {
     // What came while nobody read is old.
-    while miner
-        .read_within(Duration::from_millis(20))
-        .await?
-        .is_some()
-    {}
+    while miner.read_within(Duration::from_millis(20)).await?.is_some() {}
     miner.submit_fresh(1).await
 }
 
@@ -183,19 +172,13 @@ async fn a_worker_goes_on_with_its_difficulty_and_a_nonce_of_its_own_on_any_node
             "node {node} begins with {}, node 1 had reached {reached}",
             miner.difficulty
         );
-        ensure!(
-            nonces.insert(miner.extra_nonce),
-            "an extra nonce was given twice"
-        );
+        ensure!(nonces.insert(miner.extra_nonce), "an extra nonce was given twice");
     }
     // Also after a restart no nonce comes again.
     pool.member(1)?.process.start(&[]).await?;
     pool.wait_healthy(HEALING_DEADLINE).await?;
     let again = connect(&pool, 1, "mover").await?;
-    ensure!(
-        nonces.insert(again.extra_nonce),
-        "an extra nonce was given twice"
-    );
+    ensure!(nonces.insert(again.extra_nonce), "an extra nonce was given twice");
     Ok(())
 }
 
@@ -203,9 +186,7 @@ async fn a_worker_goes_on_with_its_difficulty_and_a_nonce_of_its_own_on_any_node
 async fn a_node_without_daemons_mines_and_finds_blocks_with_those_of_the_others() -> Result<()> {
     let pool = three_nodes(hashing_options()).await?;
     let network = &pool.network;
-    network
-        .control("produce_blocks", json!({"count": 1}))
-        .await?;
+    network.control("produce_blocks", json!({"count": 1})).await?;
     let cut_off = pool.member(3)?;
     ensure!(cut_off.process.stop().await, "node 3 did not stop cleanly");
     let file = cut_off.process.config_file();
@@ -214,20 +195,14 @@ async fn a_node_without_daemons_mines_and_finds_blocks_with_those_of_the_others(
     ensure!(text.contains(own), "node 3 has another daemon");
     std::fs::write(&file, text.replace(own, "http://127.0.0.1:1"))?;
     cut_off.process.start(&[]).await?;
-    wait::until("node 3 serves miners", DEADLINE, || async {
-        Ok(cut_off.process.stratum())
-    })
-    .await?;
+    wait::until("node 3 serves miners", DEADLINE, || async { Ok(cut_off.process.stratum()) })
+        .await?;
 
     let node = &cut_off.process;
     find_block(Through { network, node }).await?;
     auto_mine(&pool).await?;
     let settled = wait::until("the block is settled", DEADLINE, || async {
-        let blocks = pool
-            .member(1)?
-            .process
-            .api("/api/v1/blocks?limit=1")
-            .await?;
+        let blocks = pool.member(1)?.process.api("/api/v1/blocks?limit=1").await?;
         let block: &Value = &blocks["items"][0];
         Ok((block["status"] == json!("settled")).then(|| block.clone()))
     })
@@ -260,9 +235,8 @@ async fn a_node_with_another_port_is_found_again_and_its_miners_go_on() -> Resul
     wait::until("the cluster has the new address", DEADLINE, || async {
         let nodes = pool.health().await?.status["nodes"].clone();
         let nodes = nodes.as_array().context("nodes")?.clone();
-        let is_there = nodes
-            .iter()
-            .any(|node| node["id"] == json!(moved.id) && node["address"] == json!(now));
+        let is_there =
+            nodes.iter().any(|node| node["id"] == json!(moved.id) && node["address"] == json!(now));
         Ok(is_there.then_some(()))
     })
     .await?;
@@ -288,10 +262,7 @@ async fn a_copy_of_a_node_beside_it_ends_and_both_say_that_there_are_two() -> Re
     configure(&copy, &before, &free_address()?.to_string())?;
     let log = copy.start_in_vain().await?;
     let id = original.id;
-    ensure!(
-        log.contains(&format!("node {id} is already running at {before}")),
-        "{log}"
-    );
+    ensure!(log.contains(&format!("node {id} is already running at {before}")), "{log}");
     wait::until("the other one says it too", DEADLINE, || async {
         let problems = pool.health().await?.status["problems"].to_string();
         let is_told = problems.contains(&format!("node {id} is running twice"));

@@ -30,10 +30,9 @@ async fn a_getwork_share_is_booked_and_a_shutdown_says_goodbye() -> Result<()> {
     let workers = pool.api(&path).await?;
     ensure!(workers["items"][0]["name"] == json!("rig1"), "{workers}");
 
-    for (path, status) in [
-        (format!("/getwork/{}x/rig1", MINERS[0]), 400),
-        (format!("/getwork/{}", MINERS[0]), 404),
-    ] {
+    for (path, status) in
+        [(format!("/getwork/{}x/rig1", MINERS[0]), 400), (format!("/getwork/{}", MINERS[0]), 404)]
+    {
         match connect_async(format!("ws://{api}{path}")).await {
             Err(tungstenite::Error::Http(answer)) => {
                 ensure!(answer.status() == status, "{path}: {}", answer.status());

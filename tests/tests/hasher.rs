@@ -19,14 +19,8 @@ const SEED: &str = "418015bb9ae982a1975da7d79277c2705727a56894ba0fb246adaabb1f46
 const BLOB: &str = "101080b392d906418015bb9ae982a1975da7d79277c2705727a56894ba0fb246adaabb1f4632e3\
                     00000000ec0c7e4331dbe0265846aa53199aefab14ec381cd73be6d6348e48f025e0d0f301";
 const SHARES: [(u8, &str); 2] = [
-    (
-        0x2f,
-        "658fa1f6036740865de5b9dd157e9e2adda956bf5f15d6a751b700070ca2fd02",
-    ),
-    (
-        0xa5,
-        "ad19d5fd70caa0d6f29bcf9d3788357ea0b05a5421aca312b67c6c353ba20100",
-    ),
+    (0x2f, "658fa1f6036740865de5b9dd157e9e2adda956bf5f15d6a751b700070ca2fd02"),
+    (0xa5, "ad19d5fd70caa0d6f29bcf9d3788357ea0b05a5421aca312b67c6c353ba20100"),
 ];
 const NONCE_OFFSET: usize = 39;
 
@@ -57,18 +51,11 @@ fn check_share(pool: &HasherPool, index: usize) -> Result<()> {
 fn child() -> Result<Launcher> {
     let mut command = Command::new(executable()?);
     command.arg("hasher");
-    Ok(Launcher {
-        socket: None,
-        command,
-    })
+    Ok(Launcher { socket: None, command })
 }
 
 fn start(launcher: Launcher, timeout: Duration, registry: &Registry) -> Result<HasherPool> {
-    let settings = Settings {
-        mode: Mode::Light,
-        threads: 2,
-        timeout,
-    };
+    let settings = Settings { mode: Mode::Light, threads: 2, timeout };
     let pool = HasherPool::start(launcher, settings, registry)?;
     pool.set_seed(seed());
     Ok(pool)
@@ -104,10 +91,7 @@ async fn wait_for_stop(status: &Status) -> Result<()> {
 
 fn signal(status: &Status, signal: Signal) -> Result<()> {
     let id = status.process_id.context("no process")?.try_into()?;
-    Ok(kill_process(
-        Pid::from_raw(id).context("process 0")?,
-        signal,
-    )?)
+    Ok(kill_process(Pid::from_raw(id).context("process 0")?, signal)?)
 }
 
 fn has_metric(registry: &Registry, line: &str) -> Result<bool> {
@@ -145,19 +129,10 @@ async fn late_shares_survive_one_seed_change_and_no_request_creates_a_seed() -> 
     assert_eq!(hash(&pool, &seed(), 0), Err(HashError::UnknownSeed));
     let status = wait_for(&pool, |status| status.ready_seeds == [third, second]).await?;
     // Two caches of 256 MiB: those of the first seed and the self-test have been freed.
-    assert!(
-        (512..768).contains(&(status.resident_bytes >> 20)),
-        "{status:?}"
-    );
-    assert!(
-        status.is_up && !status.is_fast && status.restarts == 0,
-        "{status:?}"
-    );
+    assert!((512..768).contains(&(status.resident_bytes >> 20)), "{status:?}");
+    assert!(status.is_up && !status.is_fast && status.restarts == 0, "{status:?}");
     assert!(has_metric(&registry, "raftpool_hasher_seeds_ready 2")?);
-    assert!(has_metric(
-        &registry,
-        r#"raftpool_hasher_requests_total{result="ok"} 7"#
-    )?);
+    assert!(has_metric(&registry, r#"raftpool_hasher_requests_total{result="ok"} 7"#)?);
     drop(pool);
     wait_for_exit(&status).await
 }
@@ -181,9 +156,7 @@ async fn a_killed_hasher_fails_its_pending_requests_and_returns_with_its_seeds()
     });
     let stat = Path::new("/proc").join(thread.recv()??).join("stat");
     wait::until("the caller waits for the response", DEADLINE, || async {
-        Ok(std::fs::read_to_string(&stat)?
-            .contains(") S ")
-            .then_some(()))
+        Ok(std::fs::read_to_string(&stat)?.contains(") S ").then_some(()))
     })
     .await?;
     signal(&status, Signal::KILL)?;
@@ -210,14 +183,9 @@ async fn a_hung_hasher_is_replaced_whether_or_not_a_request_is_pending() -> Resu
         }
         wait_for_exit(&status).await?;
         let restarts = status.restarts;
-        status = wait_for(&pool, |new| {
-            new.restarts > restarts && !new.ready_seeds.is_empty()
-        })
-        .await?;
-        assert_eq!(
-            status.last_error.as_deref(),
-            Some("the hasher stopped responding")
-        );
+        status =
+            wait_for(&pool, |new| new.restarts > restarts && !new.ready_seeds.is_empty()).await?;
+        assert_eq!(status.last_error.as_deref(), Some("the hasher stopped responding"));
     }
     check_share(&pool, 0)
 }
@@ -226,18 +194,12 @@ async fn a_hung_hasher_is_replaced_whether_or_not_a_request_is_pending() -> Resu
 async fn a_hasher_that_cannot_start_is_retried_and_requests_time_out() -> Result<()> {
     let directory = tempfile::tempdir()?;
     let command = Command::new(directory.path().join("missing"));
-    let launcher = Launcher {
-        socket: None,
-        command,
-    };
+    let launcher = Launcher { socket: None, command };
     let pool = start(launcher, Duration::from_millis(50), &Registry::new())?;
     assert_eq!(hash(&pool, &seed(), 0), Err(HashError::NotReady));
     let status = wait_for(&pool, |status| status.restarts >= 2).await?;
     let error = status.last_error.context("no error")?;
-    assert!(
-        !status.is_up && error.starts_with("cannot start the hasher"),
-        "{error}"
-    );
+    assert!(!status.is_up && error.starts_with("cannot start the hasher"), "{error}");
     Ok(())
 }
 
@@ -255,10 +217,8 @@ impl Activator {
             .spawn()
             .context("run systemd-socket-activate; `make test-tools` installs systemd")?;
         let activator = Self(child);
-        wait::until("the socket exists", DEADLINE, || async {
-            Ok(socket.exists().then_some(()))
-        })
-        .await?;
+        wait::until("the socket exists", DEADLINE, || async { Ok(socket.exists().then_some(())) })
+            .await?;
         Ok(activator)
     }
 }
@@ -279,10 +239,7 @@ fn denying_write_execute(program: PathBuf) -> Command {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_hardened_node_gets_the_jit_from_the_service_and_the_interpreter_without_it() -> Result<()>
 {
-    if !denying_write_execute("/bin/true".into())
-        .status()?
-        .success()
-    {
+    if !denying_write_execute("/bin/true".into()).status()?.success() {
         return environment::skip("the kernel has no PR_SET_MDWE (Linux 6.3)");
     }
     let directory = tempfile::tempdir()?;
@@ -315,31 +272,19 @@ async fn a_hardened_node_gets_the_jit_from_the_service_and_the_interpreter_witho
 fn the_benchmark_prints_both_rates_and_a_hasher_without_a_node_explains_itself() -> Result<()> {
     let run = |arguments: &str| -> Result<_> {
         let mut command = Command::new(executable()?);
-        Ok(command
-            .args(arguments.split(' '))
-            .stdin(Stdio::null())
-            .output()?)
+        Ok(command.args(arguments.split(' ')).stdin(Stdio::null()).output()?)
     };
     let output = run("hasher bench --mode light --seconds 1 --threads 1")?;
     ensure!(output.status.success(), "{output:?}");
     let text = String::from_utf8(output.stdout)?;
-    for label in [
-        "bare library:",
-        "hasher process:",
-        "ratio:",
-        "resident memory:",
-    ] {
-        let value = text
-            .lines()
-            .find_map(|line| line.strip_prefix(label)?.split_whitespace().next());
+    for label in ["bare library:", "hasher process:", "ratio:", "resident memory:"] {
+        let value =
+            text.lines().find_map(|line| line.strip_prefix(label)?.split_whitespace().next());
         ensure!(value.context(label)?.parse::<f64>()? > 0.0, "{text}");
     }
 
     let output = run("hasher")?;
     let error = String::from_utf8(output.stderr)?;
-    ensure!(
-        !output.status.success() && error.contains("expected a Unix socket"),
-        "{error}"
-    );
+    ensure!(!output.status.success() && error.contains("expected a Unix socket"), "{error}");
     Ok(())
 }

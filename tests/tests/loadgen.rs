@@ -21,11 +21,7 @@ const ACCEPTED: &str = "raftpool_stratum_shares_total{result=\"accepted\"}";
 
 /// Every hash is a share, as the load generator needs it.
 fn options() -> PoolOptions {
-    PoolOptions {
-        share_difficulty: 1,
-        hashing: true,
-        ..PoolOptions::default()
-    }
+    PoolOptions { share_difficulty: 1, hashing: true, ..PoolOptions::default() }
 }
 
 /// Refused shares by the error code they were told, as the node has counted them. The books have
@@ -105,21 +101,12 @@ async fn what_a_load_reports_is_what_the_books_say() -> Result<()> {
     )?;
     wait_for_every_kind(&pool).await?;
     let report = load.stop().await?;
-    ensure!(
-        (report.connected, report.unanswered()) == (CONNECTIONS, 0),
-        "{report}"
-    );
+    ensure!((report.connected, report.unanswered()) == (CONNECTIONS, 0), "{report}");
     ensure!(report.connects.count == CONNECTIONS, "{report}");
-    ensure!(
-        report.connect_failures.is_empty() && report.disconnects.is_empty(),
-        "{report}"
-    );
+    ensure!(report.connect_failures.is_empty() && report.disconnects.is_empty(), "{report}");
     for kind in Kind::ALL {
         let shares = report.shares.get(&kind).copied().unwrap_or_default();
-        ensure!(
-            shares.sent > 0 && shares.unexpected == 0,
-            "{kind:?}: {report}"
-        );
+        ensure!(shares.sent > 0 && shares.unexpected == 0, "{kind:?}: {report}");
     }
     let sent: u64 = report.shares.values().map(|kind| kind.sent).sum();
     let answered = pool.node.metric(SHARES).await? as u64;
@@ -129,17 +116,11 @@ async fn what_a_load_reports_is_what_the_books_say() -> Result<()> {
     ensure!(report.latency.count == report.accepted(), "{report}");
     ensure!(report.latency.p50_ms > 0.0 && report.latency.max_ms >= report.latency.p99_ms);
     ensure!(report.fan_out.jobs >= 3 && report.fan_out.last_ms >= report.fan_out.p50_ms);
-    ensure!(
-        report.own.cpu_s > 0.0 && report.own.memory_bytes > 0,
-        "{report}"
-    );
+    ensure!(report.own.cpu_s > 0.0 && report.own.memory_bytes > 0, "{report}");
     ensure!(report.own.memory_per_connection_bytes < 200_000, "{report}");
 
     let miner = pool.api(&format!("/api/v1/miners/{}", MINERS[0])).await?;
-    ensure!(
-        miner["shares"] == json!(report.accepted()),
-        "{miner}\n{report}"
-    );
+    ensure!(miner["shares"] == json!(report.accepted()), "{miner}\n{report}");
     let counted = rejects(&pool.node).await?;
     ensure!(counted == reported(&report), "{counted:?}\n{report}");
     Ok(())
@@ -147,11 +128,7 @@ async fn what_a_load_reports_is_what_the_books_say() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_load_speaks_tls_and_getwork_too() -> Result<()> {
-    let pool = Pool::start(PoolOptions {
-        has_tls: true,
-        ..options()
-    })
-    .await?;
+    let pool = Pool::start(PoolOptions { has_tls: true, ..options() }).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let [certificate, _] = tls::paths(pool.directory());
     let authority = format!("--tls-ca={}", certificate.display());
@@ -161,18 +138,8 @@ async fn a_load_speaks_tls_and_getwork_too() -> Result<()> {
     let mut accepted = 0;
     for (target, arguments) in [
         (pool.stratum(), &["--tls", &authority, &name][..]),
-        (
-            pool.stratum(),
-            &["--tls", "--tls-insecure", "--saturate", "--in-flight=4"][..],
-        ),
-        (
-            api,
-            &[
-                "--protocol=getwork",
-                "--duplicate-percent=20",
-                "--malformed-percent=20",
-            ][..],
-        ),
+        (pool.stratum(), &["--tls", "--tls-insecure", "--saturate", "--in-flight=4"][..]),
+        (api, &["--protocol=getwork", "--duplicate-percent=20", "--malformed-percent=20"][..]),
     ] {
         let usual = usual.iter().filter(|argument| {
             // Only one of the two says how shares come.
@@ -182,25 +149,14 @@ async fn a_load_speaks_tls_and_getwork_too() -> Result<()> {
         let load = Loadgen::start(&[target], MINERS[0], &all)?;
         wait_for_more_shares(&pool.node, 40).await?;
         let report = load.stop().await?;
-        ensure!(
-            (report.connected, report.unexpected()) == (8, 0),
-            "{report}"
-        );
-        ensure!(
-            report.unanswered() == 0 && report.accepted() >= 40,
-            "{report}"
-        );
+        ensure!((report.connected, report.unexpected()) == (8, 0), "{report}");
+        ensure!(report.unanswered() == 0 && report.accepted() >= 40, "{report}");
         accepted += report.accepted();
     }
     let miner = pool.api(&format!("/api/v1/miners/{}", MINERS[0])).await?;
     ensure!(miner["shares"] == json!(accepted), "{accepted}: {miner}");
 
-    let wrong = [
-        "--tls",
-        &authority,
-        "--tls-name=other.example",
-        "--duration=1",
-    ];
+    let wrong = ["--tls", &authority, "--tls-name=other.example", "--duration=1"];
     let load = Loadgen::start(&[pool.stratum()], MINERS[0], &wrong)?;
     let report = load.report_within(Duration::from_secs(1)).await?;
     ensure!(report.connected == 0, "{report}");
@@ -212,17 +168,12 @@ async fn a_load_speaks_tls_and_getwork_too() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn miners_of_a_load_move_on_when_their_node_dies() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
-        pool: PoolOptions {
-            hashing: false,
-            ..options()
-        },
+        pool: PoolOptions { hashing: false, ..options() },
         is_plain: true,
         ..ClusterOptions::default()
     })
     .await?;
-    pool.network
-        .control("produce_blocks", json!({"count": 2}))
-        .await?;
+    pool.network.control("produce_blocks", json!({"count": 2})).await?;
     let nodes = pool.members();
     let nodes = nodes.iter().map(|member| member.process.stratum());
     let nodes: Option<Vec<_>> = nodes.collect();
@@ -254,14 +205,8 @@ async fn miners_of_a_load_move_on_when_their_node_dies() -> Result<()> {
     .await?;
     wait_for_more_shares(&other.process, 100).await?;
     let report = load.stop().await?;
-    ensure!(
-        (report.connected, report.connected_at_end) == (30, 30),
-        "{report}"
-    );
-    ensure!(
-        report.reconnects.count == 10,
-        "a third had to move: {report}"
-    );
+    ensure!((report.connected, report.connected_at_end) == (30, 30), "{report}");
+    ensure!(report.reconnects.count == 10, "a third had to move: {report}");
     ensure!(report.disconnects.values().sum::<u64>() == 10, "{report}");
     ensure!(report.unexpected() == 0, "{report}");
     // P1 and P2: whatever was answered is booked, and nothing twice.
@@ -275,10 +220,7 @@ async fn miners_of_a_load_move_on_when_their_node_dies() -> Result<()> {
 fn somebody_elses_pool_is_not_loaded() -> Result<()> {
     let output = run(&["loadgen", "--pool=198.51.100.7:5077", "--address=xet:a"])?;
     let complaint = String::from_utf8_lossy(&output.stderr);
-    ensure!(
-        !output.status.success() && complaint.contains("not on this machine"),
-        "{complaint}"
-    );
+    ensure!(!output.status.success() && complaint.contains("not on this machine"), "{complaint}");
     Ok(())
 }
 
@@ -287,9 +229,7 @@ fn somebody_elses_pool_is_not_loaded() -> Result<()> {
 async fn wait_until_regulated(node: &NodeProcess) -> Result<()> {
     let streak = Cell::new((0.0, 0.0));
     wait::until("the node keeps up", 5 * DEADLINE, || async {
-        let interval_s = node
-            .metric("raftpool_stratum_share_interval_seconds")
-            .await?;
+        let interval_s = node.metric("raftpool_stratum_share_interval_seconds").await?;
         let queued = node.metric("raftpool_stratum_verification_queue").await?;
         let rejected = rejects(node).await?.values().sum::<u64>() as f64;
         let accepted = node.metric(ACCEPTED).await?;
@@ -338,10 +278,7 @@ async fn more_workers_than_a_node_can_verify_cost_share_frequency_and_no_work() 
         (accepted..=accepted + unknown).contains(&credited),
         "{credited}, not {accepted}: {report}"
     );
-    let shown = pool
-        .node
-        .tell(&["doctor"], &[])
-        .unwrap_or_else(|it| it.to_string());
+    let shown = pool.node.tell(&["doctor"], &[]).unwrap_or_else(|it| it.to_string());
     ensure!(shown.contains("shares per second) in use"), "{shown}");
     Ok(())
 }

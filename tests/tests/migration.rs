@@ -72,26 +72,15 @@ async fn on_chain(pool: &Pool, address: &str) -> Result<u64> {
 async fn one_bad_row_or_a_short_wallet_stops_the_whole_import() -> Result<()> {
     let (pool, _) = after_another_pool().await?;
     let (node, [first, second, ..]) = (&pool.node, MINERS);
-    let file = |rows: &str| {
-        save(
-            pool.directory(),
-            "a.csv",
-            &format!("address;amount;threshold\n{rows}"),
-        )
-    };
+    let file =
+        |rows: &str| save(pool.directory(), "a.csv", &format!("address;amount;threshold\n{rows}"));
 
     let twice = file(&format!("{first};0,5\n{}; 0,5\n", first.to_uppercase()))?;
-    holds(
-        &rejected(node, &twice, &[])?,
-        "line 3: the address is also on line 2",
-    )?;
+    holds(&rejected(node, &twice, &[])?, "line 3: the address is also on line 2")?;
     let large = file(&format!("{first};0,5\n{second};5000\n"))?;
     holds(&rejected(node, &large, &[])?, "the wallet does not cover")?;
     let own = file(&format!("{};1\n", pool.network.addresses.pool_address))?;
-    holds(
-        &rejected(node, &own, &[])?,
-        "line 2: the pool cannot pay its own wallet",
-    )?;
+    holds(&rejected(node, &own, &[])?, "line 2: the pool cannot pay its own wallet")?;
     ensure!(balances(node).await? == 0);
     Ok(())
 }
@@ -100,13 +89,8 @@ async fn one_bad_row_or_a_short_wallet_stops_the_whole_import() -> Result<()> {
 async fn balances_are_checked_imported_once_and_paid_once() -> Result<()> {
     let (mut pool, paid) = after_another_pool().await?;
     let (node, [first, second, ..]) = (&pool.node, MINERS);
-    let file = |rows: &str| {
-        save(
-            pool.directory(),
-            "a.csv",
-            &format!("address;amount;threshold\n{rows}"),
-        )
-    };
+    let file =
+        |rows: &str| save(pool.directory(), "a.csv", &format!("address;amount;threshold\n{rows}"));
 
     let good = file(&format!("{first};0,5\n{second};0,25;9\n{paid};0,3005\n"))?;
     holds(&rejected(node, &good, &[])?, "may have been paid already")?;
@@ -114,50 +98,24 @@ async fn balances_are_checked_imported_once_and_paid_once() -> Result<()> {
     holds(&preview, &format!("{paid}: balance 0.30050000 XEL"))?;
     ensure!(node.api("/api/v1/pool").await?["totals"]["miners"] == 0);
 
-    holds(
-        &import(node, &good, &["--already-paid=skip"])?,
-        "Imported 0.75000000 XEL",
-    )?;
-    mine_until(
-        &pool,
-        "the payout is confirmed",
-        "/api/v1/payouts",
-        |payouts| (payouts["items"][0]["status"] == "confirmed").then_some(()),
-    )
+    holds(&import(node, &good, &["--already-paid=skip"])?, "Imported 0.75000000 XEL")?;
+    mine_until(&pool, "the payout is confirmed", "/api/v1/payouts", |payouts| {
+        (payouts["items"][0]["status"] == "confirmed").then_some(())
+    })
     .await?;
-    holds(
-        &import(node, &good, &["--already-paid=skip"])?,
-        "Imported 0.00000000 XEL",
-    )?;
+    holds(&import(node, &good, &["--already-paid=skip"])?, "Imported 0.00000000 XEL")?;
     let changed = file(&format!("{first};0,6\n"))?;
-    holds(
-        &rejected(node, &changed, &[])?,
-        "0.50000000 XEL was imported",
-    )?;
+    holds(&rejected(node, &changed, &[])?, "0.50000000 XEL was imported")?;
     mine_until_quiet(&pool).await?;
 
     let shown = miner(node, first).await?;
     let received = u128::from(on_chain(&pool, first).await?);
-    ensure!(
-        atomic(&shown["earned_atomic"]) == Some(50_000_000),
-        "{shown}"
-    );
+    ensure!(atomic(&shown["earned_atomic"]) == Some(50_000_000), "{shown}");
     ensure!(received > 49_000_000 && atomic(&shown["paid_atomic"]) == Some(received));
-    ensure!(
-        on_chain(&pool, second).await? == 0,
-        "below its own threshold"
-    );
-    ensure!(
-        on_chain(&pool, &paid).await? == 30_000_000,
-        "not paid again"
-    );
-    let statement = node
-        .api(&format!("/api/v1/miners/{second}/statement"))
-        .await?;
-    ensure!(
-        statement["items"][0]["kind"] == "opening_balance",
-        "{statement}"
-    );
+    ensure!(on_chain(&pool, second).await? == 0, "below its own threshold");
+    ensure!(on_chain(&pool, &paid).await? == 30_000_000, "not paid again");
+    let statement = node.api(&format!("/api/v1/miners/{second}/statement")).await?;
+    ensure!(statement["items"][0]["kind"] == "opening_balance", "{statement}");
     let strays = node.tell_json(&["block", "list-stray"], &[])?;
     ensure!(strays["blocks"] == json!([]), "{strays}");
     ensure!(pool.stop_node().await);
@@ -170,19 +128,10 @@ async fn a_database_of_xelis_pool_is_imported_undone_and_imported_again() -> Res
     let node = &pool.node;
     node.tell(&["payout", "pause"], &[])?;
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/xelis-pool/pool.db");
-    holds(
-        &rejected(node, file, &[])?,
-        "0.00006000 XEL for blocks that had not matured",
-    )?;
-    holds(
-        &import(node, file, &["--pending=skip"])?,
-        "Imported 0.72600000 XEL. Addresses: 120.",
-    )?;
+    holds(&rejected(node, file, &[])?, "0.00006000 XEL for blocks that had not matured")?;
+    holds(&import(node, file, &["--pending=skip"])?, "Imported 0.72600000 XEL. Addresses: 120.")?;
     holds(&rejected(node, file, &["--pending=import"])?, "--undo")?;
-    holds(
-        &import(node, file, &["--undo"])?,
-        "Took back 0.72600000 XEL",
-    )?;
+    holds(&import(node, file, &["--undo"])?, "Took back 0.72600000 XEL")?;
     ensure!(balances(node).await? == 0);
     import(node, file, &["--pending=import"])?;
     ensure!(balances(node).await? == 72_606_000);
@@ -217,10 +166,7 @@ fn generated(batch: u8, count: usize) -> String {
 async fn every_balance_is_imported_once_although_the_leader_is_killed() -> Result<()> {
     let rows = usize::try_from(environment::number("RAFTPOOL_TEST_ROWS", 20_000)?)?;
     let pool = ClusterPool::start(ClusterOptions {
-        pool: PoolOptions {
-            backends: 3,
-            ..PoolOptions::default()
-        },
+        pool: PoolOptions { backends: 3, ..PoolOptions::default() },
         is_plain: true,
         // The import saturates the processor, and only the test is to change the leader.
         election_timeout_ms: 1_500,
@@ -234,11 +180,7 @@ async fn every_balance_is_imported_once_although_the_leader_is_killed() -> Resul
         let file = save(pool.root(), "rows.csv", &generated(batch, rows))?;
         let leader = pool.member(pool.leader().await?)?;
         let follower = pool.member(leader.id % 3 + 1)?;
-        let through = if is_through_leader {
-            &leader
-        } else {
-            &follower
-        };
+        let through = if is_through_leader { &leader } else { &follower };
         let config = through.process.config_file().display().to_string();
         let words = ["import", &config, &file, "--force", REASON[0], REASON[1]].map(str::to_owned);
         let began = Instant::now();
@@ -257,10 +199,7 @@ async fn every_balance_is_imported_once_although_the_leader_is_killed() -> Resul
         if is_through_leader {
             import(&follower.process, &file, &["--force"])?;
         }
-        println!(
-            "{rows} rows, through the leader: {is_through_leader}: {:?}",
-            began.elapsed()
-        );
+        println!("{rows} rows, through the leader: {is_through_leader}: {:?}", began.elapsed());
         leader.process.start(&[]).await?;
         // Catching up takes as long as the import, and verifying meanwhile would slow it down.
         wait::until("the node has caught up", 10 * DEADLINE, || async {
@@ -293,25 +232,16 @@ async fn the_documented_command_exports_miningcores_balances() -> Result<()> {
     let shell = |script: &str| {
         let mut shell = Command::new("sh");
         shell.args(["-ec", script]).current_dir(directory);
-        let output = shell
-            .env("PGHOST", directory)
-            .env("PGUSER", "pool")
-            .output()?;
+        let output = shell.env("PGHOST", directory).env("PGUSER", "pool").output()?;
         ensure!(output.status.success(), "{output:?}");
         Ok(())
     };
-    let tables = MININGCORE
-        .replace("FIRST", MINERS[0])
-        .replace("SECOND", MINERS[1]);
+    let tables = MININGCORE.replace("FIRST", MINERS[0]).replace("SECOND", MINERS[1]);
     save(directory, "tables.sql", &tables.replace("PAID", &paid))?;
     shell("createdb miningcore; psql -X -v ON_ERROR_STOP=1 -f tables.sql miningcore")?;
     let page = include_str!("../../docs/setup/migration.md");
     let mut blocks = page.split("```").filter_map(|it| it.strip_prefix("sh\n"));
-    shell(
-        blocks
-            .find(|it| it.starts_with("psql"))
-            .context("the command")?,
-    )?;
+    shell(blocks.find(|it| it.starts_with("psql")).context("the command")?)?;
 
     let file = directory.join("balances.csv").display().to_string();
     pool.node.tell(&["payout", "pause"], &[])?;
@@ -324,16 +254,11 @@ async fn the_documented_command_exports_miningcores_balances() -> Result<()> {
 /// Starts a PostgreSQL server that listens only on a socket in the directory.
 async fn postgres(directory: &Path) -> Result<tokio::process::Child> {
     const NOBODY: u32 = 65_534;
-    let versions = std::fs::read_dir("/usr/lib/postgresql")
-        .into_iter()
-        .flatten()
-        .flatten();
+    let versions = std::fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
     let installed = versions.map(|version| version.path().join("bin"));
     // Outside Debian the programs are on the path.
-    let programs: PathBuf = installed
-        .filter(|it| it.join("initdb").exists())
-        .max()
-        .unwrap_or_default();
+    let programs: PathBuf =
+        installed.filter(|it| it.join("initdb").exists()).max().unwrap_or_default();
     std::fs::set_permissions(directory, std::fs::Permissions::from_mode(0o777))?;
     let command = |name: &str| {
         let mut command = Command::new(programs.join(name));
@@ -344,22 +269,13 @@ async fn postgres(directory: &Path) -> Result<tokio::process::Child> {
         }
         command
     };
-    let options = [
-        "--no-sync",
-        "--no-locale",
-        "--auth=trust",
-        "--username=pool",
-    ];
+    let options = ["--no-sync", "--no-locale", "--auth=trust", "--username=pool"];
     let created = command("initdb").args(options).output();
     let created = created.context("run initdb; `make test-tools` installs it")?;
     ensure!(created.status.success(), "{created:?}");
     let mut server = tokio::process::Command::from(command("postgres"));
     server.args(["-F", "-h", "", "-k"]).arg(directory);
-    let server = server
-        .stdout(Stdio::null())
-        .stderr(Stdio::null())
-        .kill_on_drop(true)
-        .spawn()?;
+    let server = server.stdout(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true).spawn()?;
     wait::until("PostgreSQL is ready", DEADLINE, || async {
         let mut probe = Command::new(programs.join("pg_isready"));
         let probe = probe.arg("--host").arg(directory).output()?;

@@ -67,10 +67,7 @@ fn every_alert_fires_in_its_situation_and_none_in_a_pool_that_is_well() -> Resul
 #[test]
 fn every_alert_has_its_page_and_every_page_its_alert() -> Result<()> {
     let rules = rules()?;
-    let alerts: BTreeSet<_> = values(&rules, "- alert: ")
-        .into_iter()
-        .map(str::to_owned)
-        .collect();
+    let alerts: BTreeSet<_> = values(&rules, "- alert: ").into_iter().map(str::to_owned).collect();
     ensure!(alerts.len() > 20, "{alerts:?}");
     let mut pages = BTreeSet::new();
     for path in pages_in("runbooks")? {
@@ -90,10 +87,7 @@ fn every_alert_has_its_page_and_every_page_its_alert() -> Result<()> {
     let overview = std::fs::read_to_string(ops().join("../docs/operations/monitoring.md"))?;
     for alert in &alerts {
         let link = format!("](../../ops/runbooks/{alert}.md)");
-        ensure!(
-            overview.contains(&link),
-            "docs/operations/monitoring.md lacks {alert}"
-        );
+        ensure!(overview.contains(&link), "docs/operations/monitoring.md lacks {alert}");
     }
     Ok(())
 }
@@ -103,10 +97,7 @@ fn every_alert_has_its_page_and_every_page_its_alert() -> Result<()> {
 fn every_command_in_a_page_exists() -> Result<()> {
     let mut tried = 0;
     let runbooks = [pages_in("runbooks")?, pages_in("runbooks/recovery")?].concat();
-    let others = vec![
-        ops().join("../README.md"),
-        ops().join("../docs/setup/first-cluster.md"),
-    ];
+    let others = vec![ops().join("../README.md"), ops().join("../docs/setup/first-cluster.md")];
     for path in [runbooks, others].concat() {
         let text = std::fs::read_to_string(path)?;
         let lines = text.lines().map(str::trim_start);
@@ -137,9 +128,8 @@ fn panel_expressions() -> Result<Vec<String>> {
         let board: Value =
             serde_json::from_str(&text).with_context(|| format!("read {}", path.display()))?;
         let panels = board["panels"].as_array().context("no panels")?;
-        let targets = panels
-            .iter()
-            .flat_map(|panel| panel["targets"].as_array().into_iter().flatten());
+        let targets =
+            panels.iter().flat_map(|panel| panel["targets"].as_array().into_iter().flatten());
         let asked = targets.map(|target| target["expr"].as_str().context("no expression"));
         for expression in asked {
             expressions.push(expression?.replace("$node", "node-1:9100"));
@@ -154,11 +144,7 @@ fn panel_expressions() -> Result<Vec<String>> {
 fn every_panel_asks_what_prometheus_can_answer() -> Result<()> {
     let rule =
         |(number, expression)| json!({"record": format!("panel:{number}"), "expr": expression});
-    let rules: Vec<_> = panel_expressions()?
-        .into_iter()
-        .enumerate()
-        .map(rule)
-        .collect();
+    let rules: Vec<_> = panel_expressions()?.into_iter().enumerate().map(rule).collect();
     // JSON is YAML.
     let file = json!({"groups": [{"name": "panels", "rules": rules}]});
     let directory = tempfile::tempdir()?;

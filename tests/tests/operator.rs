@@ -42,12 +42,9 @@ async fn paused_payouts_wait_and_resumed_ones_are_paid_once() -> Result<()> {
     let reason = "the wallet moves to another machine";
     node.tell(&["payout", "pause"], &["--reason", reason])?;
     let hash = find_block(&pool).await?;
-    mine_until(
-        &pool,
-        "the block settles",
-        &format!("/api/v1/blocks/{hash}"),
-        |block| (block["status"] == json!("settled")).then_some(()),
-    )
+    mine_until(&pool, "the block settles", &format!("/api/v1/blocks/{hash}"), |block| {
+        (block["status"] == json!("settled")).then_some(())
+    })
     .await?;
     // The payouts have looked at the mature balance, and the pause was what held them.
     mine_until(&pool, "payouts wait", "/api/v1/pool", |answer| {
@@ -59,10 +56,7 @@ async fn paused_payouts_wait_and_resumed_ones_are_paid_once() -> Result<()> {
     .await?;
     pool.control("produce_blocks", json!({"count": 10})).await?;
     let payouts = pool.api("/api/v1/payouts").await?;
-    ensure!(
-        payouts["items"] == json!([]),
-        "paid though paused: {payouts}"
-    );
+    ensure!(payouts["items"] == json!([]), "paid though paused: {payouts}");
 
     let status = node.tell_json(&["payout", "status"], &[])?;
     ensure!(status["payouts_paused_reason"] == json!(reason), "{status}");
@@ -93,17 +87,13 @@ async fn a_signed_payout_is_not_released_and_is_shown_with_its_transaction() -> 
     })
     .await?;
     let refused = node.refusal(&["payout", "cancel"], &["--reason", "a try"])?;
-    holds(
-        &refused,
-        "payout 1 has a signed transaction that may have been sent",
-    )?;
+    holds(&refused, "payout 1 has a signed transaction that may have been sent")?;
     let status = node.tell_json(&["payout", "status"], &[])?;
     let tx_hash = status["open_payout"]["variants"][0]["tx_hash"].as_str();
     let text = node.tell(&["payout", "status"], &[])?;
     holds(&text, tx_hash.context("no transaction")?)?;
 
-    pool.control("stall_execution", json!({"on": false}))
-        .await?;
+    pool.control("stall_execution", json!({"on": false})).await?;
     mine_until_quiet(&pool).await?;
     audit_payouts(&pool).await?;
     Ok(())
@@ -116,11 +106,9 @@ async fn a_block_nobody_recorded_is_shown_until_it_is_acknowledged_and_never_boo
     let node = &pool.node;
     let settings = pool.api("/api/v1/pool").await?["settings"].clone();
     let address = &settings["pool_address"];
-    pool.control("produce_blocks", json!({"count": 1, "miner": address}))
-        .await?;
+    pool.control("produce_blocks", json!({"count": 1, "miner": address})).await?;
     // More than a sample of stable blocks.
-    pool.control("produce_blocks", json!({"count": 150}))
-        .await?;
+    pool.control("produce_blocks", json!({"count": 150})).await?;
     let fees = pool
         .api_until("a sample is published", "/api/v1/network/fees", |fees| {
             fees["last_topoheight"].is_u64().then(|| fees.clone())
@@ -138,8 +126,7 @@ async fn a_block_nobody_recorded_is_shown_until_it_is_acknowledged_and_never_boo
         let alarms = answer["node"]["payout_alarms"].to_string();
         alarms.contains("stray_blocks").then_some(())
     };
-    pool.api_until("the alarm stands", "/api/v1/pool", is_alarmed)
-        .await?;
+    pool.api_until("the alarm stands", "/api/v1/pool", is_alarmed).await?;
 
     let hash = stray["hash"].as_str().context("no hash")?;
     let command = ["block", "acknowledge"];
@@ -173,25 +160,16 @@ async fn an_applied_fee_is_shown_and_holds_for_the_next_found_block() -> Result<
     write(original.replace("pplns_fee_bps = 100", "pplns_fee_bps = 300"))?;
     let unasked = node.refusal(&["pool", "apply"], &[])?;
     holds(&unasked, "pass --yes")?;
-    ensure!(
-        fee_bps(&pool).await? == json!(100),
-        "changed without asking"
-    );
+    ensure!(fee_bps(&pool).await? == json!(100), "changed without asking");
 
-    let told = node.tell(
-        &["pool", "apply"],
-        &["--yes", "--reason", "a new wallet costs"],
-    )?;
+    let told = node.tell(&["pool", "apply"], &["--yes", "--reason", "a new wallet costs"])?;
     let difference = "- settings.pplns_fee_bps = 100\n+ settings.pplns_fee_bps = 300\n";
     ensure!(told.starts_with(difference), "{told}");
     ensure!(fee_bps(&pool).await? == json!(300), "not changed");
     let shown = node.tell(&["pool", "show"], &[])?;
     holds(&shown, "\nsettings.pplns_fee_bps = 300\n")?;
     let status = node.tell_json(&["payout", "status"], &[])?;
-    ensure!(
-        status["changes"][0]["reason"] == json!("a new wallet costs"),
-        "{status}"
-    );
+    ensure!(status["changes"][0]["reason"] == json!("a new wallet costs"), "{status}");
 
     let after = find_block(&pool).await?;
     for (hash, bps) in [(before, 100), (after, 300)] {
@@ -201,10 +179,7 @@ async fn an_applied_fee_is_shown_and_holds_for_the_next_found_block() -> Result<
         })
         .await?;
         let amount = atomic(&block["amount_atomic"]).context("amount")?;
-        ensure!(
-            atomic(&block["fee_atomic"]) == Some(amount * bps / 10_000),
-            "not {bps}: {block}"
-        );
+        ensure!(atomic(&block["fee_atomic"]) == Some(amount * bps / 10_000), "not {bps}: {block}");
     }
 
     // What can never change is refused, and the file that was applied is the one in force.
@@ -218,10 +193,7 @@ async fn an_applied_fee_is_shown_and_holds_for_the_next_found_block() -> Result<
     pool.verify_books()?;
     pool.start_node(&[]).await?;
     ensure!(fee_bps(&pool).await? == json!(300), "forgotten");
-    ensure!(
-        !pool.node_log().contains("[settings] differs"),
-        "a warning about nothing"
-    );
+    ensure!(!pool.node_log().contains("[settings] differs"), "a warning about nothing");
     Ok(())
 }
 
@@ -282,14 +254,8 @@ async fn stopped_pool() -> Result<(Pool, PathBuf, PathBuf)> {
     let mut pool = Pool::start(PoolOptions::default()).await?;
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
     let text = fs::read_to_string(pool.config_file())?;
-    fs::write(
-        pool.config_file(),
-        text + "[backup]\ndirectory = \"backups\"\n",
-    )?;
-    let (data, backups) = (
-        pool.directory().join("data"),
-        pool.directory().join("backups"),
-    );
+    fs::write(pool.config_file(), text + "[backup]\ndirectory = \"backups\"\n")?;
+    let (data, backups) = (pool.directory().join("data"), pool.directory().join("backups"));
     fs::create_dir(&backups)?;
     Ok((pool, data, backups))
 }
@@ -301,8 +267,7 @@ async fn looking_at_the_books_of_a_stopped_node_changes_no_file() -> Result<()> 
     let books = pool.node.tell(&["ledger", "verify"], &[])?;
     holds(&books, "every invariant holds")?;
     let export = pool.directory().join("books.jsonl").display().to_string();
-    pool.node
-        .tell(&["ledger", "export"], &["--output", &export])?;
+    pool.node.tell(&["ledger", "export"], &["--output", &export])?;
     ensure!(below(&[&data])? == before, "{:?}", below(&[&data])?);
     Ok(())
 }
@@ -344,10 +309,7 @@ async fn root_writes_books_as_the_user_whose_they_are() -> Result<()> {
         chown(path, Some(SOMEBODY), Some(SOMEBODY))?;
     }
     let refused = pool.node.start_in_vain().await?;
-    holds(
-        &refused,
-        &format!("is owned by #{SOMEBODY}: run this command as"),
-    )?;
+    holds(&refused, &format!("is owned by #{SOMEBODY}: run this command as"))?;
     let made = run_for_somebody(&pool, ["backup", "create"], &[])?;
     let name = made.split(':').next().context("no name")?;
 
@@ -355,10 +317,8 @@ async fn root_writes_books_as_the_user_whose_they_are() -> Result<()> {
     fs::create_dir(&restored)?;
     chown(&restored, Some(SOMEBODY), Some(SOMEBODY))?;
     let text = fs::read_to_string(pool.config_file())?;
-    let text = text.replace(
-        "data_directory = \"data\"",
-        "id = 2\ndata_directory = \"restored/data\"",
-    );
+    let text =
+        text.replace("data_directory = \"data\"", "id = 2\ndata_directory = \"restored/data\"");
     fs::write(pool.config_file(), text)?;
     run_for_somebody(&pool, ["backup", "restore"], &[name])?;
     let found = below(&[&data, &backups, &restored])?;
@@ -377,8 +337,7 @@ async fn an_export_that_fails_leaves_the_old_one_as_it_was() -> Result<()> {
     let options = ["--output", &file, "--miner", "WRONG"];
     pool.node.refusal(&["ledger", "export"], &options)?;
     fs::rename(pool.directory().join("data"), pool.directory().join("away"))?;
-    pool.node
-        .refusal(&["ledger", "export"], &["--output", &file])?;
+    pool.node.refusal(&["ledger", "export"], &["--output", &file])?;
     ensure!(fs::read_to_string(&export)? == "the old books");
     Ok(())
 }
@@ -388,8 +347,7 @@ async fn an_export_never_replaces_the_configuration() -> Result<()> {
     let (pool, ..) = stopped_pool().await?;
     let before = fs::read(pool.config_file())?;
     let file = pool.config_file().display().to_string();
-    pool.node
-        .refusal(&["ledger", "export"], &["--output", &file])?;
+    pool.node.refusal(&["ledger", "export"], &["--output", &file])?;
     ensure!(fs::read(pool.config_file())? == before);
     Ok(())
 }
@@ -429,17 +387,11 @@ async fn folders_and_variables_that_are_no_text_do_not_matter() -> Result<()> {
     drop(node.stdin.take());
     ensure!(node.wait()?.success(), "the node ended badly");
     listened?;
-    for words in [
-        ["config", "check"],
-        ["ledger", "verify"],
-        ["backup", "create"],
-        ["backup", "list"],
-    ] {
-        let output = Command::new(executable()?)
-            .args(words)
-            .arg(&config)
-            .env("NOTE", gruesse())
-            .output()?;
+    for words in
+        [["config", "check"], ["ledger", "verify"], ["backup", "create"], ["backup", "list"]]
+    {
+        let output =
+            Command::new(executable()?).args(words).arg(&config).env("NOTE", gruesse()).output()?;
         succeeds(&output).with_context(|| format!("{words:?}"))?;
     }
     let refused = Command::new(executable()?)
@@ -481,21 +433,13 @@ async fn a_pipe_that_nobody_reads_any_more_is_an_end_and_no_accident() -> Result
         vec!["backup", "create", &config],
         vec!["pow", "hash", &"00".repeat(112)],
         // These would go on for ever.
-        vec![
-            "devnet",
-            "--daemon-port=0",
-            "--wallet-port=0",
-            "--control-port=0",
-        ],
+        vec!["devnet", "--daemon-port=0", "--wallet-port=0", "--control-port=0"],
     ] {
         succeeds(&run_unread(&words)?).with_context(|| format!("{words:?}"))?;
     }
     // A disk without room is another matter.
     let full = fs::OpenOptions::new().write(true).open("/dev/full")?;
-    let output = Command::new(executable()?)
-        .args(["config", "reference"])
-        .stdout(full)
-        .output()?;
+    let output = Command::new(executable()?).args(["config", "reference"]).stdout(full).output()?;
     ensure!(output.status.code() == Some(1), "{output:?}");
     let complaint = String::from_utf8(output.stderr)?;
     holds(&complaint, "write to standard output: No space left")?;

@@ -28,10 +28,8 @@ fn everything_that_operators_install_is_valid() -> Result<()> {
         .stdin(Stdio::null())
         .output()
         .context("run ops/validate.sh")?;
-    let (said, complained) = (
-        String::from_utf8_lossy(&output.stdout),
-        String::from_utf8_lossy(&output.stderr),
-    );
+    let (said, complained) =
+        (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     ensure!(output.status.success(), "{said}{complained}");
     println!("{said}");
     Ok(())
@@ -60,12 +58,8 @@ fn only_the_isolated_hasher_unit_may_run_generated_code() -> Result<()> {
     ];
     // A failed hasher must not stop the node.
     check("raftpool.service", &node, &["Requires=", "BindsTo="])?;
-    let listener = [
-        "Accept=yes",
-        &format!("ListenStream={socket}"),
-        "SocketUser=raftpool",
-        "SocketMode=0600",
-    ];
+    let listener =
+        ["Accept=yes", &format!("ListenStream={socket}"), "SocketUser=raftpool", "SocketMode=0600"];
     check("raftpool-hasher.socket", &listener, &[])?;
     let hasher = [
         "ExecStart=/usr/local/bin/raftpool hasher",
@@ -77,12 +71,7 @@ fn only_the_isolated_hasher_unit_may_run_generated_code() -> Result<()> {
         "SystemCallFilter=setpriority",
         &format!("Environment={}={}", TUNABLES.0, TUNABLES.1),
     ];
-    let forbidden = [
-        "MemoryDenyWriteExecute",
-        "ProcSubset",
-        "LoadCredential",
-        "User=",
-    ];
+    let forbidden = ["MemoryDenyWriteExecute", "ProcSubset", "LoadCredential", "User="];
     check("raftpool-hasher@.service", &hasher, &forbidden)
 }
 
@@ -100,10 +89,7 @@ fn the_program_that_is_shipped_has_no_switches_of_the_tests() -> Result<()> {
         let code = code.with_context(|| format!("no {}; `make build`", program.display()));
         Ok(code? == 0)
     };
-    ensure!(
-        has_switches(&tested)?,
-        "the tests run a program without them"
-    );
+    ensure!(has_switches(&tested)?, "the tests run a program without them");
     ensure!(!has_switches(&shipped)?, "{} has them", shipped.display());
     Ok(())
 }
@@ -140,9 +126,7 @@ fn a_plain_clone_builds_the_dashboard_by_itself() -> Result<()> {
     let page = std::fs::read_to_string(out.join("dashboard/index.html"))?;
     ensure!(page.contains("/assets/"), "{page}");
     let changed = succeed(
-        Command::new("git")
-            .args(["status", "--porcelain", "--ignored"])
-            .current_dir(&clone),
+        Command::new("git").args(["status", "--porcelain", "--ignored"]).current_dir(&clone),
     )?;
     ensure!(changed.is_empty(), "the clone was written to: {changed}");
     Ok(())
@@ -206,11 +190,7 @@ impl Balancer {
             .stderr(log)
             .spawn()
             .context("run haproxy; `make test-tools` installs it")?;
-        Ok(Self {
-            process,
-            miners,
-            statistics,
-        })
+        Ok(Self { process, miners, statistics })
     }
 
     /// The state of a node in its eyes, such as `UP` or `DOWN`.
@@ -340,24 +320,14 @@ async fn behind_the_haproxy_recipe_miners_survive_a_node_and_nothing_acknowledge
         acknowledged += miner.accepted - u64::from(lives);
         ensure!(miner.refused.is_empty(), "{:?}", miner.refused);
     }
-    ensure!(
-        (1..=3).contains(&moved),
-        "{moved} of 6 miners were on the node"
-    );
+    ensure!((1..=3).contains(&moved), "{moved} of 6 miners were on the node");
     balancer.wait_for(leader, "DOWN").await?;
-    ensure!(
-        acknowledged == 12,
-        "{acknowledged} shares were acknowledged"
-    );
+    ensure!(acknowledged == 12, "{acknowledged} shares were acknowledged");
     let survivor = pool.member(if leader == 1 { 2 } else { 1 })?;
-    wait::until(
-        "every acknowledged share is in the books",
-        DEADLINE,
-        || async {
-            let credited = credited(&survivor.process).await?;
-            ensure!(credited >= acknowledged, "{credited} of {acknowledged}");
-            Ok(Some(()))
-        },
-    )
+    wait::until("every acknowledged share is in the books", DEADLINE, || async {
+        let credited = credited(&survivor.process).await?;
+        ensure!(credited >= acknowledged, "{credited} of {acknowledged}");
+        Ok(Some(()))
+    })
     .await
 }

@@ -18,16 +18,8 @@ use serde_json::{Value, json};
 /// Steps that an undisturbed block and payout pass.
 fn passed_points() -> impl Iterator<Item = PayoutPoint> {
     PayoutPoint::ALL.iter().copied().filter(|point| {
-        let others = [
-            "release",
-            "pause",
-            "orphan",
-            "reopen",
-            "report",
-            "sample",
-            "distribute",
-            "credit",
-        ];
+        let others =
+            ["release", "pause", "orphan", "reopen", "report", "sample", "distribute", "credit"];
         !others.iter().any(|step| point.as_str().ends_with(step))
     })
 }
@@ -38,31 +30,18 @@ async fn killed_before_and_after_each_step_it_is_paid_once() -> Result<()> {
     pool.control("produce_blocks", json!({"count": 2})).await?;
     for (round, point) in passed_points().enumerate() {
         pool.stop_node().await;
-        pool.start_node(&[("RAFTPOOL_TEST_CRASH_AT", point.as_str())])
-            .await?;
-        find_block(&pool)
-            .await
-            .with_context(|| format!("{point}: find a block"))?;
+        pool.start_node(&[("RAFTPOOL_TEST_CRASH_AT", point.as_str())]).await?;
+        find_block(&pool).await.with_context(|| format!("{point}: find a block"))?;
         // The chain grows only now, so it can neither orphan the block nor end the node too early.
         let ended = wait::until("the node ends", DEADLINE, || async {
             pool.control("produce_blocks", json!({"count": 1})).await?;
             Ok((!pool.node.is_running().await).then_some(()))
         });
-        ended
-            .await
-            .with_context(|| format!("the node passed no {point}"))?;
+        ended.await.with_context(|| format!("the node passed no {point}"))?;
         pool.start_node(&[]).await?;
-        mine_until_quiet(&pool)
-            .await
-            .with_context(|| format!("after a crash at {point}"))?;
-        let paid = audit_payouts(&pool)
-            .await
-            .with_context(|| format!("crash at {point}"))?;
-        ensure!(
-            paid == round as u64 + 1,
-            "{point}: {paid} payouts after {} rounds",
-            round + 1
-        );
+        mine_until_quiet(&pool).await.with_context(|| format!("after a crash at {point}"))?;
+        let paid = audit_payouts(&pool).await.with_context(|| format!("crash at {point}"))?;
+        ensure!(paid == round as u64 + 1, "{point}: {paid} payouts after {} rounds", round + 1);
     }
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
     pool.verify_books()
@@ -91,17 +70,9 @@ async fn with_a_wallet_and_a_daemon_that_misbehave_it_is_paid_once() -> Result<(
         find_block(&pool).await?;
         // Any earlier, the fault could strike the request with which the test checks the block.
         pool.control("fault", fault.clone()).await?;
-        mine_until_quiet(&pool)
-            .await
-            .with_context(|| format!("with {fault}"))?;
-        let paid = audit_payouts(&pool)
-            .await
-            .with_context(|| format!("with {fault}"))?;
-        ensure!(
-            paid == round as u64 + 1,
-            "{fault}: {paid} payouts after {} rounds",
-            round + 1
-        );
+        mine_until_quiet(&pool).await.with_context(|| format!("with {fault}"))?;
+        let paid = audit_payouts(&pool).await.with_context(|| format!("with {fault}"))?;
+        ensure!(paid == round as u64 + 1, "{fault}: {paid} payouts after {} rounds", round + 1);
         let left = pool.network_state().await?["faults"].clone();
         ensure!(left == json!([]), "the fault never struck: {left}");
     }
@@ -125,17 +96,14 @@ async fn a_lost_mempool_and_a_rewound_chain_are_paid_once() -> Result<()> {
     })
     .await?;
     pool.control("drop_mempool", json!({})).await?;
-    pool.control("stall_execution", json!({"on": false}))
-        .await?;
+    pool.control("stall_execution", json!({"on": false})).await?;
     mine_until_quiet(&pool).await?;
     audit_payouts(&pool).await?;
 
     // The transaction is executed, then the chain is rewound below it.
     find_block(&pool).await?;
     let is_executed = |state: &serde_json::Value| {
-        state["executed"]
-            .as_array()
-            .is_some_and(|executed| executed.len() == 2)
+        state["executed"].as_array().is_some_and(|executed| executed.len() == 2)
     };
     wait::until("an execution", DEADLINE, || async {
         pool.control("produce_blocks", json!({"count": 1})).await?;
@@ -165,10 +133,7 @@ async fn a_payout_that_does_not_move_says_why_everywhere() -> Result<()> {
     // The alarm is raised only after 40 s without progress.
     wait::until("the API says why", 2 * DEADLINE, || async {
         let answer = pool.api("/api/v1/pool").await?;
-        let mut alarms = answer["node"]["payout_alarms"]
-            .as_array()
-            .into_iter()
-            .flatten();
+        let mut alarms = answer["node"]["payout_alarms"].as_array().into_iter().flatten();
         let is_it = |alarm: &Value| alarm.as_str().is_some_and(|alarm| alarm.contains(why));
         Ok(alarms.any(is_it).then_some(()))
     })

@@ -14,10 +14,7 @@ async fn a_payout_waits_for_its_approval_and_the_history_tells_of_it() -> Result
     let node = &pool.node;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let difference = node.apply("payout_approval_above_atomic = 0")?;
-    holds(
-        &difference,
-        "- settings.payout_approval_above_atomic = never\n",
-    )?;
+    holds(&difference, "- settings.payout_approval_above_atomic = never\n")?;
     holds(&difference, "+ settings.payout_approval_above_atomic = 0\n")?;
 
     find_block(&pool).await?;
@@ -33,10 +30,7 @@ async fn a_payout_waits_for_its_approval_and_the_history_tells_of_it() -> Result
     node.tell(&["payout", "reject"], &["--reason", "a rehearsal"])?;
     let simulated = node.tell(&["payout", "simulate"], &[])?;
     holds(&simulated, "payout 1 was rejected: a rehearsal")?;
-    holds(
-        &simulated,
-        "the payout would wait for an operator's approval",
-    )?;
+    holds(&simulated, "the payout would wait for an operator's approval")?;
     holds(&simulated, &format!("pay {}", MINERS[0]))?;
     node.tell(&["payout", "resume"], &[])?;
     mine_until(&pool, "it waits again", "/api/v1/pool", waits).await?;
@@ -62,10 +56,7 @@ async fn a_held_address_is_not_paid_and_a_threshold_of_its_own_is_shown() -> Res
     let unknown = node.refusal(&["payout", "hold"], &[MINERS[0]])?;
     holds(&unknown, "has no accepted shares on this pool")?;
     let hash = find_block(&pool).await?;
-    node.tell(
-        &["payout", "hold"],
-        &[MINERS[0], "--reason", "a key was lost"],
-    )?;
+    node.tell(&["payout", "hold"], &[MINERS[0], "--reason", "a key was lost"])?;
     let block = format!("/api/v1/blocks/{hash}");
     mine_until(&pool, "the block settles", &block, |block| {
         (block["status"] == json!("settled")).then_some(())
@@ -83,13 +74,7 @@ async fn a_held_address_is_not_paid_and_a_threshold_of_its_own_is_shown() -> Res
     holds(&simulated, "held: a key was lost")?;
     holds(&node.tell(&["payout", "holds"], &[])?, "a key was lost")?;
 
-    let options = [
-        MINERS[0],
-        "--threshold-atomic",
-        "20000000",
-        "--scheme",
-        "solo",
-    ];
+    let options = [MINERS[0], "--threshold-atomic", "20000000", "--scheme", "solo"];
     let shown = node.tell(&["miner", "set"], &options)?;
     holds(&shown, "threshold 0.20000000 XEL (set for this miner)")?;
     holds(&shown, "scheme    solo (set for this miner)")?;
@@ -121,8 +106,7 @@ async fn a_payout_that_may_execute_is_not_given_up() -> Result<()> {
     let refused = node.refusal(&["payout", "abandon"], &[])?;
     holds(&refused, "The payout may still execute")?;
     node.tell(&["payout", "resume"], &[])?;
-    pool.control("stall_execution", json!({"on": false}))
-        .await?;
+    pool.control("stall_execution", json!({"on": false})).await?;
     mine_until_quiet(&pool).await?;
     ensure!(audit_payouts(&pool).await? == 1, "paid once");
     Ok(())

@@ -29,11 +29,7 @@ impl Link {
         let behind = listener.local_addr()?;
         let ways = Ways::new(1);
         let front = Front::open(ways.clone(), 2, Arc::new(move || Some(behind))).await?;
-        Ok(Self {
-            ways,
-            front,
-            listener,
-        })
+        Ok(Self { ways, front, listener })
     }
 
     /// A connection of node 1, from its own end.
@@ -86,11 +82,7 @@ async fn bytes_pass_both_ways_and_the_end_of_one_end_reaches_the_other() -> Resu
 async fn a_slow_way_delays_what_goes_that_way_and_keeps_the_order() -> Result<()> {
     let link = Link::new().await?;
     let (mut one, mut two) = link.connect().await?;
-    let slow = Way {
-        delay_ms: SLOW_MS,
-        jitter_ms: 60,
-        ..Way::default()
-    };
+    let slow = Way { delay_ms: SLOW_MS, jitter_ms: 60, ..Way::default() };
     link.ways.set(1, 2, slow);
     let started = Instant::now();
     let mut received = Vec::new();
@@ -101,10 +93,7 @@ async fn a_slow_way_delays_what_goes_that_way_and_keeps_the_order() -> Result<()
     while received.len() < 20 {
         received.extend(receive(&mut two).await?);
     }
-    ensure!(
-        started.elapsed() >= Duration::from_millis(SLOW_MS),
-        "no delay"
-    );
+    ensure!(started.elapsed() >= Duration::from_millis(SLOW_MS), "no delay");
     ensure!(received == (0..20).collect::<Vec<u8>>(), "{received:?}");
     // If this delay applied to the opposite direction, the reply would miss its deadline.
     let delay_ms = 2_000 * DEADLINE.as_secs();
@@ -118,11 +107,7 @@ async fn a_slow_way_delays_what_goes_that_way_and_keeps_the_order() -> Result<()
 async fn a_lost_piece_stalls_all_that_follow() -> Result<()> {
     let link = Link::new().await?;
     let (mut one, mut two) = link.connect().await?;
-    let lossy = Way {
-        stalls_per_mille: 1_000,
-        stall_ms: 150,
-        ..Way::default()
-    };
+    let lossy = Way { stalls_per_mille: 1_000, stall_ms: 150, ..Way::default() };
     link.ways.set(1, 2, lossy);
     let started = Instant::now();
     one.write_all(b"late").await?;
@@ -168,10 +153,7 @@ async fn a_broken_link_ends_connections_and_refuses_new_ones() -> Result<()> {
     link.ways.set_both(1, 2, Way::BROKEN);
     ensure!(receive(&mut one).await?.is_empty(), "one end is open");
     ensure!(receive(&mut two).await?.is_empty(), "the other end is open");
-    ensure!(
-        receive(&mut other.0).await?.is_empty(),
-        "another connection is open"
-    );
+    ensure!(receive(&mut other.0).await?.is_empty(), "another connection is open");
     let mut refused = link.dial().await?;
     ensure!(receive(&mut refused).await?.is_empty(), "not refused");
     link.ways.heal();
@@ -196,10 +178,7 @@ async fn a_way_between_others_does_not_matter() -> Result<()> {
 async fn who_connects_from_no_nodes_address_is_refused_and_counted() -> Result<()> {
     let link = Link::new().await?;
     let mut stranger = TcpStream::connect(link.front.address()).await?;
-    ensure!(
-        receive(&mut stranger).await?.is_empty(),
-        "a stranger was let in"
-    );
+    ensure!(receive(&mut stranger).await?.is_empty(), "a stranger was let in");
     ensure!(link.front.strangers() == 1, "not counted");
     link.connect().await?;
     ensure!(link.front.strangers() == 1, "a node is no stranger");

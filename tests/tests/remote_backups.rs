@@ -96,12 +96,7 @@ async fn check_storage(s3: &S3Server) -> Result<()> {
     let is_unreachable = matches!(absent, Err(StorageError::Unreachable { .. }));
     ensure!(is_unreachable, "{absent:?}");
     storage.delete("a/large").await?;
-    ensure!(
-        storage
-            .get("a/large")
-            .await
-            .is_err_and(|it| it.is_missing())
-    );
+    ensure!(storage.get("a/large").await.is_err_and(|it| it.is_missing()));
     Ok(())
 }
 
@@ -174,8 +169,6 @@ async fn back_up(node: &NodeProcess) -> Result<String> {
 
 fn remote_names(node: &NodeProcess) -> Result<Vec<String>> {
     let listed = node.tell(&["backup", "list"], &[])?;
-    let remote = listed
-        .lines()
-        .filter_map(|line| line.split_once(": remote, complete, "));
+    let remote = listed.lines().filter_map(|line| line.split_once(": remote, complete, "));
     Ok(remote.map(|(name, _)| name.to_owned()).collect())
 }

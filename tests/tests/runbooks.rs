@@ -86,9 +86,7 @@ async fn run_all(
         printed += &wait::until(command, DEADLINE, || async {
             let told = tell(&words);
             if told.is_err() {
-                pool.network
-                    .control("produce_blocks", json!({"count": 1}))
-                    .await?;
+                pool.network.control("produce_blocks", json!({"count": 1})).await?;
             }
             told.map(Some)
         })
@@ -103,9 +101,7 @@ async fn alarm<'a>(pool: impl Into<Through<'a>>, kind: AlarmKind) -> Result<Stri
     mine_until(pool, kind.as_str(), "/api/v1/pool", |answer| {
         let alarms = answer["node"]["payout_alarms"].as_array()?.iter();
         let mut alarms = alarms.filter_map(Value::as_str);
-        alarms
-            .find(|alarm| alarm.contains(kind.as_str()))
-            .map(str::to_owned)
+        alarms.find(|alarm| alarm.contains(kind.as_str())).map(str::to_owned)
     })
     .await
 }
@@ -113,13 +109,9 @@ async fn alarm<'a>(pool: impl Into<Through<'a>>, kind: AlarmKind) -> Result<Stri
 /// Lets the chain advance, without executing anything, until a transaction is in the mempool.
 async fn hold_next_payout(pool: Through<'_>) -> Result<()> {
     let network = pool.network;
-    network
-        .control("stall_execution", json!({"on": true}))
-        .await?;
+    network.control("stall_execution", json!({"on": true})).await?;
     wait::until("a payout is pending", DEADLINE, || async {
-        network
-            .control("produce_blocks", json!({"count": 1}))
-            .await?;
+        network.control("produce_blocks", json!({"count": 1})).await?;
         Ok((network.state().await?["mempool"] != json!([])).then_some(()))
     })
     .await
@@ -130,23 +122,14 @@ async fn wallet_atomic(pool: Through<'_>) -> Result<u128> {
     let state = pool.network.state().await?;
     let mut accounts = state["accounts"].as_array().context("accounts")?.iter();
     let own = accounts.find(|each| each["address"] == json!(pool.network.addresses.pool_address));
-    Ok(own
-        .and_then(|own| own["balance_atomic"].as_u64())
-        .context("balance")?
-        .into())
+    Ok(own.and_then(|own| own["balance_atomic"].as_u64()).context("balance")?.into())
 }
 
 /// Sends the pool one block's reward, as an operator would send coins; returns the amount.
 async fn send_coins(pool: Through<'_>) -> Result<String> {
     let hash = blocks::mine_stray(pool).await?;
     let listed = pool.node.tell_json(&["block", "list-stray"], &[])?;
-    follow(
-        pool,
-        "StrayBlocks",
-        "If another program",
-        &[("HASH", &hash)],
-    )
-    .await?;
+    follow(pool, "StrayBlocks", "If another program", &[("HASH", &hash)]).await?;
     let mut blocks = listed["blocks"].as_array().context("blocks")?.iter();
     let block = blocks.find(|block| block["hash"] == hash);
     Ok(block.context("the block is not listed")?["amount_atomic"]
@@ -164,39 +147,21 @@ async fn check_paid_exactly<'a>(pool: impl Into<Through<'a>>) -> Result<u64> {
     let answer = mine_until(pool, "no alarm is left", "/api/v1/pool", |answer| {
         // The reserve of a short test is never as large as it should be.
         let is_left = |alarm: &Value| !alarm.to_string().contains("reserve_low");
-        let is_clear = !answer["node"]["payout_alarms"]
-            .as_array()?
-            .iter()
-            .any(is_left);
+        let is_clear = !answer["node"]["payout_alarms"].as_array()?.iter().any(is_left);
         (is_clear && answer["payouts"]["paused_reason"].is_null()).then(|| answer.clone())
     })
     .await?;
     let payouts = audit_payouts(pool).await?;
     let sum = |names: &[&str]| -> Result<u128> {
         let amount = |name: &&str| atomic(&answer["accounts"][format!("{name}_atomic")]);
-        let amounts = names
-            .iter()
-            .map(|name| amount(name).with_context(|| name.to_string()));
+        let amounts = names.iter().map(|name| amount(name).with_context(|| name.to_string()));
         amounts.sum()
     };
-    ensure!(
-        sum(&["debt", "reconciled"])? == 0,
-        "somebody was overpaid: {answer}"
-    );
-    let held = sum(&[
-        "balances",
-        "pool_fees",
-        "reserve",
-        "rounding",
-        "donations",
-        "bonus",
-        "bought",
-    ])?;
+    ensure!(sum(&["debt", "reconciled"])? == 0, "somebody was overpaid: {answer}");
+    let held =
+        sum(&["balances", "pool_fees", "reserve", "rounding", "donations", "bonus", "bought"])?;
     let wallet = wallet_atomic(pool).await?;
-    ensure!(
-        wallet == held,
-        "the wallet holds {wallet}, the ledger {held}: {answer}"
-    );
+    ensure!(wallet == held, "the wallet holds {wallet}, the ledger {held}: {answer}");
     pool.node.verify_books()?;
     Ok(payouts)
 }
@@ -222,18 +187,10 @@ fn the_list_of_payout_states_has_every_alarm_and_names_tests_that_exist() -> Res
             sources += &std::fs::read_to_string(entry?.path()).unwrap_or_default();
         }
     }
-    let rows = page
-        .lines()
-        .filter(|line| line.starts_with("| ") && !line.starts_with("| State"));
+    let rows = page.lines().filter(|line| line.starts_with("| ") && !line.starts_with("| State"));
     for row in rows {
-        let test = row
-            .rsplit('`')
-            .nth(1)
-            .with_context(|| format!("no test in {row}"))?;
-        ensure!(
-            sources.contains(&format!("fn {test}(")),
-            "there is no test {test}"
-        );
+        let test = row.rsplit('`').nth(1).with_context(|| format!("no test in {row}"))?;
+        ensure!(sources.contains(&format!("fn {test}(")), "there is no test {test}");
     }
     Ok(())
 }

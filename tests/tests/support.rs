@@ -20,15 +20,9 @@ fn read(archive: &Path) -> Result<BTreeMap<String, String>> {
     let mut files = BTreeMap::new();
     for entry in tar::Archive::new(GzDecoder::new(file)).entries()? {
         let mut entry = entry?;
-        let name = entry
-            .path()?
-            .strip_prefix("raftpool-support")?
-            .display()
-            .to_string();
+        let name = entry.path()?.strip_prefix("raftpool-support")?.display().to_string();
         let mut text = String::new();
-        entry
-            .read_to_string(&mut text)
-            .with_context(|| name.clone())?;
+        entry.read_to_string(&mut text).with_context(|| name.clone())?;
         files.insert(name, text);
     }
     Ok(files)
@@ -48,10 +42,7 @@ fn dump(pool: &Pool, name: &str) -> Result<BTreeMap<String, String>> {
         .env_remove("no_proxy")
         .env_remove("NO_PROXY")
         .env("RAFTPOOL__LOG__FILTER", "\"info\"")
-        .env(
-            "RAFTPOOL__BACKUP__COPY_COMMAND",
-            r#"["false", "hunter3", "{path}"]"#,
-        )
+        .env("RAFTPOOL__BACKUP__COPY_COMMAND", r#"["false", "hunter3", "{path}"]"#)
         .output()?;
     ensure!(output.status.success(), "{output:?}");
     read(&archive)
@@ -80,20 +71,12 @@ copy_command = ["false", "--user", "backup:hunter2", "{path}"]
     })
     .await?;
     find_block(&pool).await?;
-    let made = pool
-        .node
-        .tell(&["token", "make"], &[MINERS[0], "--label", "garage"])?;
-    let token = made
-        .split_whitespace()
-        .find(|word| word.starts_with("rpt_"));
+    let made = pool.node.tell(&["token", "make"], &[MINERS[0], "--label", "garage"])?;
+    let token = made.split_whitespace().find(|word| word.starts_with("rpt_"));
     let token = token.context("no token was printed")?;
 
     let files = dump(&pool, "running.tar.gz")?;
-    ensure!(
-        !files.contains_key("missing.txt"),
-        "{}",
-        files["missing.txt"]
-    );
+    ensure!(!files.contains_key("missing.txt"), "{}", files["missing.txt"]);
     for (name, text) in &files {
         ensure!(!text.contains("hunter"), "a password is in {name}: {text}");
         ensure!(!text.contains(token), "a token is in {name}");
@@ -107,10 +90,7 @@ copy_command = ["false", "--user", "backup:hunter2", "{path}"]
     let cluster: Value = serde_json::from_str(&files["cluster.json"])?;
     ensure!(cluster["is_member"] == true, "{cluster}");
     let findings: Value = serde_json::from_str(&files["findings.json"])?;
-    ensure!(
-        findings.as_array().is_some_and(|found| found.len() > 3),
-        "{findings}"
-    );
+    ensure!(findings.as_array().is_some_and(|found| found.len() > 3), "{findings}");
 
     let taken = run(&[
         "support-dump".as_ref(),

@@ -77,10 +77,7 @@ url = {url:?}
     })
     .await?;
     let gateway = find(&findings, "runbook", "GatewayUnavailable").context("no finding")?;
-    holds(
-        &gateway.to_string(),
-        "the leader cannot pay: it has a sandbox",
-    )?;
+    holds(&gateway.to_string(), "the leader cannot pay: it has a sandbox")?;
     let finding = find(&findings, "runbook", "TestModeOnMainnet").context("no finding")?;
     ensure!(finding["severity"] == "critical", "{finding}");
     for key in KEYS {

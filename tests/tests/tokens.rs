@@ -75,10 +75,7 @@ async fn a_token_holds_on_every_node_and_revoking_it_closes_connections_everywhe
         ensure!(is_accepted(&mut miner).await?, "a good token");
         miners.push(miner);
     }
-    let id = tokens_of(two)?[0]["id"]
-        .as_str()
-        .context("no id")?
-        .to_owned();
+    let id = tokens_of(two)?[0]["id"].as_str().context("no id")?.to_owned();
     two.tell(&["token", "revoke"], &[MINERS[0], &id, "--reason", "lost"])?;
     for miner in &mut miners {
         let last = last_word(miner).await.to_string();
@@ -93,17 +90,13 @@ async fn a_token_holds_on_every_node_and_revoking_it_closes_connections_everywhe
 async fn a_token_and_a_session_are_shown_once_and_in_no_file_of_the_node() -> Result<()> {
     let mut pool = Pool::start(PoolOptions::default()).await?;
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
-    pool.start_node(&[("RAFTPOOL__LOG__FILTER", "trace")])
-        .await?;
+    pool.start_node(&[("RAFTPOOL__LOG__FILTER", "trace")]).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let node = &pool.node;
 
     let none = node.tell(&["token", "list"], &[])?;
     ensure!(none == "no address has tokens or requires one\n", "{none}");
-    let made = node.tell(
-        &["token", "create"],
-        &[MINERS[0], "--worker", "rig", "--days", "2"],
-    )?;
+    let made = node.tell(&["token", "create"], &[MINERS[0], "--worker", "rig", "--days", "2"])?;
     let secret = made.trim().to_owned();
     let told = node.tell(&["token", "require"], &[MINERS[0]])?;
     ensure!(!told.contains("no miner can mine"), "{told}");
@@ -111,13 +104,7 @@ async fn a_token_and_a_session_are_shown_once_and_in_no_file_of_the_node() -> Re
     holds(&told, "no miner can mine")?;
     let list = node.tell(&["token", "list"], &[MINERS[0]])?;
     let ending = &secret[secret.len() - 4..];
-    for word in [
-        "requires a token",
-        ending,
-        "worker rig",
-        "expires in 1 day 23 hours",
-        "otto",
-    ] {
+    for word in ["requires a token", ending, "worker rig", "expires in 1 day 23 hours", "otto"] {
         holds(&list, word)?;
     }
     ensure!(!list.contains(&secret), "{list}");
@@ -137,21 +124,12 @@ async fn a_token_and_a_session_are_shown_once_and_in_no_file_of_the_node() -> Re
 
     let owner = Owner::with_work(pool.stratum(), 5).await?;
     let session = owner.session(api).await?;
-    ensure!(
-        owner.status_of(api, &session).await? == 200,
-        "a good session"
-    );
+    ensure!(owner.status_of(api, &session).await? == 200, "a good session");
 
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
     let log = pool.node_log();
-    ensure!(
-        log.contains("TRACE"),
-        "the log is not as talkative as it should be"
-    );
-    ensure!(
-        log.contains("authorization rejected"),
-        "a refusal is not in the log"
-    );
+    ensure!(log.contains("TRACE"), "the log is not as talkative as it should be");
+    ensure!(log.contains("authorization rejected"), "a refusal is not in the log");
     for told in [secret.as_str(), "rpt_wrong", session.as_str()] {
         ensure!(!log.contains(told), "{told} is in the log");
     }
@@ -171,9 +149,7 @@ fn files_with(directory: &std::path::Path, bytes: &[u8]) -> Result<Vec<std::path
         if path.is_dir() {
             found.append(&mut files_with(&path, bytes)?);
         } else if path.is_file()
-            && std::fs::read(&path)?
-                .windows(bytes.len())
-                .any(|part| part == bytes)
+            && std::fs::read(&path)?.windows(bytes.len()).any(|part| part == bytes)
         {
             found.push(path);
         }

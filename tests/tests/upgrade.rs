@@ -56,11 +56,7 @@ impl Scene {
             habit: Habit::Wandering,
         };
         let load = Load::start(&pool, &options, 11);
-        let scene = Self {
-            release,
-            pool,
-            load,
-        };
+        let scene = Self { release, pool, load };
         scene.is_mined().await?;
         Ok(scene)
     }
@@ -74,10 +70,7 @@ impl Scene {
     /// The newest version of commands that each node says it knows, and the one that may be used.
     async fn versions(&self, through: &Member) -> Result<(Vec<Option<u64>>, Option<u64>)> {
         let asked = ["status"];
-        let output = self
-            .pool
-            .command_through(through, &asked, &["--output", "json"])
-            .await?;
+        let output = self.pool.command_through(through, &asked, &["--output", "json"]).await?;
         let status: Value = serde_json::from_slice(&output.stdout)?;
         let nodes = status["nodes"].as_array().context("nodes")?;
         let known = nodes.iter().map(|node| node["command_version"].as_u64());
@@ -135,9 +128,7 @@ impl Scene {
     async fn refusals_are_told(&self, pairs: &mut [Pair]) -> Result<()> {
         let network = &self.pool.network;
         // Nobody's job grows old meanwhile.
-        network
-            .control("auto_mine", json!({"every_ms": null}))
-            .await?;
+        network.control("auto_mine", json!({"every_ms": null})).await?;
         let top = network.state().await?["height"].as_f64();
         let top = top.context("no height")?;
         for pair in pairs {
@@ -166,16 +157,10 @@ impl Scene {
         let Self { pool, load, .. } = self;
         let told = load.stop_and_compare(&pool.members()).await?;
         ensure!(told.accepted > 100, "{told:?}");
-        pool.network
-            .control("auto_mine", json!({"every_ms": null}))
-            .await?;
+        pool.network.control("auto_mine", json!({"every_ms": null})).await?;
         pool.wait_same_books().await?;
         for member in pool.members() {
-            ensure!(
-                member.process.stop().await,
-                "node {} ended badly",
-                member.id
-            );
+            ensure!(member.process.stop().await, "node {} ended badly", member.id);
             member.process.verify_books()?;
         }
         Ok(())
@@ -239,11 +224,8 @@ impl Pair {
     fn leave(self, load: &Load) {
         let names = Self::names(self.node);
         for (miner, name) in [self.paid, self.unpaid].iter().zip(names) {
-            let tally = Tally {
-                accepted: miner.accepted,
-                refused: miner.refused.len() as u64,
-                unknown: 0,
-            };
+            let tally =
+                Tally { accepted: miner.accepted, refused: miner.refused.len() as u64, unknown: 0 };
             load.tallies.add(MINERS[0], &name, tally);
         }
     }
@@ -251,11 +233,7 @@ impl Pair {
 
 /// Puts a program in the place of a node's own while the node does not run.
 async fn run_with(pool: &ClusterPool, member: &Member, program: &Path) -> Result<()> {
-    ensure!(
-        member.process.stop().await,
-        "node {} ended badly",
-        member.id
-    );
+    ensure!(member.process.stop().await, "node {} ended badly", member.id);
     std::fs::copy(program, member.program())?;
     member.process.start(&[]).await?;
     pool.wait_healthy(HEALING_DEADLINE).await?;
@@ -425,14 +403,10 @@ async fn accounts_begin_only_when_the_upgrade_is_finalized() -> Result<()> {
         std::fs::write(&file, std::fs::read_to_string(&file)? + &sections)?;
         run_with(&pool, &member, &executable()?).await?;
         // What only a leader proposes must wait as well.
-        pool.insist(&["transfer"], &[&member.id.to_string()])
-            .await?;
+        pool.insist(&["transfer"], &[&member.id.to_string()]).await?;
         let mut visitor = Visitor::new(node.addresses().context("no API")?.api);
         let body = json!({"name": "miner", "password": PASSWORD});
-        visitor
-            .send("POST", "", body)
-            .await?
-            .is_refused("not_finalized")?;
+        visitor.send("POST", "", body).await?.is_refused("not_finalized")?;
         holds(&node.refusal(&["account", "create"], &["boss"])?, "finaliz")?;
         let refused = node.apply("payout_two_approvals = true").err();
         holds(&refused.context("it was applied")?.to_string(), "finaliz")?;
@@ -450,9 +424,7 @@ async fn accounts_begin_only_when_the_upgrade_is_finalized() -> Result<()> {
     for api in apis {
         visitor.at(api).get("").await?.expect(200)?;
     }
-    pool.member(1)?
-        .process
-        .tell(&["pool", "apply"], &["--yes"])?;
+    pool.member(1)?.process.tell(&["pool", "apply"], &["--yes"])?;
     pool.wait_healthy(HEALING_DEADLINE).await.map(drop)
 }
 

@@ -16,10 +16,7 @@ async fn the_commit_is_in_the_version_the_status_the_api_and_the_build_metric() 
     };
     let version = env!("CARGO_PKG_VERSION");
     let printed = tell(&["--version"])?;
-    ensure!(
-        printed == format!("raftpool {version} ({commit})\n"),
-        "{printed}"
-    );
+    ensure!(printed == format!("raftpool {version} ({commit})\n"), "{printed}");
 
     let pool = Pool::start(PoolOptions::default()).await?;
     let status = raftpool_tests::command::run(&[
@@ -27,10 +24,7 @@ async fn the_commit_is_in_the_version_the_status_the_api_and_the_build_metric() 
         "status".as_ref(),
         pool.config_file().as_os_str(),
     ])?;
-    holds(
-        &String::from_utf8(status.stdout)?,
-        &format!(" {version}+{commit} "),
-    )?;
+    holds(&String::from_utf8(status.stdout)?, &format!(" {version}+{commit} "))?;
     ensure!(pool.api("/api/v1/pool").await?["node"]["revision"] == commit);
     let metric = format!("raftpool_build_info{{revision=\"{commit}\",version=\"{version}\"}} 1");
     holds(&pool.node.metrics().await?, &metric)

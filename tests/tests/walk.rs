@@ -71,17 +71,12 @@ struct Walk {
 
 impl Walk {
     async fn begin(hosts: Hosts, home: &Path) -> Result<Self> {
-        let options = PoolOptions {
-            network_host: hosts.own_ip(),
-            ..PoolOptions::default()
-        };
+        let options = PoolOptions { network_host: hosts.own_ip(), ..PoolOptions::default() };
         for place in ["node-1", "node-2", "node-3", "workstation", "bin"] {
             std::fs::create_dir_all(home.join(place))?;
         }
         let network = SimulatedNetwork::start(home, &options).await?;
-        network
-            .control("auto_mine", json!({"every_ms": 1_000}))
-            .await?;
+        network.control("auto_mine", json!({"every_ms": 1_000})).await?;
         let names: String = (1..=u64::from(NODES))
             .map(|id| format!("{} node-{id}.pool.example\n", hosts.host(id).ip))
             .collect();
@@ -93,30 +88,16 @@ impl Walk {
             repository().join("ops/prometheus/raftpool.rules.yml"),
             home.join("workstation/raftpool.rules.yml"),
         )?;
-        Ok(Self {
-            hosts,
-            home: home.to_owned(),
-            network,
-            open: Vec::new(),
-        })
+        Ok(Self { hosts, home: home.to_owned(), network, open: Vec::new() })
     }
 
     /// The block as its reader types it on a node.
     fn as_typed(&self, script: &str, node: Option<u64>) -> String {
         let replaced = [
             ("NETWORK=mainnet", "NETWORK=devnet".to_owned()),
-            (
-                "xel:YOURADDRESS",
-                self.network.addresses.pool_address.clone(),
-            ),
-            (
-                "http://127.0.0.1:8080\n",
-                format!("{}\n", self.network.addresses.daemon),
-            ),
-            (
-                "http://127.0.0.1:8081\n",
-                format!("{}\n", self.network.addresses.wallet),
-            ),
+            ("xel:YOURADDRESS", self.network.addresses.pool_address.clone()),
+            ("http://127.0.0.1:8080\n", format!("{}\n", self.network.addresses.daemon)),
+            ("http://127.0.0.1:8081\n", format!("{}\n", self.network.addresses.wallet)),
             ("NODE=1", format!("NODE={}", node.unwrap_or(0))),
             ("192.0.2.1", self.hosts.host(1).ip.to_string()),
             ("192.0.2.2", self.hosts.host(2).ip.to_string()),
@@ -154,10 +135,7 @@ impl Walk {
         command
             .args(["sh", "-c", &entered])
             .arg(self.as_typed(script, node))
-            .env(
-                "PATH",
-                format!("{}:{programs}:{path}", self.home.join("bin").display()),
-            )
+            .env("PATH", format!("{}:{programs}:{path}", self.home.join("bin").display()))
             .env("WALK_HOMES", &self.home)
             .current_dir(self.home.join(place))
             .stdin(Stdio::null())

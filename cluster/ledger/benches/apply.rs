@@ -32,10 +32,7 @@ struct Ledger {
 }
 
 fn main() {
-    let mut ledger = Ledger {
-        state: MemoryState::default(),
-        index: 0,
-    };
+    let mut ledger = Ledger { state: MemoryState::default(), index: 0 };
     ledger.apply(&[command(change_settings(sample_settings()))]);
     let mut sequence = 0;
     // The window and every record are full before anything is measured.
@@ -48,20 +45,10 @@ fn main() {
     ledger.apply(&batches());
 
     let credits = rounds(|| ledger.apply(&batches()));
-    print_rate(
-        "batches of 100 shares, 1,000 miners",
-        &credits,
-        COMMANDS,
-        SHARES,
-    );
+    print_rate("batches of 100 shares, 1,000 miners", &credits, COMMANDS, SHARES);
     let old = vec![batch(0); COMMANDS as usize];
     let refusals = rounds(|| (0..REFUSALS_REPEATED).map(|_| ledger.apply(&old)).sum());
-    print_rate(
-        "the same, refused as too old",
-        &refusals,
-        COMMANDS * REFUSALS_REPEATED,
-        0,
-    );
+    print_rate("the same, refused as too old", &refusals, COMMANDS * REFUSALS_REPEATED, 0);
     let mut number = 0;
     let mut block_rounds = || {
         let commands: Vec<Command> = (0..20).flat_map(|_| block(&mut number)).collect();
@@ -77,10 +64,7 @@ const CROWD: u64 = 100_000;
 
 /// Each command of a block whose window holds a hundred thousand miners.
 fn crowd() {
-    let mut ledger = Ledger {
-        state: MemoryState::default(),
-        index: 0,
-    };
+    let mut ledger = Ledger { state: MemoryState::default(), index: 0 };
     ledger.apply(&[command(change_settings(sample_settings()))]);
     let share = |miner| sample_share(&format!("xel:{miner:059}"), 1_000, 1_000 * CROWD);
     for (batch, sequence) in (0..CROWD).step_by(10_000).zip(1..) {
@@ -122,10 +106,7 @@ fn batch(sequence: u64) -> Command {
         let address = format!("xel:{miner:059}");
         sample_share(&address, 1_000, NETWORK_DIFFICULTY)
     };
-    command(credit_shares(
-        sequence + 1,
-        (0..SHARES).map(share).collect(),
-    ))
+    command(credit_shares(sequence + 1, (0..SHARES).map(share).collect()))
 }
 
 fn block(number: &mut u64) -> [Command; 2] {
@@ -134,10 +115,7 @@ fn block(number: &mut u64) -> [Command; 2] {
     hash[..8].copy_from_slice(&number.to_be_bytes());
     let address = format!("xel:{:059}", *number % MINERS);
     let share = sample_share(&address, 1_000, NETWORK_DIFFICULTY);
-    [
-        command(record_block(hash, *number, share)),
-        command(settle_block(hash, 123_456_789, *number)),
-    ]
+    [command(record_block(hash, *number, share)), command(settle_block(hash, 123_456_789, *number))]
 }
 
 fn command(body: Body) -> Command {
@@ -152,10 +130,7 @@ impl Ledger {
             let mut overlay = Overlay::new(&self.state);
             for command in chunk {
                 self.index += 1;
-                let entry = EntryContext {
-                    index: self.index,
-                    term: 1,
-                };
+                let entry = EntryContext { index: self.index, term: 1 };
                 apply(&mut overlay, entry, command).expect("a sample command applies");
             }
             let changes = overlay.into_changes();
@@ -177,10 +152,7 @@ fn print_rate(what: &str, times: &[Duration], commands: u64, shares: u64) {
     let rate = |time: Duration| commands as f64 / time.as_secs_f64();
     let median = rate(times[times.len() / 2]);
     let (worst, best) = (rate(times[times.len() - 1]), rate(times[0]));
-    print!(
-        "{what}: {median:.0} commands/s (median of {}, {worst:.0} to {best:.0})",
-        times.len()
-    );
+    print!("{what}: {median:.0} commands/s (median of {}, {worst:.0} to {best:.0})", times.len());
     if shares > 0 {
         print!(", {:.0} shares/s", median * shares as f64);
     }

@@ -26,28 +26,19 @@ fn main() {
     let names = Vec::from_iter((0..1_000).map(|number| format!("rig-{number}")));
     let names = Vec::from_iter(names.iter().map(String::as_str));
     ledger.fill(&names);
-    median("log-in", |id| {
-        ledger.apply(log_in(id, CredentialKind::Session, &format!("again{id}")))
-    });
+    median("log-in", |id| ledger.apply(log_in(id, CredentialKind::Session, &format!("again{id}"))));
     let view = LedgerView::new(&ledger.state);
     let user = |id| {
         let found = view.authenticate(&credential_hash(&name(id)), 1);
-        found
-            .expect("memory is readable")
-            .expect("it has logged in")
-            .0
+        found.expect("memory is readable").expect("it has logged in").0
     };
     median("whose a session is", user);
-    median("1,000 workers with their groups", |id| {
-        view.user_workers(&user(id), "0", None, 1_000)
-    });
+    median("1,000 workers with their groups", |id| view.user_workers(&user(id), "0", None, 1_000));
     median("100 users by name", |id| view.users(&name(id), None, 100));
     let began = Instant::now();
     assert_eq!(verify(&ledger.state).expect("memory is readable"), []);
     println!("full scan: {:.1?}", began.elapsed());
-    median("placing 1,000 workers", |id| {
-        ledger.apply(place_workers(&name(id), 0, "0", &names))
-    });
+    median("placing 1,000 workers", |id| ledger.apply(place_workers(&name(id), 0, "0", &names)));
     median("deleting a user with them", |id| {
         ledger.apply(as_user(&name(id), Change::DeleteUser(true)))
     });
@@ -91,10 +82,7 @@ impl Ledger {
 
     fn apply(&mut self, body: Body) {
         self.index += 1;
-        let entry = EntryContext {
-            index: self.index,
-            term: 1,
-        };
+        let entry = EntryContext { index: self.index, term: 1 };
         let mut overlay = Overlay::new(&self.state);
         let outcome = apply(&mut overlay, entry, &compose("bench", 1, body));
         assert!(

@@ -153,10 +153,7 @@ impl Accounts {
             (Account::Rounding, held(self.rounding_atomic)),
             (Account::Donations, held(self.donations_atomic)),
             (Account::FeeBudget, held(self.fee_budget_atomic)),
-            (
-                Account::NetworkFeesPool,
-                held(self.network_fees_pool_atomic),
-            ),
+            (Account::NetworkFeesPool, held(self.network_fees_pool_atomic)),
             (Account::Incentives, held(self.incentives_atomic)),
             (Account::Bonus, held(self.bonus_atomic)),
             (Account::Debt, -held(self.debt_atomic)),

@@ -172,10 +172,7 @@ impl LedgerView<'_> {
         command: &Command,
         read: impl FnOnce(&LedgerView<'_>) -> ViewResult<T>,
     ) -> ViewResult<Result<T, Rejection>> {
-        let entry = EntryContext {
-            index: self.index()?.saturating_add(1),
-            term: 0,
-        };
+        let entry = EntryContext { index: self.index()?.saturating_add(1), term: 0 };
         let mut state = Overlay::new(self.state);
         match apply(&mut state, entry, command) {
             Ok(Outcome::Rejected(rejection)) => Ok(Err(rejection)),

@@ -57,13 +57,7 @@ mod tests {
 
     #[test]
     fn money_below_zero_is_a_broken_invariant() {
-        assert!(matches!(
-            take(1, 2, "x"),
-            Err(ApplyError::InvariantBroken { id: "L2", .. })
-        ));
-        assert!(matches!(
-            add(u64::MAX, 1, "x"),
-            Err(ApplyError::Overflow { what: "x" })
-        ));
+        assert!(matches!(take(1, 2, "x"), Err(ApplyError::InvariantBroken { id: "L2", .. })));
+        assert!(matches!(add(u64::MAX, 1, "x"), Err(ApplyError::Overflow { what: "x" })));
     }
 }

@@ -28,10 +28,7 @@ pub(crate) fn audit(books: &mut Draft<'_>, reason: &str, change: Row) -> Result<
     if has_security(books)? {
         audit.author_id = books.author_id;
         if let Some(mut first) = books.get(&key::audit(index))? {
-            first.more.push(row::Audit {
-                change: audit.change,
-                ..row::Audit::default()
-            });
+            first.more.push(row::Audit { change: audit.change, ..row::Audit::default() });
             audit = first;
         }
     }
@@ -288,43 +285,32 @@ fn read(change: Row) -> Result<Change> {
         Row::BrandingChanged(change) => Change::Branding(change),
         Row::Paused(true) => Change::Paused,
         Row::Paused(false) => Change::Resumed,
-        Row::TokenMade(made) => Change::TokenMade {
-            miner: made.miner,
-            label: made.label,
-        },
-        Row::TokenRevoked(revoked) => Change::TokenRevoked {
-            miner: revoked.miner,
-            label: revoked.label,
-        },
-        Row::TokenRequired(rule) => Change::TokenRequired {
-            miner: rule.miner,
-            is_required: rule.is_required,
-        },
+        Row::TokenMade(made) => Change::TokenMade { miner: made.miner, label: made.label },
+        Row::TokenRevoked(revoked) => {
+            Change::TokenRevoked { miner: revoked.miner, label: revoked.label }
+        }
+        Row::TokenRequired(rule) => {
+            Change::TokenRequired { miner: rule.miner, is_required: rule.is_required }
+        }
         Row::UserManaged(managed) => Change::UserManaged(managed),
-        Row::WorkerBanned(ban) => Change::WorkerBanned {
-            miner: ban.miner,
-            worker: ban.worker,
-            until_ms: ban.until_ms,
-        },
+        Row::WorkerBanned(ban) => {
+            Change::WorkerBanned { miner: ban.miner, worker: ban.worker, until_ms: ban.until_ms }
+        }
         Row::BroadBanImposed(ban) => Change::BroadBanImposed {
             target: BanTarget::read(&ban.miner, &ban.network)?,
             until_ms: ban.until_ms,
         },
-        Row::BroadBanLifted(lift) => Change::BroadBanLifted {
-            target: BanTarget::read(&lift.miner, &lift.network)?,
-        },
-        Row::BanLifted(lift) => Change::BanLifted {
-            miner: lift.miner,
-            worker: lift.worker,
-        },
+        Row::BroadBanLifted(lift) => {
+            Change::BroadBanLifted { target: BanTarget::read(&lift.miner, &lift.network)? }
+        }
+        Row::BanLifted(lift) => Change::BanLifted { miner: lift.miner, worker: lift.worker },
         Row::StrayAcknowledged(stray) => Change::StrayAcknowledged {
             hash: hash(&stray.hash)?,
             amount_atomic: stray.amount_atomic,
         },
-        Row::BlockConfirmed(block) => Change::BlockConfirmed {
-            hash: hash(&block.hash)?,
-            amount_atomic: block.amount_atomic,
-        },
+        Row::BlockConfirmed(block) => {
+            Change::BlockConfirmed { hash: hash(&block.hash)?, amount_atomic: block.amount_atomic }
+        }
         Row::FundsMoved(funds) => Change::FundsMoved(Box::new(funds)),
         Row::BalancesImported(summary) => Change::BalancesImported(summary),
         Row::PriceSet(change) => Change::PriceSet(change),
@@ -333,23 +319,17 @@ fn read(change: Row) -> Result<Change> {
             index: reversed.index,
             original: Box::new(reversed.original.unwrap_or_default()),
         },
-        Row::BlockAdopted(block) => Change::BlockAdopted {
-            hash: hash(&block.hash)?,
-            amount_atomic: block.amount_atomic,
-        },
-        Row::BlockDiscarded(block) => Change::BlockDiscarded {
-            hash: hash(&block)?,
-        },
+        Row::BlockAdopted(block) => {
+            Change::BlockAdopted { hash: hash(&block.hash)?, amount_atomic: block.amount_atomic }
+        }
+        Row::BlockDiscarded(block) => Change::BlockDiscarded { hash: hash(&block)? },
         Row::PayoutApproved(payout_id) => Change::PayoutApproved { payout_id },
         Row::PayoutRejected(payout_id) => Change::PayoutRejected { payout_id },
         Row::Gateway(row::GatewayAudit { action, summary }) => Change::Gateway { action, summary },
         Row::PayoutsReconciled(is_complete) => Change::PayoutsReconciled { is_complete },
         Row::PayoutAbandoned(payout_id) => Change::PayoutAbandoned { payout_id },
         Row::PayoutReleased(payout_id) => Change::PayoutReleased { payout_id },
-        Row::AddressHeld(hold) => Change::AddressHeld {
-            miner: hold.miner,
-            is_held: hold.is_held,
-        },
+        Row::AddressHeld(hold) => Change::AddressHeld { miner: hold.miner, is_held: hold.is_held },
         Row::PreferencesSet(preferences) => Change::PreferencesSet {
             scheme: preferences.scheme(),
             miner: preferences.miner,

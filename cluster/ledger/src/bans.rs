@@ -40,12 +40,7 @@ pub const BAN_MS_MAX: u64 = 366 * 86_400_000;
 const CLEANED_MAX: usize = 16;
 
 pub(crate) fn ban(books: &mut Draft<'_>, command: &BanWorker) -> Result<Outcome, Stop> {
-    let BanWorker {
-        miner,
-        worker,
-        reason,
-        until_ms,
-    } = command;
+    let BanWorker { miner, worker, reason, until_ms } = command;
     check_names(books, miner, worker)?;
     check_reason(reason)?;
     check_expiry(books, *until_ms)?;
@@ -72,11 +67,7 @@ pub(crate) fn ban(books: &mut Draft<'_>, command: &BanWorker) -> Result<Outcome,
 }
 
 pub(crate) fn lift(books: &mut Draft<'_>, command: &LiftBan) -> Result<Outcome, Stop> {
-    let LiftBan {
-        miner,
-        worker,
-        reason,
-    } = command;
+    let LiftBan { miner, worker, reason } = command;
     check_names(books, miner, worker)?;
     check_reason(reason)?;
     let present = books.get(&key::ban(miner, worker))?;
@@ -86,11 +77,7 @@ pub(crate) fn lift(books: &mut Draft<'_>, command: &LiftBan) -> Result<Outcome, 
     };
     remove(books, &present)?;
     note_change(books)?;
-    audit(
-        books,
-        reason,
-        row::audit::Change::BanLifted(command.clone()),
-    )?;
+    audit(books, reason, row::audit::Change::BanLifted(command.clone()))?;
     Ok(Outcome::Done)
 }
 
@@ -108,9 +95,7 @@ fn check_expiry(books: &Draft<'_>, until_ms: u64) -> Result<(), Rejection> {
 
 /// Counts one more ban, when there is a place for it.
 fn take_place(books: &mut Draft<'_>, miner: &str, worker: &str) -> Result<(), Stop> {
-    let is_known = books
-        .get(&key::worker(miner, worker))?
-        .is_some_and(|worker| worker.shares > 0);
+    let is_known = books.get(&key::worker(miner, worker))?.is_some_and(|worker| worker.shares > 0);
     let places = match is_known {
         true => BANS_MAX,
         false => BANS_MAX - BANS_OF_KNOWN_WORKERS,

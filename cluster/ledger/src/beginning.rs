@@ -84,17 +84,12 @@ fn begin_coin(books: &mut Draft<'_>, reason: &str) -> Result<(), Stop> {
 fn end_sessions(books: &mut Draft<'_>) -> Result<(), Stop> {
     let now_ms = books.time_ms;
     let mut changed = Vec::new();
-    each(
-        books.state(),
-        key::owners(),
-        Direction::Ascending,
-        |key, mut owner| {
-            if owners::close_all(&mut owner, now_ms) {
-                changed.push((text(key::text_after_kind(key))?, owner));
-            }
-            Ok(ControlFlow::Continue(()))
-        },
-    )?;
+    each(books.state(), key::owners(), Direction::Ascending, |key, mut owner| {
+        if owners::close_all(&mut owner, now_ms) {
+            changed.push((text(key::text_after_kind(key))?, owner));
+        }
+        Ok(ControlFlow::Continue(()))
+    })?;
     for (address, owner) in changed {
         books.put(key::owner(&address), &owner);
     }

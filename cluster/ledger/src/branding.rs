@@ -87,9 +87,7 @@ fn store(ledger: &mut Draft<'_>, key: Key<BrandingContent>, content: &[u8]) -> V
         ledger.delete(key);
         return Vec::new();
     }
-    let record = BrandingContent {
-        content: content.to_vec(),
-    };
+    let record = BrandingContent { content: content.to_vec() };
     ledger.put(key, &record);
     blake3::hash(content).as_bytes().to_vec()
 }

@@ -57,16 +57,11 @@ pub(crate) fn check_names(books: &Draft<'_>, miner: &str, worker: &str) -> Resul
 }
 
 pub(crate) fn check_hash(field: &'static str, bytes: &[u8]) -> Result<(), Rejection> {
-    hash(bytes)
-        .map(drop)
-        .map_err(|_| invalid(field, "must be 32 bytes long"))
+    hash(bytes).map(drop).map_err(|_| invalid(field, "must be 32 bytes long"))
 }
 
 pub(crate) fn invalid(field: &'static str, problem: impl Into<String>) -> Rejection {
-    Rejection::Invalid {
-        field,
-        problem: problem.into(),
-    }
+    Rejection::Invalid { field, problem: problem.into() }
 }
 
 /// Lower-case hexadecimal text, as explorers show hashes.

@@ -260,10 +260,8 @@ pub(crate) fn reason_mut(body: &mut Body) -> Option<&mut String> {
     }
 }
 
-const _: () = assert!(
-    NEWEST == COMMAND_VERSION,
-    "COMMAND_VERSION must be the newest version in the table"
-);
+const _: () =
+    assert!(NEWEST == COMMAND_VERSION, "COMMAND_VERSION must be the newest version in the table");
 
 const fn newest(versions: &[u32]) -> u32 {
     let (mut newest, mut place) = (0, 0);

@@ -86,9 +86,7 @@ pub(crate) fn forget_address(
         group.prefixes.retain(|prefix| prefix.miner != miner);
     }
     save(books, user.id, groups);
-    workers::change_all(books, user, miner, |choice| {
-        *choice = row::WorkerChoice::default()
-    })
+    workers::change_all(books, user, miner, |choice| *choice = row::WorkerChoice::default())
 }
 
 pub(crate) fn forget_user(books: &mut Draft<'_>, user: &User) -> Result<(), Stop> {
@@ -100,10 +98,7 @@ pub(crate) fn forget_user(books: &mut Draft<'_>, user: &User) -> Result<(), Stop
 }
 
 pub(crate) fn place_of(groups: &[Group], id: u64) -> Result<usize, UserRejection> {
-    groups
-        .iter()
-        .position(|group| group.id == id)
-        .ok_or(UserRejection::Unknown("group"))
+    groups.iter().position(|group| group.id == id).ok_or(UserRejection::Unknown("group"))
 }
 
 fn check_group(user: &User, groups: &[Group], group: &Group) -> Result<(), Stop> {

@@ -108,10 +108,7 @@ pub const INVARIANTS: &[Invariant] = &[
 ];
 
 pub(crate) fn broken(id: &'static str, detail: String) -> ApplyError {
-    debug_assert!(
-        INVARIANTS.iter().any(|invariant| invariant.id == id),
-        "{id} is not registered"
-    );
+    debug_assert!(INVARIANTS.iter().any(|invariant| invariant.id == id), "{id} is not registered");
     ApplyError::InvariantBroken { id, detail }
 }
 
@@ -120,10 +117,7 @@ pub(crate) fn check_order(head: &row::Head, entry: EntryContext) -> Result<(), A
     if entry.index > head.index {
         return Ok(());
     }
-    Err(broken(
-        "L3",
-        format!("entry {} follows entry {}", entry.index, head.index),
-    ))
+    Err(broken("L3", format!("entry {} follows entry {}", entry.index, head.index)))
 }
 
 /// L1, L2, L5 and L8 as far as totals tell, after a command is applied.
@@ -149,10 +143,7 @@ pub(crate) fn check_totals(state: &dyn StateRead, coin: &CoinParams) -> Result<(
     let window = load(state, &key::window())?.unwrap_or_default();
     if (window.first_entry == window.next_entry) != window.total_score.is_empty() {
         let (first, next) = (window.first_entry, window.next_entry);
-        return Err(broken(
-            "L8",
-            format!("entries {first} to {next} do not match the total"),
-        ));
+        return Err(broken("L8", format!("entries {first} to {next} do not match the total")));
     }
     Ok(())
 }
@@ -160,11 +151,7 @@ pub(crate) fn check_totals(state: &dyn StateRead, coin: &CoinParams) -> Result<(
 /// L5 for sales. A ledger that has never had one does not read their head.
 fn check_sales(state: &dyn StateRead, accounts: &row::Accounts) -> Result<(), ApplyError> {
     let open = match accounts.amounts.contains_key(&i32::from(Account::Selling)) {
-        true => {
-            load(state, &key::sales_head())?
-                .unwrap_or_default()
-                .open_atomic
-        }
+        true => load(state, &key::sales_head())?.unwrap_or_default().open_atomic,
         false => 0,
     };
     let [selling, sold, exchanged] =
@@ -200,20 +187,13 @@ pub(crate) fn unbalanced(
             _ => *amount < 0,
         };
         if is_wrong {
-            return Some((
-                "L2",
-                format!("account {account:?} ({number}) holds {amount}"),
-            ));
+            return Some(("L2", format!("account {account:?} ({number}) holds {amount}")));
         }
     }
     let came_in = [Account::Income, Account::Deposits, Account::Reconciled];
     let came_in: i128 = came_in.map(|outer| -amount(accounts, outer)).iter().sum();
-    (came_in > i128::from(coin.supply_max_atomic)).then(|| {
-        (
-            "L2",
-            format!("total inflow {came_in} exceeds the maximum supply"),
-        )
-    })
+    (came_in > i128::from(coin.supply_max_atomic))
+        .then(|| ("L2", format!("total inflow {came_in} exceeds the maximum supply")))
 }
 
 /// L7, after a miner is changed.
@@ -231,11 +211,7 @@ pub(crate) fn check_miner(address: &str, miner: &row::Miner) -> Result<(), Stop>
         return Ok(());
     }
     let earned = miner.earned_atomic;
-    Err(broken(
-        "L7",
-        format!("{address} earned {earned}, but its accounts hold {kept}"),
-    )
-    .into())
+    Err(broken("L7", format!("{address} earned {earned}, but its accounts hold {kept}")).into())
 }
 
 #[cfg(test)]

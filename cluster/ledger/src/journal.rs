@@ -144,13 +144,7 @@ impl Draft<'_> {
         let earned = open.miner.earned_atomic.checked_add_signed(earned);
         open.miner.earned_atomic = earned.ok_or(ApplyError::Overflow { what: "earnings" })?;
         let (entry, is_marking) = (self.journal.current, self.journal.is_marking);
-        moved::track_miner(
-            &mut open.miner,
-            (from, to),
-            amount_atomic,
-            entry,
-            is_marking,
-        );
+        moved::track_miner(&mut open.miner, (from, to), amount_atomic, entry, is_marking);
         Ok(())
     }
 
@@ -308,18 +302,15 @@ impl Journal {
 
 fn post(amounts: &mut BTreeMap<i32, i64>, account: Account, change: i64) -> Result<(), ApplyError> {
     let amount = amounts.entry(account.into()).or_default();
-    *amount = amount.checked_add(change).ok_or(ApplyError::Overflow {
-        what: "account balance",
-    })?;
+    *amount = amount.checked_add(change).ok_or(ApplyError::Overflow { what: "account balance" })?;
     Ok(())
 }
 
 fn merge(into: &mut BTreeMap<i32, i64>, from: &BTreeMap<i32, i64>) -> Result<(), ApplyError> {
     for (account, change) in from {
         let amount = into.entry(*account).or_default();
-        *amount = amount.checked_add(*change).ok_or(ApplyError::Overflow {
-            what: "account balance",
-        })?;
+        *amount =
+            amount.checked_add(*change).ok_or(ApplyError::Overflow { what: "account balance" })?;
     }
     into.retain(|_, amount| *amount != 0);
     Ok(())

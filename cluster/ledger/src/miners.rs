@@ -57,10 +57,7 @@ impl Draft<'_> {
         })?;
         let address = address.to_owned();
         self.put(key::miner_number(number), &row::MinerNumber { address });
-        Ok(row::Miner {
-            number,
-            ..row::Miner::default()
-        })
+        Ok(row::Miner { number, ..row::Miner::default() })
     }
 
     /// Raises a balance that is below `amount_atomic` to it; the miner owes the difference.
@@ -81,11 +78,7 @@ impl Draft<'_> {
             let kind = row::EntryKind::DebtRepaid;
             self.transfer_apart(kind, &mut open, Account::Debt, repaid_atomic)?;
         }
-        let OpenMiner {
-            address,
-            miner,
-            listed_before,
-        } = open;
+        let OpenMiner { address, miner, listed_before } = open;
         invariant::check_miner(&address, &miner)?;
         let listed = listing(&address, &miner);
         if listed_before != listed {

@@ -80,15 +80,11 @@ fn check(sample: &PublishNetworkSample, coin: &CoinParams) -> Result<(), Rejecti
     }
     let last = sample.first_topoheight.checked_add(sample.blocks - 1);
     if last != Some(sample.last_topoheight) || last == Some(u64::MAX) {
-        return Err(invalid(
-            "last_topoheight",
-            "must be first_topoheight + blocks - 1",
-        ));
+        return Err(invalid("last_topoheight", "must be first_topoheight + blocks - 1"));
     }
-    for (field, amount) in [
-        ("fees_atomic", sample.fees_atomic),
-        ("rewards_atomic", sample.rewards_atomic),
-    ] {
+    for (field, amount) in
+        [("fees_atomic", sample.fees_atomic), ("rewards_atomic", sample.rewards_atomic)]
+    {
         if amount > coin.supply_max_atomic {
             return Err(invalid(field, "must not exceed the maximum supply"));
         }
@@ -110,10 +106,7 @@ fn follows(
     fees: &row::NetworkFees,
     sample: &row::NetworkSample,
 ) -> Result<bool, Stop> {
-    let (given, expected) = (
-        sample.first_topoheight,
-        fees.last_topoheight.saturating_add(1),
-    );
+    let (given, expected) = (sample.first_topoheight, fees.last_topoheight.saturating_add(1));
     match given.checked_sub(expected) {
         Some(gap) if gap == sample.unreadable_blocks => Ok(true),
         Some(_) => Err(Rejection::NetworkSampleGap { given, expected }.into()),
@@ -121,11 +114,7 @@ fn follows(
             let known = books.get(&key::network_sample(given))?;
             let is_same = known.is_some_and(|known| {
                 let published_at_ms = sample.published_at_ms;
-                *sample
-                    == row::NetworkSample {
-                        published_at_ms,
-                        ..known
-                    }
+                *sample == row::NetworkSample { published_at_ms, ..known }
             });
             match is_same {
                 true => Ok(false),
@@ -168,10 +157,7 @@ pub(crate) fn summary(samples: &[row::NetworkSample]) -> row::NetworkFees {
     let counted = counted(samples);
     let blocks: u64 = counted.iter().copied().map(blocks_of).sum();
     // At most 1,440 samples, each below 2^63.
-    let fees: u128 = counted
-        .iter()
-        .map(|sample| u128::from(sample.fees_atomic))
-        .sum();
+    let fees: u128 = counted.iter().map(|sample| u128::from(sample.fees_atomic)).sum();
     row::NetworkFees {
         average_fees_atomic: average(fees, blocks),
         samples: samples.len() as u64,
@@ -188,8 +174,7 @@ pub(crate) fn counted(samples: &[row::NetworkSample]) -> Vec<&row::NetworkSample
         // The means compared without a division.
         let left = u128::from(one.fees_atomic) * u128::from(blocks_of(other));
         let right = u128::from(other.fees_atomic) * u128::from(blocks_of(one));
-        left.cmp(&right)
-            .then(one.first_topoheight.cmp(&other.first_topoheight))
+        left.cmp(&right).then(one.first_topoheight.cmp(&other.first_topoheight))
     });
     let left_out = sorted.len() / TRIMMED;
     sorted[left_out..sorted.len() - left_out].to_vec()

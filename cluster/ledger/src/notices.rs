@@ -67,9 +67,7 @@ fn mailbox_keys(user_id: u64, settings: &NoticeSettings) -> Vec<Key<Reference>> 
 }
 
 pub(crate) fn sealing_keys(settings: &NoticeSettings) -> Vec<u32> {
-    all_contacts(settings)
-        .filter_map(|contact| sealing_key(&contact.sealed))
-        .collect()
+    all_contacts(settings).filter_map(|contact| sealing_key(&contact.sealed)).collect()
 }
 
 pub(crate) fn forget_user(books: &mut Draft<'_>, user_id: u64) -> Result<(), Stop> {

@@ -30,19 +30,11 @@ use crate::version::{has_security, is_finalized};
 use crate::{ACCESS_VERSION, Outcome, UserRejection, commands, key};
 
 /// Every role, the least first.
-pub const ROLES: [Role; 5] = [
-    Role::None,
-    Role::Viewer,
-    Role::Support,
-    Role::Cashier,
-    Role::Owner,
-];
+pub const ROLES: [Role; 5] = [Role::None, Role::Viewer, Role::Support, Role::Cashier, Role::Owner];
 
 /// The role of this name, in any case of letters.
 pub fn role_of_name(name: &str) -> Option<Role> {
-    ROLES
-        .into_iter()
-        .find(|role| role_name(*role).eq_ignore_ascii_case(name.trim()))
+    ROLES.into_iter().find(|role| role_name(*role).eq_ignore_ascii_case(name.trim()))
 }
 
 /// A command as the panel gives it; its author must be the name of the session's user.
@@ -56,10 +48,7 @@ pub fn by_operator_seeing(session_hash: &[u8], seen: Settings, body: Body) -> Bo
 }
 
 fn wrap(session_hash: &[u8], seen_settings: Option<Box<Settings>>, body: Body) -> Body {
-    let command = Command {
-        body: Some(body),
-        ..Command::default()
-    };
+    let command = Command { body: Some(body), ..Command::default() };
     Body::ByOperator(Box::new(ByOperator {
         session_hash: session_hash.to_vec(),
         command: Some(Box::new(command)),
@@ -72,10 +61,7 @@ pub(crate) fn act(
     settings: &Settings,
     command: &ByOperator,
 ) -> Result<Outcome, Stop> {
-    let body = command
-        .command
-        .as_ref()
-        .and_then(|inner| inner.body.as_ref());
+    let body = command.command.as_ref().and_then(|inner| inner.body.as_ref());
     let body = body.ok_or_else(|| invalid("command", "is missing"))?;
     let (operator, session) = credentials::bearer(books, &command.session_hash)?;
     if session.kind() != CredentialKind::PanelSession {
@@ -104,28 +90,13 @@ pub(crate) fn act(
         return Err(rejection.into());
     }
     books.author_id = operator.id;
-    require(
-        books.author == operator.name,
-        "author",
-        "must be the name of the session's account",
-    )?;
+    require(books.author == operator.name, "author", "must be the name of the session's account")?;
     check_reason(commands::reason(body).map_or("", String::as_str))?;
-    let is_as_seen = command
-        .seen_settings
-        .as_deref()
-        .is_none_or(|seen| seen == settings);
-    require(
-        is_as_seen,
-        "settings",
-        "were changed by someone else: reload them and try again",
-    )?;
+    let is_as_seen = command.seen_settings.as_deref().is_none_or(|seen| seen == settings);
+    require(is_as_seen, "settings", "were changed by someone else: reload them and try again")?;
     store::save(books, &operator)?;
     if let Body::BanWorker(ban) = body {
-        audit(
-            books,
-            &ban.reason,
-            row::audit::Change::WorkerBanned(ban.clone()),
-        )?;
+        audit(books, &ban.reason, row::audit::Change::WorkerBanned(ban.clone()))?;
     }
     let coin = commands::coin_for(body, books.coin.id);
     let is_marking = has_access_rules && requires_two_approvals(settings) && !is_cancellation(body);
@@ -170,11 +141,8 @@ impl LedgerView<'_> {
 }
 
 fn check_role(books: &Draft<'_>, operator: &User, body: &Body) -> Result<(), Stop> {
-    let at_least = |role| {
-        (operator.role() >= role)
-            .then_some(())
-            .ok_or(UserRejection::RoleNeeded(role))
-    };
+    let at_least =
+        |role| (operator.role() >= role).then_some(()).ok_or(UserRejection::RoleNeeded(role));
     at_least(role_needed(body).ok_or(UserRejection::SocketOnly)?)?;
     if let Body::ManageUser(command) = body {
         if command.user_id == operator.id {

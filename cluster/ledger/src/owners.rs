@@ -102,11 +102,7 @@ pub(crate) fn open(books: &mut Draft<'_>, command: &OpenOwnerSession) -> Result<
 fn check_places(owner: &row::Owner, counts_open: bool) -> Result<(), Rejection> {
     let (kept, open) = (
         owner.sessions.len() as u64,
-        owner
-            .sessions
-            .iter()
-            .filter(|known| !known.is_closed)
-            .count() as u64,
+        owner.sessions.iter().filter(|known| !known.is_closed).count() as u64,
     );
     let full = |sessions_max| Err(Rejection::TooManyOwnerSessions { sessions_max });
     match counts_open {
@@ -155,10 +151,7 @@ pub(crate) fn use_challenge(
         expires_at_ms: ledger.time_ms.saturating_add(SESSION_TIME_MAX_MS),
     };
     open(ledger, &opening)?;
-    let closing = CloseOwnerSession {
-        miner,
-        session_hash,
-    };
+    let closing = CloseOwnerSession { miner, session_hash };
     close(ledger, &closing).map(drop)
 }
 
@@ -174,11 +167,7 @@ pub(crate) fn change(
     users::terms_changes::record(books, command)?;
     set_preferences(books, settings, command)?;
     if let Some(is_required) = command.is_token_required {
-        let rule = RequireToken {
-            miner: miner.clone(),
-            is_required,
-            reason: REASON.into(),
-        };
+        let rule = RequireToken { miner: miner.clone(), is_required, reason: REASON.into() };
         tokens::require(books, &rule)?;
     }
     if let Some(label) = &command.label {
@@ -188,10 +177,7 @@ pub(crate) fn change(
         if token.miner != *miner {
             return Err(invalid("token", "must belong to the same address").into());
         }
-        let token = MakeToken {
-            reason: REASON.into(),
-            ..(**token).clone()
-        };
+        let token = MakeToken { reason: REASON.into(), ..(**token).clone() };
         tokens::make(books, &token)?;
     }
     if !command.referral_code.is_empty() {
@@ -199,11 +185,7 @@ pub(crate) fn change(
     }
     if !command.revoked_token_id.is_empty() {
         let token_id = command.revoked_token_id.clone();
-        let revoke = RevokeToken {
-            miner: miner.clone(),
-            token_id,
-            reason: REASON.into(),
-        };
+        let revoke = RevokeToken { miner: miner.clone(), token_id, reason: REASON.into() };
         tokens::revoke(books, &revoke)?;
     }
     if policy::changes_other_terms(command)
@@ -317,12 +299,7 @@ fn set_label(books: &mut Draft<'_>, miner: &str, label: &WorkerLabel) -> Result<
     let label_key = key::label(miner, worker);
     match label.is_empty() {
         true => books.delete(label_key),
-        false => books.put(
-            label_key,
-            &row::OwnLabel {
-                label: label.clone(),
-            },
-        ),
+        false => books.put(label_key, &row::OwnLabel { label: label.clone() }),
     }
     Ok(())
 }

@@ -70,9 +70,7 @@ impl LedgerView<'_> {
     /// sources then contradict the last accepted one.
     pub fn current_price(&self, now_ms: u64) -> ViewResult<Option<Price>> {
         let now_ms = now_ms.max(self.time_ms()?);
-        let Prices {
-            feed, held, manual, ..
-        } = self.prices()?;
+        let Prices { feed, held, manual, .. } = self.prices()?;
         let mut candidates = manual.into_iter().chain(feed.filter(|_| held.is_none()));
         Ok(candidates.find(|price| now_ms < price.expires_at_ms))
     }
@@ -81,9 +79,7 @@ impl LedgerView<'_> {
     /// valid, and otherwise the latest of any origin. It is in another currency only if none is in this
     /// one.
     pub fn reference_price(&self, currency: &str, now_ms: u64) -> ViewResult<Option<Price>> {
-        let Prices {
-            feed, held, manual, ..
-        } = self.prices()?;
+        let Prices { feed, held, manual, .. } = self.prices()?;
         let feed = held.or(feed).map(|it| (now_ms < it.expires_at_ms, it));
         let all = feed.into_iter().chain(manual.map(|it| (false, it)));
         let best =
@@ -221,16 +217,10 @@ fn checked(command: &SetPrice, ledger_time_ms: u64) -> Result<Price, Rejection> 
         return Err(invalid("price", "must be specified"));
     };
     if !is_currency(&price.currency) {
-        return Err(invalid(
-            "currency",
-            "must be a three-letter code, such as USD",
-        ));
+        return Err(invalid("currency", "must be a three-letter code, such as USD"));
     }
     if !(1..=PRICE_NANO_MAX).contains(&price.price_nano) {
-        return Err(invalid(
-            "price",
-            "must be between 0.000000001 and 1000000000",
-        ));
+        return Err(invalid("price", "must be between 0.000000001 and 1000000000"));
     }
     if price.set_at_ms > ledger_time_ms {
         return Err(invalid("set_at_ms", "must not be in the future"));

@@ -70,12 +70,7 @@ impl Quota {
         }
         let Self { what, max, .. } = self;
         let until_ms = next_day_ms(books.time_ms);
-        Err(UserRejection::TooOften {
-            what,
-            max,
-            until_ms,
-        }
-        .into())
+        Err(UserRejection::TooOften { what, max, until_ms }.into())
     }
 
     /// How many were counted today.

@@ -15,10 +15,8 @@ pub trait Record: Message + Default {}
 impl<R: Message + Default> Record for R {}
 
 pub(crate) fn decode<R: Record>(bytes: &[u8]) -> Result<R, StateError> {
-    R::decode(bytes).map_err(|source| StateError::Decode {
-        record: type_name::<R>(),
-        source: source.into(),
-    })
+    R::decode(bytes)
+        .map_err(|source| StateError::Decode { record: type_name::<R>(), source: source.into() })
 }
 
 /// The record under a key.
@@ -103,11 +101,7 @@ pub(crate) fn page<R: Record, T>(
     }
     each(state, range, direction, |key, record| {
         page.push(read(key, record)?);
-        Ok(if page.len() < limit {
-            ControlFlow::Continue(())
-        } else {
-            ControlFlow::Break(())
-        })
+        Ok(if page.len() < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
     })?;
     Ok(page)
 }
@@ -116,20 +110,13 @@ pub(crate) fn page<R: Record, T>(
 pub(crate) fn wide(bytes: &[u8]) -> Result<u128, StateError> {
     match bytes {
         [] => Ok(0),
-        bytes => bytes
-            .try_into()
-            .map(u128::from_be_bytes)
-            .map_err(|_| damaged("128-bit number")),
+        bytes => bytes.try_into().map(u128::from_be_bytes).map_err(|_| damaged("128-bit number")),
     }
 }
 
 /// A 128-bit number for a record.
 pub(crate) fn wide_bytes(number: u128) -> Vec<u8> {
-    if number == 0 {
-        Vec::new()
-    } else {
-        number.to_be_bytes().to_vec()
-    }
+    if number == 0 { Vec::new() } else { number.to_be_bytes().to_vec() }
 }
 
 /// A hash out of a record.
@@ -141,17 +128,11 @@ pub(crate) fn hash(bytes: &[u8]) -> Result<[u8; 32], StateError> {
 pub(crate) fn text(bytes: &[u8]) -> Result<String, StateError> {
     match std::str::from_utf8(bytes) {
         Ok(text) => Ok(text.to_owned()),
-        Err(source) => Err(StateError::Decode {
-            record: "name",
-            source: source.into(),
-        }),
+        Err(source) => Err(StateError::Decode { record: "name", source: source.into() }),
     }
 }
 
 /// A record or key that this program cannot have written.
 pub(crate) fn damaged(record: &'static str) -> StateError {
-    StateError::Decode {
-        record,
-        source: "unexpected record format".into(),
-    }
+    StateError::Decode { record, source: "unexpected record format".into() }
 }

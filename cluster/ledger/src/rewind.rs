@@ -36,11 +36,7 @@ pub(crate) fn rewind(books: &mut Draft<'_>, command: &RewindTime) -> Result<Outc
         now.cap(&mut version.time_ms);
     })?;
     books.put(key::rewound(), &row::Reference { number: now.0 });
-    audit(
-        books,
-        &command.reason,
-        row::audit::Change::TimeRewound(by_ms),
-    )?;
+    audit(books, &command.reason, row::audit::Change::TimeRewound(by_ms))?;
     Ok(Outcome::Done)
 }
 

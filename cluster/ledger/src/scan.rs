@@ -78,10 +78,7 @@ impl Scan<'_> {
     }
 
     pub(crate) fn report(&mut self, id: &'static str, detail: String) {
-        debug_assert!(
-            INVARIANTS.iter().any(|each| each.id == id),
-            "{id} is not registered"
-        );
+        debug_assert!(INVARIANTS.iter().any(|each| each.id == id), "{id} is not registered");
         self.violations.push(Violation { id, detail });
     }
 

@@ -57,11 +57,7 @@ pub(crate) fn book(
     }
     let span = running.span.get_or_insert_default();
     span.shares = add(span.shares, work.shares, "shares in an interval")?;
-    span.work = wide_bytes(add_wide(
-        wide(&span.work)?,
-        work.work,
-        "work in an interval",
-    )?);
+    span.work = wide_bytes(add_wide(wide(&span.work)?, work.work, "work in an interval")?);
     count(&mut span.rejects, rejects);
     Ok(())
 }

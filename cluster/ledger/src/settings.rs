@@ -36,11 +36,7 @@ pub(crate) fn change(books: &mut Draft<'_>, command: &ChangeSettings) -> Result<
     }
     if let Some(present) = present {
         check_fixed("network", &present.network, &settings.network)?;
-        check_fixed(
-            "pool_address",
-            &present.pool_address,
-            &settings.pool_address,
-        )?;
+        check_fixed("pool_address", &present.pool_address, &settings.pool_address)?;
     } else if books.coin.id.is_default() && has_security(books)? {
         let number = books.view().finalized_version()?.version.into();
         books.put(key::created_with(), &row::Reference { number });
@@ -48,11 +44,7 @@ pub(crate) fn change(books: &mut Draft<'_>, command: &ChangeSettings) -> Result<
     incentives::bonus::announce(books, settings)?;
     sales::settings::announce(books, settings)?;
     books.put(key::settings(), settings);
-    audit(
-        books,
-        &command.reason,
-        row::audit::Change::Settings(settings.clone()),
-    )?;
+    audit(books, &command.reason, row::audit::Change::Settings(settings.clone()))?;
     Ok(Outcome::Done)
 }
 
@@ -62,10 +54,7 @@ pub(crate) fn change(books: &mut Draft<'_>, command: &ChangeSettings) -> Result<
 /// Names the first field that is out of bounds, and the bounds.
 pub fn check_settings(settings: &Settings, coin: &CoinParams) -> Result<(), Rejection> {
     if !NETWORKS.contains(&settings.network.as_str()) {
-        return Err(invalid(
-            "network",
-            "must be mainnet, testnet, stagenet or devnet",
-        ));
+        return Err(invalid("network", "must be mainnet, testnet, stagenet or devnet"));
     }
     check_short_address("pool_address", &settings.pool_address)?;
     for (field, part_bps) in [
@@ -81,25 +70,16 @@ pub fn check_settings(settings: &Settings, coin: &CoinParams) -> Result<(), Reje
     }
     check_reserve(settings, coin)?;
     if !(1..=WINDOW_MILLI_MAX).contains(&settings.pplns_window_milli) {
-        return Err(invalid(
-            "pplns_window_milli",
-            "must be 1 to 100000 (2000 equals two blocks)",
-        ));
+        return Err(invalid("pplns_window_milli", "must be 1 to 100000 (2000 equals two blocks)"));
     }
     match Scheme::try_from(settings.default_scheme) {
         Ok(Scheme::Pplns | Scheme::Solo | Scheme::Pps | Scheme::Fpps) => {}
         _ => {
-            return Err(invalid(
-                "default_scheme",
-                "must be pplns, solo, pps or fpps",
-            ));
+            return Err(invalid("default_scheme", "must be pplns, solo, pps or fpps"));
         }
     }
     if !is_offered(settings, settings.default_scheme()) {
-        return Err(invalid(
-            "default_scheme",
-            "must be one of the offered schemes",
-        ));
+        return Err(invalid("default_scheme", "must be one of the offered schemes"));
     }
     if settings.payout_threshold_atomic == 0 {
         return Err(invalid("payout_threshold_atomic", "must be above 0"));
@@ -142,10 +122,7 @@ fn check_pool_wide(settings: &Settings, coin: &CoinParams) -> Result<(), Rejecti
 }
 
 fn check_payout_rules(settings: &Settings, coin: &CoinParams) -> Result<(), Rejection> {
-    let (limit, threshold) = (
-        settings.payout_daily_limit_atomic,
-        settings.payout_threshold_atomic,
-    );
+    let (limit, threshold) = (settings.payout_daily_limit_atomic, settings.payout_threshold_atomic);
     if limit > 0 && limit < threshold {
         let problem = format!(
             "must be 0 (no limit) or at least the payout threshold of {}: a lower limit would \
@@ -174,10 +151,7 @@ fn check_reserve(settings: &Settings, coin: &CoinParams) -> Result<(), Rejection
         ));
     }
     if settings.reserve_floor_atomic > coin.supply_max_atomic {
-        return Err(invalid(
-            "reserve_floor_atomic",
-            "must not exceed the maximum supply",
-        ));
+        return Err(invalid("reserve_floor_atomic", "must not exceed the maximum supply"));
     }
     Ok(())
 }
@@ -201,9 +175,7 @@ pub fn offer(settings: &mut Settings, schemes: &[Scheme]) {
 
 /// What miners may choose for new work, in the order of [`SCHEMES`].
 pub fn offered(settings: &Settings) -> impl Iterator<Item = Scheme> + '_ {
-    SCHEMES
-        .into_iter()
-        .filter(|scheme| is_offered(settings, *scheme))
+    SCHEMES.into_iter().filter(|scheme| is_offered(settings, *scheme))
 }
 
 /// Whether miners may choose `scheme` for new work.
@@ -231,9 +203,5 @@ fn check_fixed(field: &'static str, current: &str, given: &str) -> Result<(), Re
     if current == given {
         return Ok(());
     }
-    Err(Rejection::Fixed {
-        field,
-        current: current.to_owned(),
-        given: given.to_owned(),
-    })
+    Err(Rejection::Fixed { field, current: current.to_owned(), given: given.to_owned() })
 }

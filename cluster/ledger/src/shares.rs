@@ -103,25 +103,13 @@ pub(crate) fn book(
     let mut parts: BTreeMap<&str, MinerPart<'_>> = BTreeMap::new();
     let mut pool = Work::default();
     let mut round_score = 0;
-    for Booked {
-        work,
-        scheme,
-        payment,
-        fee,
-    } in accepted
-    {
+    for Booked { work, scheme, payment, fee } in accepted {
         let part = parts.entry(work.miner).or_insert_with(|| {
             order.push(work.miner);
-            MinerPart {
-                referral_code: work.referral_code,
-                ..MinerPart::default()
-            }
+            MinerPart { referral_code: work.referral_code, ..MinerPart::default() }
         });
         part.sum.add(work.difficulty);
-        part.workers
-            .entry(work.worker)
-            .or_default()
-            .add(work.difficulty);
+        part.workers.entry(work.worker).or_default().add(work.difficulty);
         match scheme {
             Scheme::Pplns => part.window_score += work.score,
             Scheme::Pps | Scheme::Fpps => {
@@ -208,11 +196,7 @@ fn pay(
     if paid.fee > 0 {
         let fraction = &mut open.miner.open_fees.get_or_insert_default().fraction;
         let amount_atomic = whole_units(paid.fee, fraction)?;
-        let fee = Fee {
-            amount_atomic,
-            kept_atomic: amount_atomic,
-            account: Account::Reserve,
-        };
+        let fee = Fee { amount_atomic, kept_atomic: amount_atomic, account: Account::Reserve };
         let set_aside_atomic = fees::note(books, open, &fee, set_aside_bps)?;
         books.transfer(Account::Reserve, Account::Incentives, set_aside_atomic)?;
     }
@@ -224,7 +208,5 @@ fn whole_units(amount: u128, fraction: &mut u64) -> Result<u64, ApplyError> {
     let sum = amount + u128::from(*fraction);
     // The lower half.
     *fraction = (sum & u128::from(u64::MAX)) as u64;
-    u64::try_from(sum >> 64).map_err(|_| ApplyError::Overflow {
-        what: "batch payment",
-    })
+    u64::try_from(sum >> 64).map_err(|_| ApplyError::Overflow { what: "batch payment" })
 }

@@ -93,10 +93,7 @@ pub struct Overlay<'a> {
 impl<'a> Overlay<'a> {
     /// An overlay without changes.
     pub fn new(base: &'a dyn StateRead) -> Self {
-        Self {
-            base,
-            changes: BTreeMap::new(),
-        }
+        Self { base, changes: BTreeMap::new() }
     }
 
     /// Sets `key` to `value`.
@@ -147,10 +144,9 @@ impl StateRead for Overlay<'_> {
         if start >= end {
             return Ok(());
         }
-        let range = self.changes.range::<[u8], _>((
-            std::ops::Bound::Included(start),
-            std::ops::Bound::Excluded(end),
-        ));
+        let range = self
+            .changes
+            .range::<[u8], _>((std::ops::Bound::Included(start), std::ops::Bound::Excluded(end)));
         let mut changes: Box<dyn Iterator<Item = Change<'_>>> = match direction {
             Direction::Ascending => Box::new(range),
             Direction::Descending => Box::new(range.rev()),
@@ -239,10 +235,9 @@ impl StateRead for MemoryState {
         if start >= end {
             return Ok(());
         }
-        let mut range = self.pairs.range::<[u8], _>((
-            std::ops::Bound::Included(start),
-            std::ops::Bound::Excluded(end),
-        ));
+        let mut range = self
+            .pairs
+            .range::<[u8], _>((std::ops::Bound::Included(start), std::ops::Bound::Excluded(end)));
         loop {
             let pair = match direction {
                 Direction::Ascending => range.next(),

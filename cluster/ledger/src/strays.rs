@@ -77,26 +77,17 @@ fn make_room(books: &mut Draft<'_>) -> Result<(), Stop> {
         return Ok(());
     }
     let mut oldest: Option<row::StrayBlock> = None;
-    each(
-        books.state(),
-        key::stray_blocks(),
-        Direction::Ascending,
-        |_, stray| {
-            let is_older = oldest
-                .as_ref()
-                .is_none_or(|oldest| stray.reported_index < oldest.reported_index);
-            if stray.acknowledgement.is_some() && is_older {
-                oldest = Some(stray);
-            }
-            Ok(ControlFlow::Continue(()))
-        },
-    )?;
+    each(books.state(), key::stray_blocks(), Direction::Ascending, |_, stray| {
+        let is_older =
+            oldest.as_ref().is_none_or(|oldest| stray.reported_index < oldest.reported_index);
+        if stray.acknowledgement.is_some() && is_older {
+            oldest = Some(stray);
+        }
+        Ok(ControlFlow::Continue(()))
+    })?;
     match oldest {
         Some(stray) => remove(books, &stray),
-        None => Err(Rejection::StrayBlocksFull {
-            places: STRAY_BLOCKS_MAX,
-        }
-        .into()),
+        None => Err(Rejection::StrayBlocksFull { places: STRAY_BLOCKS_MAX }.into()),
     }
 }
 
@@ -123,10 +114,8 @@ pub(crate) fn acknowledge(
         head.unacknowledged = take(head.unacknowledged, 1, "number of stray blocks")?;
         Ok(())
     })?;
-    let acknowledged = row::StrayAcknowledged {
-        hash: stray.hash,
-        amount_atomic: stray.amount_atomic,
-    };
+    let acknowledged =
+        row::StrayAcknowledged { hash: stray.hash, amount_atomic: stray.amount_atomic };
     let change = row::audit::Change::StrayAcknowledged(acknowledged);
     audit(books, &command.reason, change)?;
     Ok(Outcome::Done)

@@ -34,10 +34,7 @@ pub(crate) fn prefer(
     let threshold_atomic = command.payout_threshold_atomic;
     let before = books.get_or_default(&key::preferences(miner))?;
     if before.payout_threshold_atomic != threshold_atomic {
-        announce(
-            books,
-            about(NoticeKind::ThresholdChanged, miner, threshold_atomic),
-        )?;
+        announce(books, about(NoticeKind::ThresholdChanged, miner, threshold_atomic))?;
     }
     store_preferences(books, miner, threshold_atomic, command.scheme())?;
     let change = row::audit::Change::PreferencesSet(command.clone());
@@ -216,18 +213,12 @@ mod tests {
             apply(state, entry, &compose("test", 1, body)).unwrap()
         };
         run(&mut state, change_settings(sample_settings()));
-        run(
-            &mut state,
-            credit_shares(1, vec![sample_share("a", 1, 100)]),
-        );
+        run(&mut state, credit_shares(1, vec![sample_share("a", 1, 100)]));
         assert_eq!(preferred(&state), None);
         let outcome = run(&mut state, prefer(Scheme::Solo));
         assert_eq!(outcome, Outcome::Done);
         assert_eq!(preferred(&state), Some(Scheme::Solo));
-        let without = Settings {
-            solo_offered: false,
-            ..sample_settings()
-        };
+        let without = Settings { solo_offered: false, ..sample_settings() };
         run(&mut state, change_settings(without));
         assert_eq!(preferred(&state), None);
         let refused = Outcome::Rejected(Rejection::SchemeNotOffered("solo"));

@@ -83,14 +83,8 @@ impl MemoryCluster {
 
     /// A cluster that goes on with a state, as after a restart.
     pub fn with_state(state: MemoryState) -> Self {
-        let index = crate::view::LedgerView::new(&state)
-            .index()
-            .unwrap_or_default();
-        let leadership = Leadership {
-            node_id: 1,
-            term: 1,
-            leader_id: Some(1),
-        };
+        let index = crate::view::LedgerView::new(&state).index().unwrap_or_default();
+        let leadership = Leadership { node_id: 1, term: 1, leader_id: Some(1) };
         let inner = Inner {
             state,
             index,
@@ -102,10 +96,7 @@ impl MemoryCluster {
             credited: Vec::new(),
             stopped: None,
         };
-        Self {
-            inner: Mutex::new(inner),
-            watchers: Arc::new(Watchers::new(index, leadership)),
-        }
+        Self { inner: Mutex::new(inner), watchers: Arc::new(Watchers::new(index, leadership)) }
     }
 
     /// Makes the next `count` proposals fail.
@@ -192,10 +183,7 @@ impl MemoryCluster {
 
 impl Inner {
     fn commit(&mut self, command: &Command) -> Result<Committed, ProposeError> {
-        let entry = EntryContext {
-            index: self.index + 1,
-            term: self.leadership.term,
-        };
+        let entry = EntryContext { index: self.index + 1, term: self.leadership.term };
         let mut overlay = Overlay::new(&self.state);
         let outcome = apply(&mut overlay, entry, command).map_err(|error| {
             let reason = error.to_string();
@@ -214,9 +202,7 @@ impl Inner {
 
     /// What a node says of a batch that it has applied before.
     fn first_outcome(&mut self, command: &Command, outcome: Outcome) -> Outcome {
-        let Some(Body::CreditShares(CreditShares {
-            batch: Some(batch), ..
-        })) = &command.body
+        let Some(Body::CreditShares(CreditShares { batch: Some(batch), .. })) = &command.body
         else {
             return outcome;
         };

@@ -44,12 +44,7 @@ const HIDDEN: [(char, char); 19] = [
 ];
 
 /// Units of a duration with their length in seconds, the largest first.
-const UNITS: [(u64, &str); 4] = [
-    (86_400, "day"),
-    (3_600, "hour"),
-    (60, "minute"),
-    (1, "second"),
-];
+const UNITS: [(u64, &str); 4] = [(86_400, "day"), (3_600, "hour"), (60, "minute"), (1, "second")];
 
 /// Whether nobody sees a character, or it changes how others are seen.
 pub fn is_hidden(character: char) -> bool {
@@ -115,8 +110,7 @@ pub fn duration(duration_ms: u64) -> String {
 /// files that were joined without one.
 pub fn tidy_pem(pem: &[u8]) -> Vec<u8> {
     let text = String::from_utf8_lossy(pem).replace('\u{feff}', "");
-    text.replace("----------BEGIN ", "-----\n-----BEGIN ")
-        .into()
+    text.replace("----------BEGIN ", "-----\n-----BEGIN ").into()
 }
 
 #[cfg(test)]
@@ -139,14 +133,8 @@ mod tests {
 
     #[test]
     fn what_nobody_sees_or_turns_text_around_is_not_plain() {
-        for plain in [
-            "",
-            "Cellar, left",
-            "Wärmepumpe №2",
-            "地下室",
-            "مزرعة",
-            "rig 🦊",
-        ] {
+        for plain in ["", "Cellar, left", "Wärmepumpe №2", "地下室", "مزرعة", "rig 🦊"]
+        {
             assert!(is_plain(plain), "{plain}");
             assert_eq!(shown(plain), plain);
         }

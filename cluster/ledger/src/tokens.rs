@@ -57,11 +57,8 @@ pub(crate) fn make(books: &mut Draft<'_>, command: &MakeToken) -> Result<Outcome
         return if known.hash == command.token_hash {
             Ok(Outcome::Done)
         } else {
-            Err(invalid(
-                "token_hash",
-                "has the same ID as an existing token: create a new token",
-            )
-            .into())
+            Err(invalid("token_hash", "has the same ID as an existing token: create a new token")
+                .into())
         };
     }
     change_rule(books, &command.miner, |rule| {
@@ -139,11 +136,7 @@ pub(crate) fn revoke(books: &mut Draft<'_>, command: &RevokeToken) -> Result<Out
         token_id: command.token_id.clone(),
         label: token.label,
     };
-    audit(
-        books,
-        &command.reason,
-        row::audit::Change::TokenRevoked(revoked),
-    )?;
+    audit(books, &command.reason, row::audit::Change::TokenRevoked(revoked))?;
     Ok(Outcome::Done)
 }
 
@@ -153,15 +146,9 @@ pub(crate) fn require(books: &mut Draft<'_>, command: &RequireToken) -> Result<O
         rule.is_required = command.is_required;
         Ok(())
     })?;
-    let required = row::TokenRequired {
-        miner: command.miner.clone(),
-        is_required: command.is_required,
-    };
-    audit(
-        books,
-        &command.reason,
-        row::audit::Change::TokenRequired(required),
-    )?;
+    let required =
+        row::TokenRequired { miner: command.miner.clone(), is_required: command.is_required };
+    audit(books, &command.reason, row::audit::Change::TokenRequired(required))?;
     Ok(Outcome::Done)
 }
 

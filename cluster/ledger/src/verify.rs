@@ -119,10 +119,7 @@ fn verify_coin(
     start: Start<'_>,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<VerifiedCoin, StateError> {
-    let mut scan = Scan {
-        state,
-        violations: Vec::new(),
-    };
+    let mut scan = Scan { state, violations: Vec::new() };
     let accounts = scan.load(key::accounts())?;
     let totals = scan.load(key::totals())?;
     if let Some((id, detail)) = unbalanced(&accounts, coin) {
@@ -159,12 +156,7 @@ fn verify_coin(
     strays::verify::check(&mut scan)?;
     archive::verify::check(&mut scan, archived.segment)?;
     (archived.segment, archived.segment_hash) = (range.number, pruned.hash);
-    Ok(VerifiedCoin {
-        violations: scan.violations,
-        sums,
-        archived,
-        entries_read,
-    })
+    Ok(VerifiedCoin { violations: scan.violations, sums, archived, entries_read })
 }
 
 impl LedgerView<'_> {

@@ -56,11 +56,7 @@ pub(crate) fn apply(
         Ok(())
     })?;
     draft.put(key::settings(), &settings);
-    audit(
-        draft,
-        &command.reason,
-        row::audit::Change::Settings(settings),
-    )?;
+    audit(draft, &command.reason, row::audit::Change::Settings(settings))?;
     restart_payouts(draft, is_in_use)?;
     Ok(Outcome::Done)
 }

@@ -108,12 +108,7 @@ fn change_sums(books: &mut Draft<'_>, changes: BTreeMap<u64, Change>) -> Result<
         let sum = add_wide(wide(&sum.score)?, gained, "miner score in the window")?;
         match sum.checked_sub(lost) {
             Some(0) => books.delete(key),
-            Some(score) => books.put(
-                key,
-                &row::Score {
-                    score: wide_bytes(score),
-                },
-            ),
+            Some(score) => books.put(key, &row::Score { score: wide_bytes(score) }),
             None => return Err(below_zero(miner, lost).into()),
         }
     }
@@ -135,18 +130,11 @@ fn oldest(
         let number = key::number_after_kind(key).ok_or(crate::record::damaged("window entry"))?;
         entries.push((number, entry));
         let is_done = found >= wanted || entries.len() >= entries_max;
-        Ok(if is_done {
-            ControlFlow::Break(())
-        } else {
-            ControlFlow::Continue(())
-        })
+        Ok(if is_done { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
     })?;
     Ok(entries)
 }
 
 fn below_zero(miner: u64, lost: u128) -> ApplyError {
-    broken(
-        "L8",
-        format!("miner {miner} would lose {lost}, which exceeds its score in the window"),
-    )
+    broken("L8", format!("miner {miner} would lose {lost}, which exceeds its score in the window"))
 }

@@ -31,9 +31,7 @@ impl OfflineAfter {
     /// about an interval that has just grown.
     pub fn at_interval(share_interval_ms: u64) -> Self {
         let intervals_ms = share_interval_ms.saturating_mul(SILENT_INTERVALS);
-        Self {
-            min_ms: intervals_ms.max(SILENCE_MIN_MS),
-        }
+        Self { min_ms: intervals_ms.max(SILENCE_MIN_MS) }
     }
 
     /// The lower limit.
@@ -124,10 +122,7 @@ mod tests {
             ..Span::default()
         };
         let spans: Vec<_> = (1..=6).rev().map(span).collect();
-        let worker = |hashrate| Worker {
-            hashrate,
-            ..Worker::default()
-        };
+        let worker = |hashrate| Worker { hashrate, ..Worker::default() };
         assert_eq!(low_hashrate(&worker(500), &spans, NOW_MS), None);
         assert_eq!(low_hashrate(&worker(499), &spans, NOW_MS), Some(1_000));
         assert_eq!(low_hashrate(&worker(499), &spans[1..], NOW_MS), None);

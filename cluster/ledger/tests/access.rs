@@ -57,12 +57,9 @@ fn check(holding: Holding, seeds: u64) -> Vec<Party> {
     let (tried, accepted) = (union(|it| &it.tried), union(|it| &it.accepted));
     let played = union(|it| &it.played);
     let untried = PATHS.iter().filter(|path| !tried.contains(path.name));
-    let unused = PATHS
-        .iter()
-        .filter(|path| must_succeed(holding, path) && !accepted.contains(path.name));
-    let unplayed = PLANS
-        .iter()
-        .filter(|plan| plan.suits(holding) && !played.contains(plan.name));
+    let unused =
+        PATHS.iter().filter(|path| must_succeed(holding, path) && !accepted.contains(path.name));
+    let unplayed = PLANS.iter().filter(|plan| plan.suits(holding) && !played.contains(plan.name));
     let mut missing = Vec::from_iter(untried.chain(unused).map(|path| path.name));
     missing.extend(unplayed.map(|plan| plan.name));
     assert!(missing.is_empty(), "not covered: {missing:?}");

@@ -48,19 +48,13 @@ fn history_and_balances_are_the_same_after_every_step_in_either_coin() {
 fn pruning_at_random_points_changes_the_effect_of_no_other_command() {
     for seed in 0..3 {
         let (mut random, mut pool) = (StdRng::seed_from_u64(seed), Pool::new(CoinId::DEFAULT));
-        let mut unpruned = Pool {
-            books: pool.books.clone(),
-            archive: MemoryArchive::default(),
-        };
+        let mut unpruned = Pool { books: pool.books.clone(), archive: MemoryArchive::default() };
         let mut late = vec![
             credit_shares(pool.books.index, vec![sample_share("idle", 5, 1_000)]),
             record_block([2; 32], 2, sample_share("a", 10, 1_000)),
             confirm(1),
             confirm(2),
-            Body::ReopenBlock(ReopenBlock {
-                hash: vec![3; 32],
-                reason: "test".into(),
-            }),
+            Body::ReopenBlock(ReopenBlock { hash: vec![3; 32], reason: "test".into() }),
         ];
         late.shuffle(&mut random);
         late.push(settle_block([3; 32], 500_000, 3));
@@ -128,10 +122,7 @@ fn nothing_is_pruned_before_it_is_stored_and_due() {
     assert!(is_rejected(&mut pool, Body::SealSegment(outside)));
     pool.books.done(Body::SealSegment(seal));
     let (number, hash) = (1, pool.segments().remove(0).hash);
-    let discard = Body::DiscardSegment(DiscardSegment {
-        number,
-        hash: hash.clone(),
-    });
+    let discard = Body::DiscardSegment(DiscardSegment { number, hash: hash.clone() });
     let prune = Body::PruneSegment(PruneSegment { number, hash });
     assert!(is_rejected(&mut pool, prune.clone()));
     pool.books.done(discard.clone());
@@ -139,10 +130,7 @@ fn nothing_is_pruned_before_it_is_stored_and_due() {
     while pool.segments().first().map(|it| it.stage) != Some(Stage::Stored) {
         pool.books.done(pool.next().unwrap());
     }
-    pool.books.done(change_settings(Settings {
-        history_forever: true,
-        ..keeping(100)
-    }));
+    pool.books.done(change_settings(Settings { history_forever: true, ..keeping(100) }));
     assert!(pool.next().is_none() && is_rejected(&mut pool, prune));
     pool.books.done(change_settings(keeping(100)));
     pool.catch_up();
@@ -202,11 +190,7 @@ fn old_weights_wait_for_the_archive() {
     let mut books = Books::new();
     let hash = |number: u64| *blake3::hash(&number.to_be_bytes()).as_bytes();
     for number in 1..=BLOCKS_KEPT + 1 {
-        books.done(record_block(
-            hash(number),
-            number,
-            sample_share("a", 10, 100),
-        ));
+        books.done(record_block(hash(number), number, sample_share("a", 10, 100)));
         books.done(settle_block(hash(number), 1_000, number));
     }
     assert_ne!(books.view().block_shares(&hash(1), 1_000).unwrap(), vec![]);
@@ -219,8 +203,7 @@ pub fn recorded() -> (BTreeSet<u8>, String) {
     let mut pool = Pool::finalized(CoinId::DEFAULT, 11);
     pool.books.done(pool.next().unwrap());
     let (number, hash) = (1, pool.segments().remove(0).hash);
-    pool.books
-        .done(Body::DiscardSegment(DiscardSegment { number, hash }));
+    pool.books.done(Body::DiscardSegment(DiscardSegment { number, hash }));
     pool.catch_up();
     let kinds = pool.books.state.pairs().keys().map(|key| key[4]).collect();
     let digest = pool.books.view().digest().unwrap();

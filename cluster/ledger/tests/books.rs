@@ -40,10 +40,7 @@ impl Ledger {
 
     fn try_apply(&mut self, command: &Command) -> Result<Outcome, ApplyError> {
         let mut overlay = Overlay::new(&self.state);
-        let entry = EntryContext {
-            index: self.index + 1,
-            term: 1,
-        };
+        let entry = EntryContext { index: self.index + 1, term: 1 };
         let outcome = apply(&mut overlay, entry, command)?;
         let changes = overlay.into_changes();
         self.state.commit(changes);
@@ -70,17 +67,12 @@ impl Ledger {
 fn command_of_a_newer_program_stops_the_node_and_changes_nothing() {
     let mut ledger = Ledger::with_some_of_everything();
     let before = ledger.state.pairs().clone();
-    let newer = Command {
-        format: 2,
-        ..compose("test", 1, change_settings(sample_settings()))
-    };
+    let newer = Command { format: 2, ..compose("test", 1, change_settings(sample_settings())) };
     let error = ledger.try_apply(&newer).unwrap_err();
     assert!(matches!(error, ApplyError::UnknownFormat { format: 2 }));
     assert!(error.to_string().contains("upgrade"), "{error}");
-    let unknown = Command {
-        body: None,
-        ..compose("test", 1, change_settings(Settings::default()))
-    };
+    let unknown =
+        Command { body: None, ..compose("test", 1, change_settings(Settings::default())) };
     let error = ledger.try_apply(&unknown).unwrap_err();
     assert!(matches!(error, ApplyError::UnknownBody));
     assert!(error.to_string().contains("upgrade"), "{error}");
@@ -92,10 +84,7 @@ fn entry_that_does_not_follow_stops_the_node() {
     let mut ledger = Ledger::with_some_of_everything();
     ledger.index -= 1;
     let error = ledger.try_apply(&compose("test", 1, change_settings(sample_settings())));
-    assert!(matches!(
-        error,
-        Err(ApplyError::InvariantBroken { id: "L3", .. })
-    ));
+    assert!(matches!(error, Err(ApplyError::InvariantBroken { id: "L3", .. })));
 }
 
 #[test]
@@ -110,10 +99,7 @@ fn time_never_goes_back_and_a_refusal_still_counts_as_an_entry() {
         is_manual: false,
     };
     let late = compose("test", 5_000, Body::OrphanBlock(orphan.clone()));
-    assert!(matches!(
-        ledger.try_apply(&late).unwrap(),
-        Outcome::Rejected(_)
-    ));
+    assert!(matches!(ledger.try_apply(&late).unwrap(), Outcome::Rejected(_)));
     assert_eq!(ledger.view().index().unwrap(), 2);
     assert_eq!(ledger.view().time_ms().unwrap(), 5_000);
     assert_ne!(ledger.view().digest().unwrap(), digest);
@@ -133,10 +119,7 @@ fn full_scan_finds_every_missing_record() {
     for key in ledger.state.pairs().keys().filter(|key| is_derived(key)) {
         let mut damaged = ledger.state.clone();
         damaged.commit([(key.clone(), None)].into());
-        assert!(
-            !verify(&damaged).unwrap().is_empty(),
-            "{key:02x?} is not missed"
-        );
+        assert!(!verify(&damaged).unwrap().is_empty(), "{key:02x?} is not missed");
         tried += 1;
     }
     assert!(tried > 15, "only {tried} records tried");
@@ -151,44 +134,25 @@ fn money_that_appears_from_nowhere_stops_the_node() {
     // A map's entry of some length: its account and its amount.
     assert_eq!((damaged[0], damaged[2], damaged[4]), (0x52, 0x08, 0x10));
     damaged[5] ^= 2;
-    ledger
-        .state
-        .commit([(accounts.to_vec(), Some(damaged))].into());
+    ledger.state.commit([(accounts.to_vec(), Some(damaged))].into());
     let error = ledger.try_apply(&compose("test", 1, credit_shares(99, vec![])));
-    assert!(
-        matches!(error, Err(ApplyError::InvariantBroken { id: "L1", .. })),
-        "{error:?}"
-    );
+    assert!(matches!(error, Err(ApplyError::InvariantBroken { id: "L1", .. })), "{error:?}");
     let violations = verify(&ledger.state).unwrap();
-    assert!(
-        violations.iter().any(|violation| violation.id == "L1"),
-        "{violations:?}"
-    );
+    assert!(violations.iter().any(|violation| violation.id == "L1"), "{violations:?}");
 }
 
 #[test]
 fn window_that_shrinks_is_cut_over_several_commands() {
     let mut ledger = Ledger::default();
-    let wide = Settings {
-        pplns_window_milli: 100_000,
-        ..sample_settings()
-    };
+    let wide = Settings { pplns_window_milli: 100_000, ..sample_settings() };
     ledger.apply(change_settings(wide));
     // Each batch leaves one entry per miner; each is worth a thousandth of a block.
-    let miners: Vec<String> = (0..5_000)
-        .map(|number| format!("miner{number:05}"))
-        .collect();
+    let miners: Vec<String> = (0..5_000).map(|number| format!("miner{number:05}")).collect();
     for sequence in 1..=5 {
-        let shares = miners
-            .iter()
-            .map(|miner| sample_share(miner, 1, 1_000))
-            .collect();
+        let shares = miners.iter().map(|miner| sample_share(miner, 1, 1_000)).collect();
         ledger.apply(credit_shares(sequence, shares));
     }
-    ledger.apply(change_settings(Settings {
-        pplns_window_milli: 1_000,
-        ..sample_settings()
-    }));
+    ledger.apply(change_settings(Settings { pplns_window_milli: 1_000, ..sample_settings() }));
     let mut totals = Vec::new();
     for sequence in 6..10 {
         let share = sample_share("a", 1, 1_000);
@@ -211,23 +175,13 @@ fn weights_are_kept_for_a_number_of_blocks() {
         hash
     };
     for number in 1..=BLOCKS_KEPT + 2 {
-        ledger.apply(record_block(
-            hash(number),
-            number,
-            sample_share("a", 10, 100),
-        ));
+        ledger.apply(record_block(hash(number), number, sample_share("a", 10, 100)));
         // The second block stays open for long.
         if number != 2 {
             ledger.apply(settle_block(hash(number), 1_000, number));
         }
     }
-    let shares = |number| {
-        ledger
-            .view()
-            .block_shares(&hash(number), 1_000)
-            .unwrap()
-            .len()
-    };
+    let shares = |number| ledger.view().block_shares(&hash(number), 1_000).unwrap().len();
     assert_eq!([shares(1), shares(2), shares(3)], [0, 1, 1]);
     ledger.apply(settle_block(hash(2), 1_000, 1));
     assert_eq!(ledger.view().block_shares(&hash(2), 1_000).unwrap(), vec![]);
@@ -364,10 +318,7 @@ fn bans_are_bounded_and_made_up_names_leave_places_for_those_who_worked() {
     // What is over makes room, a few records with each command.
     let later = compose("test", 5_100, ban("one more", 90_000));
     assert_eq!(ledger.try_apply(&later).unwrap(), Outcome::Done);
-    assert_eq!(
-        ledger.view().bans(None, 20_000, 0).unwrap().len() as u64,
-        places + 2 - 100
-    );
+    assert_eq!(ledger.view().bans(None, 20_000, 0).unwrap().len() as u64, places + 2 - 100);
     let before = ledger.state.pairs().len();
     for number in 0..10 {
         let command = compose("test", 20_000, ban(&format!("later {number}"), 90_000));
@@ -388,10 +339,7 @@ fn a_ban_without_its_end_in_the_index_is_found() {
     let changes = [(end.clone(), None)].into_iter().collect();
     ledger.state.commit(changes);
     let violations = verify(&ledger.state).unwrap();
-    assert!(
-        violations.iter().any(|found| found.id == "L10"),
-        "{violations:?}"
-    );
+    assert!(violations.iter().any(|found| found.id == "L10"), "{violations:?}");
 }
 
 /// A block of more miners than one command hands out to: nobody's part is lost or given twice, and
@@ -405,17 +353,11 @@ fn a_block_of_very_many_miners_is_handed_out_in_steps() {
     ledger.apply(credit_shares(1, (0..miners).map(share).collect()));
     ledger.apply(record_block([1; 32], 1, sample_share("a", 1, 100)));
     let refused = ledger.apply(distribute_block([1; 32]));
-    assert!(matches!(
-        refused,
-        Outcome::Rejected(Rejection::BlockNotSettled(_))
-    ));
+    assert!(matches!(refused, Outcome::Rejected(Rejection::BlockNotSettled(_))));
     let amount = 123_456_789;
     let expected = ledger.view().block_shares(&[1; 32], amount).unwrap();
     assert_eq!(expected.len() as u64, miners + 1);
-    assert_eq!(
-        ledger.apply(settle_block([1; 32], amount, 1)),
-        Outcome::Done
-    );
+    assert_eq!(ledger.apply(settle_block([1; 32], amount, 1)), Outcome::Done);
     let mut steps = 0;
     while !ledger.view().blocks_undistributed().unwrap().is_empty() {
         assert_eq!(verify(&ledger.state).unwrap(), vec![]);
@@ -480,10 +422,7 @@ fn a_dropped_block_takes_from_the_fee_the_reserve_lives_on() {
     };
     ledger.apply(change_settings(settings));
     ledger.apply(move_funds(Account::Deposits, Account::Reserve, 10_000_000));
-    let finder = || Share {
-        expected_reward_atomic: 10_000,
-        ..sample_share("a", 1, 100)
-    };
+    let finder = || Share { expected_reward_atomic: 10_000, ..sample_share("a", 1, 100) };
     for number in 1..=20 {
         ledger.apply(record_block([number; 32], number.into(), finder()));
     }
@@ -502,11 +441,7 @@ fn a_dropped_block_takes_from_the_fee_the_reserve_lives_on() {
         keeps_weights: true,
         is_manual: false,
     }));
-    assert_eq!(
-        required(&ledger),
-        (None, 1_000_000),
-        "a twentieth is above the fee"
-    );
+    assert_eq!(required(&ledger), (None, 1_000_000), "a twentieth is above the fee");
     ledger.apply(Body::ReopenBlock(ReopenBlock {
         hash: vec![20; 32],
         reason: "ordered after all".into(),
@@ -524,23 +459,15 @@ fn entries_are_found_by_account_in_pages() {
         ledger.apply(move_funds(Account::Deposits, Account::Reserve, amount));
     }
     let view = ledger.view();
-    let page = |after, limit| {
-        view.journal_of_account(Account::Reserve, after, limit)
-            .unwrap()
-    };
+    let page = |after, limit| view.journal_of_account(Account::Reserve, after, limit).unwrap();
     let (all, next) = page(None, 10);
-    let amounts: Vec<_> = all
-        .iter()
-        .map(|entry| entry.amounts[&Account::Reserve])
-        .collect();
+    let amounts: Vec<_> = all.iter().map(|entry| entry.amounts[&Account::Reserve]).collect();
     assert_eq!((amounts, next), (vec![1, 2, 3, 4, 5], None));
     let (first, next) = page(None, 2);
     assert_eq!(first, all[..2]);
     let (rest, next) = page(next, 3);
     assert_eq!((rest.as_slice(), next), (&all[2..], None));
-    let unused = view
-        .journal_of_account(Account::FeesFpps, None, 10)
-        .unwrap();
+    let unused = view.journal_of_account(Account::FeesFpps, None, 10).unwrap();
     assert_eq!(unused, (vec![], None));
 }
 
@@ -548,10 +475,7 @@ fn entries_are_found_by_account_in_pages() {
 fn settings_of_any_time_are_known() {
     let mut ledger = Ledger::default();
     for (time_ms, pplns_window_milli) in [(1_000, 2_000), (3_000, 500)] {
-        let settings = Settings {
-            pplns_window_milli,
-            ..sample_settings()
-        };
+        let settings = Settings { pplns_window_milli, ..sample_settings() };
         let command = compose("test", time_ms, change_settings(settings));
         ledger.try_apply(&command).unwrap();
     }

@@ -17,10 +17,7 @@ struct Ledger {
 
 impl Ledger {
     fn new() -> Self {
-        let mut ledger = Self {
-            state: MemoryState::default(),
-            index: 0,
-        };
+        let mut ledger = Self { state: MemoryState::default(), index: 0 };
         ledger.apply(change_settings(sample_settings()));
         ledger
     }
@@ -28,10 +25,7 @@ impl Ledger {
     fn apply(&mut self, body: Body) -> Outcome {
         let mut overlay = Overlay::new(&self.state);
         self.index += 1;
-        let entry = EntryContext {
-            index: self.index,
-            term: 1,
-        };
+        let entry = EntryContext { index: self.index, term: 1 };
         let outcome = apply(&mut overlay, entry, &compose("test", 1_000, body)).unwrap();
         let changes = overlay.into_changes();
         self.state.commit(changes);
@@ -118,10 +112,8 @@ fn reckoned(published: &[(u64, u64)]) -> (u64, u64) {
 
 #[test]
 fn the_average_is_what_an_independent_reckoning_says_after_every_sample() {
-    let seed: u64 = std::env::var("RAFTPOOL_TEST_SEED")
-        .ok()
-        .and_then(|seed| seed.parse().ok())
-        .unwrap_or(7);
+    let seed: u64 =
+        std::env::var("RAFTPOOL_TEST_SEED").ok().and_then(|seed| seed.parse().ok()).unwrap_or(7);
     println!("seed {seed}");
     let mut random = seed;
     let mut ledger = Ledger::new();
@@ -154,15 +146,9 @@ fn samples_of_single_blocks_are_bounded_in_number() {
         ledger.publish(topoheight, 1, topoheight);
     }
     let fees = ledger.view().network_fees().unwrap().unwrap();
-    assert_eq!(
-        (fees.samples, fees.blocks),
-        (NETWORK_SAMPLES_KEPT, NETWORK_SAMPLES_KEPT)
-    );
+    assert_eq!((fees.samples, fees.blocks), (NETWORK_SAMPLES_KEPT, NETWORK_SAMPLES_KEPT));
     assert_eq!(fees.first_topoheight, 5);
-    assert_eq!(
-        ledger.view().network_samples().unwrap().len() as u64,
-        NETWORK_SAMPLES_KEPT
-    );
+    assert_eq!(ledger.view().network_samples().unwrap().len() as u64, NETWORK_SAMPLES_KEPT);
     assert_eq!(verify(&ledger.state).unwrap(), vec![]);
 }
 
@@ -177,10 +163,7 @@ fn a_full_table_of_strays_gives_up_what_was_looked_at_and_nothing_else() {
     assert_eq!(ledger.report(0), full);
     assert_eq!(ledger.report(1), Outcome::Done, "it is known");
     for number in [9, 4, 5] {
-        let acknowledge = AcknowledgeBlock {
-            hash: hash(number),
-            reason: "seen".into(),
-        };
+        let acknowledge = AcknowledgeBlock { hash: hash(number), reason: "seen".into() };
         let outcome = ledger.apply(Body::AcknowledgeBlock(acknowledge));
         assert_eq!(outcome, Outcome::Done);
     }
@@ -188,10 +171,7 @@ fn a_full_table_of_strays_gives_up_what_was_looked_at_and_nothing_else() {
         assert_eq!(ledger.report(new), Outcome::Done);
         let strays = ledger.view().stray_blocks().unwrap();
         assert_eq!(strays.len() as u64, places);
-        assert!(
-            strays.iter().all(|stray| stray.topoheight != gone),
-            "{gone}"
-        );
+        assert!(strays.iter().all(|stray| stray.topoheight != gone), "{gone}");
     }
     let counts = ledger.view().stray_counts().unwrap();
     assert_eq!((counts.kept, counts.unacknowledged), (places, places - 1));

@@ -33,10 +33,7 @@ fn both<T>(books: &Books, query: impl Fn(&LedgerView<'_>) -> Result<T, StateErro
 }
 
 fn solo_block(books: &mut Books, number: u8, share: Share, amount_atomic: u64) {
-    let share = Share {
-        scheme: Scheme::Solo.into(),
-        ..share
-    };
+    let share = Share { scheme: Scheme::Solo.into(), ..share };
     books.done(record_block([number; 32], number.into(), share));
     books.done(settle_block([number; 32], amount_atomic, number.into()));
 }
@@ -61,10 +58,7 @@ fn the_recorded_log_gives_the_same_records_in_either_coin_and_leaves_the_other_a
     log.truncate(log.iter().position(is_pool_wide).unwrap());
     let replay = |coin: CoinId, other: CoinId| {
         let cluster = MemoryCluster::new();
-        let definition = CoinDefinition {
-            payees_max: 255,
-            ..sample_coin()
-        };
+        let definition = CoinDefinition { payees_max: 255, ..sample_coin() };
         let add = add_coin(definition, sample_settings());
         for body in [change_settings(sample_settings()), add] {
             cluster.propose_now(compose("test", 1, body)).unwrap();
@@ -88,12 +82,8 @@ fn the_recorded_log_gives_the_same_records_in_either_coin_and_leaves_the_other_a
 #[test]
 fn the_view_of_any_coin_can_be_built_on_that_of_any_other() {
     let mut books = two_coins();
-    let third = CoinDefinition {
-        id: 7,
-        name: "third".into(),
-        symbol: "TRD".into(),
-        ..sample_coin()
-    };
+    let third =
+        CoinDefinition { id: 7, name: "third".into(), symbol: "TRD".into(), ..sample_coin() };
     books.coin = CoinId::new(7);
     books.done(add_coin(third, sample_coin_settings()));
     books.work("z", &["w"]);
@@ -120,23 +110,15 @@ fn a_coin_is_unknown_until_it_is_added_and_never_changes() {
     books.refused(settings.clone(), Rejection::UnknownCoin(SECOND));
     let too_many_payees = add_coin(sample_coin(), sample_settings());
     books.invalid(too_many_payees, "payout_payees_max");
-    let closed = Settings {
-        registration: Registration::Closed.into(),
-        ..sample_coin_settings()
-    };
+    let closed = Settings { registration: Registration::Closed.into(), ..sample_coin_settings() };
     books.invalid(add_coin(sample_coin(), closed), "registration");
     books.refused(settings, Rejection::UnknownCoin(SECOND));
 
     for payout_threshold_atomic in [5, 6] {
-        let settings = Settings {
-            payout_threshold_atomic,
-            ..sample_coin_settings()
-        };
+        let settings = Settings { payout_threshold_atomic, ..sample_coin_settings() };
         books.done(add_coin(sample_coin(), settings));
     }
-    let thresholds = both(&books, |view| {
-        Ok(view.settings()?.unwrap().payout_threshold_atomic)
-    });
+    let thresholds = both(&books, |view| Ok(view.settings()?.unwrap().payout_threshold_atomic));
     assert_eq!(thresholds, [1_000, 5]);
     for (id, name, symbol, field) in [
         (2, "other", "OTH", "coin"),
@@ -145,12 +127,7 @@ fn a_coin_is_unknown_until_it_is_added_and_never_changes() {
         (1, "other", "OTH", "id"),
         (3, "Other", "OTH", "name"),
     ] {
-        let coin = CoinDefinition {
-            id,
-            name: name.into(),
-            symbol: symbol.into(),
-            ..sample_coin()
-        };
+        let coin = CoinDefinition { id, name: name.into(), symbol: symbol.into(), ..sample_coin() };
         books.invalid(add_coin(coin, sample_coin_settings()), field);
     }
     assert_eq!(books.view().coins().unwrap().len(), 2);
@@ -159,10 +136,7 @@ fn a_coin_is_unknown_until_it_is_added_and_never_changes() {
 #[test]
 fn amounts_are_limited_by_their_own_coin_and_shown_in_its_currency() {
     const REWARD: u64 = 35_000_000_000_000;
-    let settings = Settings {
-        pps_offered: true,
-        ..sample_coin_settings()
-    };
+    let settings = Settings { pps_offered: true, ..sample_coin_settings() };
     let mut books = with_second(Books::new(), settings);
     let share = |miner| Share {
         scheme: Scheme::Pps.into(),

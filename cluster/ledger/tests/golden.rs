@@ -40,9 +40,7 @@ use story::story;
 const ARCHIVE_KINDS: std::ops::RangeInclusive<u8> = 0x90..=0x9f;
 
 fn path(name: &str) -> PathBuf {
-    PathBuf::from(env!("CARGO_MANIFEST_DIR"))
-        .join("testdata/golden")
-        .join(name)
+    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("testdata/golden").join(name)
 }
 
 fn hex(bytes: &[u8]) -> String {
@@ -158,10 +156,7 @@ fn books_without_incentives_have_the_digest_of_a_program_that_knows_none() {
 #[test]
 fn the_recorded_log_has_every_kind_of_command_and_record() {
     let commands = recorded();
-    let bodies: Vec<Body> = commands
-        .iter()
-        .filter_map(|each| each.body.clone())
-        .collect();
+    let bodies: Vec<Body> = commands.iter().filter_map(|each| each.body.clone()).collect();
     assert_eq!(bodies, story(), "record the log anew");
     let carried = bodies.iter().filter_map(|body| match body {
         Body::ByOperator(outer) => outer.command.as_ref()?.body.as_ref(),
@@ -169,22 +164,11 @@ fn the_recorded_log_has_every_kind_of_command_and_record() {
     });
     let kinds: BTreeSet<&str> = bodies.iter().chain(carried).map(command_name).collect();
     // The archive needs months of work, and has a recording of its own.
-    let of_archive = [
-        "seal_segment",
-        "store_segment",
-        "prune_segment",
-        "discard_segment",
-    ];
+    let of_archive = ["seal_segment", "store_segment", "prune_segment", "discard_segment"];
     let names = COMMAND_NAMES.iter().copied();
-    assert_eq!(
-        kinds,
-        names.filter(|name| !of_archive.contains(name)).collect()
-    );
+    assert_eq!(kinds, names.filter(|name| !of_archive.contains(name)).collect());
     let (state, outcomes) = replay(&commands);
-    let refused: Vec<_> = outcomes
-        .iter()
-        .filter(|each| each.contains("Rejected("))
-        .collect();
+    let refused: Vec<_> = outcomes.iter().filter(|each| each.contains("Rejected(")).collect();
     assert!(refused.is_empty(), "{refused:?}");
     // The kind of a record is the fifth byte of its key.
     let found: BTreeSet<u8> = state.pairs().keys().map(|key| key[4]).collect();
@@ -202,18 +186,11 @@ fn the_recorded_log_has_every_kind_of_command_and_record() {
 fn archiving_gives_the_recorded_digest_for_ever() {
     let (found, digest) = crate::archive::recorded();
     let kinds = RECORD_KINDS.iter().map(|(kind, _)| kind);
-    assert!(
-        kinds
-            .filter(|kind| ARCHIVE_KINDS.contains(*kind))
-            .all(|kind| found.contains(kind))
-    );
+    assert!(kinds.filter(|kind| ARCHIVE_KINDS.contains(*kind)).all(|kind| found.contains(kind)));
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         std::fs::write(path("archive.txt"), &digest).unwrap();
     }
-    assert_eq!(
-        digest,
-        std::fs::read_to_string(path("archive.txt")).unwrap()
-    );
+    assert_eq!(digest, std::fs::read_to_string(path("archive.txt")).unwrap());
 }
 
 /// The table of versions reaches as far as the program says, and no further.
@@ -242,9 +219,8 @@ fn a_full_scan_finds_every_missing_record_and_every_false_key() {
             missed.push(format!("{} missing", hex(key)));
         }
     }
-    let indexes = [
-        0x22, 0x24, 0x32, 0x46, 0x47, 0x62, 0x63, 0x64, 0x65, 0x68, 0x72, 0x75, 0x79, 0x83,
-    ];
+    let indexes =
+        [0x22, 0x24, 0x32, 0x46, 0x47, 0x62, 0x63, 0x64, 0x65, 0x68, 0x72, 0x75, 0x79, 0x83];
     for (key, value) in state.pairs() {
         if indexes.contains(&key[4]) {
             let (mut wrong, mut damaged) = (key.clone(), state.clone());

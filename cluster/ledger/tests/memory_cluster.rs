@@ -25,11 +25,7 @@ fn settings() -> raftpool_ledger::command::Command {
 }
 
 fn shares(sequence: u64) -> raftpool_ledger::command::Command {
-    compose(
-        "test",
-        1,
-        credit_shares(sequence, vec![sample_share("a", 10, 100)]),
-    )
+    compose("test", 1, credit_shares(sequence, vec![sample_share("a", 10, 100)]))
 }
 
 fn credited(cluster: &MemoryCluster) -> u64 {
@@ -40,9 +36,7 @@ fn credited(cluster: &MemoryCluster) -> u64 {
 fn proposal_is_applied_before_it_is_answered() {
     let cluster = MemoryCluster::new();
     let mut future = pin!(cluster.propose(settings()));
-    let answer = future
-        .as_mut()
-        .poll(&mut Context::from_waker(Waker::noop()));
+    let answer = future.as_mut().poll(&mut Context::from_waker(Waker::noop()));
     match answer {
         Poll::Ready(Ok(committed)) => {
             assert_eq!((committed.index, committed.term), (1, 1));
@@ -64,21 +58,12 @@ fn faults_happen_as_often_as_told() {
     cluster.fail_next(1, Fault::UnknownApplied);
     let not_accepted = cluster.propose_now(shares(1));
     assert!(matches!(not_accepted, Err(ProposeError::NotAccepted(_))));
-    assert!(matches!(
-        cluster.propose_now(shares(1)),
-        Err(ProposeError::Unknown(_))
-    ));
+    assert!(matches!(cluster.propose_now(shares(1)), Err(ProposeError::Unknown(_))));
     assert_eq!(credited(&cluster), 0);
-    assert!(matches!(
-        cluster.propose_now(shares(1)),
-        Err(ProposeError::Unknown(_))
-    ));
+    assert!(matches!(cluster.propose_now(shares(1)), Err(ProposeError::Unknown(_))));
     assert_eq!(credited(&cluster), 1);
     let again = cluster.propose_now(shares(1)).unwrap();
-    let first = Outcome::SharesCredited {
-        credited: 1,
-        refused: Vec::new(),
-    };
+    let first = Outcome::SharesCredited { credited: 1, refused: Vec::new() };
     assert_eq!(again.outcome, first);
     assert_eq!(credited(&cluster), 1);
     cluster.fail_next(1, Fault::UnknownForgotten);
@@ -92,18 +77,9 @@ fn faults_happen_as_often_as_told() {
 #[test]
 fn command_it_cannot_apply_stops_it_for_good() {
     let cluster = MemoryCluster::new();
-    let newer = raftpool_ledger::command::Command {
-        format: 9,
-        ..settings()
-    };
-    assert!(matches!(
-        cluster.propose_now(newer),
-        Err(ProposeError::Stopped(_))
-    ));
-    assert!(matches!(
-        cluster.propose_now(settings()),
-        Err(ProposeError::Stopped(_))
-    ));
+    let newer = raftpool_ledger::command::Command { format: 9, ..settings() };
+    assert!(matches!(cluster.propose_now(newer), Err(ProposeError::Stopped(_))));
+    assert!(matches!(cluster.propose_now(settings()), Err(ProposeError::Stopped(_))));
 }
 
 #[test]
@@ -123,32 +99,18 @@ fn watcher_is_told_the_present_then_the_newest() {
     let mut events = cluster.watch();
     let mut next = || events.as_mut().poll_next(&mut context);
 
-    let first = Leadership {
-        node_id: 1,
-        term: 1,
-        leader_id: Some(1),
-    };
+    let first = Leadership { node_id: 1, term: 1, leader_id: Some(1) };
     assert_eq!(next(), Poll::Ready(Some(ClusterEvent::Leadership(first))));
-    assert_eq!(
-        next(),
-        Poll::Ready(Some(ClusterEvent::Applied { index: 0 }))
-    );
+    assert_eq!(next(), Poll::Ready(Some(ClusterEvent::Applied { index: 0 })));
     assert_eq!(next(), Poll::Pending);
 
     cluster.propose_now(settings()).unwrap();
     cluster.propose_now(shares(1)).unwrap();
     assert_eq!(count.0.load(Ordering::Relaxed), 1);
-    assert_eq!(
-        next(),
-        Poll::Ready(Some(ClusterEvent::Applied { index: 2 }))
-    );
+    assert_eq!(next(), Poll::Ready(Some(ClusterEvent::Applied { index: 2 })));
     assert_eq!(next(), Poll::Pending);
 
-    let second = Leadership {
-        node_id: 1,
-        term: 2,
-        leader_id: Some(3),
-    };
+    let second = Leadership { node_id: 1, term: 2, leader_id: Some(3) };
     cluster.set_leadership(second);
     assert!(!cluster.leadership().is_leader());
     assert_eq!(next(), Poll::Ready(Some(ClusterEvent::Leadership(second))));

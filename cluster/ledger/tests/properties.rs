@@ -33,9 +33,7 @@ struct Log {
 
 impl Log {
     fn new(steps: &[Step]) -> Self {
-        let mut log = Self {
-            entries: Vec::new(),
-        };
+        let mut log = Self { entries: Vec::new() };
         let mut state = MemoryState::default();
         let mut term = 1;
         for body in steps::prologue() {
@@ -52,11 +50,9 @@ impl Log {
                 }
                 Step::Repeat(earlier) => log.entries[earlier % log.entries.len()].1.clone(),
                 Step::Command(body) => compose("node 1", now_ms, body.clone()),
-                Step::Payout(step) => compose(
-                    "node 1",
-                    now_ms,
-                    step.resolve(&LedgerView::new(&state), term),
-                ),
+                Step::Payout(step) => {
+                    compose("node 1", now_ms, step.resolve(&LedgerView::new(&state), term))
+                }
             };
             log.append(&mut state, term, command);
         }
@@ -64,10 +60,7 @@ impl Log {
     }
 
     fn append(&mut self, state: &mut MemoryState, term: u64, command: Command) -> Outcome {
-        let entry = EntryContext {
-            index: self.entries.len() as u64 + 1,
-            term,
-        };
+        let entry = EntryContext { index: self.entries.len() as u64 + 1, term };
         let mut overlay = Overlay::new(state);
         let outcome = apply(&mut overlay, entry, &command).unwrap();
         let changes = overlay.into_changes();
@@ -179,14 +172,10 @@ fn random_stories_reach_every_outcome() {
             *counts.entry(kind).or_default() += 1;
         }
     }
-    let commands = COMMAND_NAMES
-        .iter()
-        .filter(|name| !RARE.contains(name) && !OF_USERS.contains(name));
+    let commands =
+        COMMAND_NAMES.iter().filter(|name| !RARE.contains(name) && !OF_USERS.contains(name));
     for kind in commands.chain(&["credited before", "refused", "record_block again"]) {
-        assert!(
-            counts.get(kind).is_some_and(|count| *count >= 20),
-            "{kind}: {counts:?}"
-        );
+        assert!(counts.get(kind).is_some_and(|count| *count >= 20), "{kind}: {counts:?}");
     }
 }
 

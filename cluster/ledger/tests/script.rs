@@ -74,16 +74,11 @@ impl<'a> Words<'a> {
     }
 
     fn name(&self, position: usize) -> Result<&'a str> {
-        self.names
-            .get(position)
-            .copied()
-            .ok_or_else(|| format!("word {position} is missing"))
+        self.names.get(position).copied().ok_or_else(|| format!("word {position} is missing"))
     }
 
     fn number(&self, key: &str, default: u64) -> Result<u64> {
-        self.fields
-            .get(key)
-            .map_or(Ok(default), |text| number(text))
+        self.fields.get(key).map_or(Ok(default), |text| number(text))
     }
 
     fn text(&self, key: &str, default: &'a str) -> &'a str {
@@ -194,11 +189,7 @@ impl World {
             "block" => Body::RecordBlock(RecordBlock {
                 hash: hash(words.name(0)?),
                 height: words.number("height", 1)?,
-                share: Some(share(
-                    words.text("finder", "a"),
-                    words.text("diff", "1"),
-                    words,
-                )?),
+                share: Some(share(words.text("finder", "a"), words.text("diff", "1"), words)?),
                 heights_late: words.number("late", 0)? as u32,
                 node_id: 1,
             }),
@@ -254,11 +245,7 @@ impl World {
             "reserve" => Body::ReservePayout(ReservePayout {
                 payout_id,
                 nonce: words.number("nonce", 0)?,
-                payees: words
-                    .names
-                    .iter()
-                    .map(|name| payee(name))
-                    .collect::<Result<_>>()?,
+                payees: words.names.iter().map(|name| payee(name)).collect::<Result<_>>()?,
                 term,
                 pool_fee_budget_atomic: words.number("budget", 0)?,
                 ..ReservePayout::default()
@@ -318,11 +305,7 @@ impl World {
             epoch: words.number("epoch", 1)?,
             sequence: words.number("seq", self.sequence)?,
         };
-        Ok(Body::CreditShares(CreditShares {
-            batch: Some(batch),
-            shares,
-            workers,
-        }))
+        Ok(Body::CreditShares(CreditShares { batch: Some(batch), shares, workers }))
     }
 }
 
@@ -334,10 +317,7 @@ fn correction(verb: &str, words: &Words<'_>) -> Result<Body> {
             hash: hash(words.name(0)?),
             reason: words.text("reason", "ordered-after-all").into(),
         }),
-        "reverse" => Body::ReverseMove(ReverseMove {
-            index: number(words.name(0)?)?,
-            reason,
-        }),
+        "reverse" => Body::ReverseMove(ReverseMove { index: number(words.name(0)?)?, reason }),
         _ => Body::AdoptBlock(AdoptBlock {
             hash: hash(words.name(0)?),
             scheme: scheme(words.text("scheme", "pplns"))?,
@@ -369,11 +349,9 @@ fn token_command(verb: &str, words: &Words<'_>) -> Result<Body> {
             token_id: hash(words.name(0)?)[..words.number("bytes", 8)? as usize].to_vec(),
             reason,
         }),
-        "require" => Body::RequireToken(RequireToken {
-            miner,
-            is_required: words.name(0)? == "yes",
-            reason,
-        }),
+        "require" => {
+            Body::RequireToken(RequireToken { miner, is_required: words.name(0)? == "yes", reason })
+        }
         _ => return chain_command(verb, words),
     })
 }
@@ -402,10 +380,9 @@ fn chain_command(verb: &str, words: &Words<'_>) -> Result<Body> {
             topoheight: words.number("topoheight", 1)?,
             amount_atomic: words.number("amount", 500)?,
         }),
-        "acknowledge" => Body::AcknowledgeBlock(AcknowledgeBlock {
-            hash: hash(words.name(0)?),
-            reason,
-        }),
+        "acknowledge" => {
+            Body::AcknowledgeBlock(AcknowledgeBlock { hash: hash(words.name(0)?), reason })
+        }
         "finalize" => Body::FinalizeVersion(FinalizeVersion {
             version: words.name(0)?.parse().map_err(|_| "want a version")?,
             reason: words.text("reason", "all-upgraded").into(),
@@ -429,10 +406,9 @@ fn owner_command(verb: &str, words: &Words<'_>) -> Result<Body> {
             challenge: hash(words.text("challenge", words.name(0)?))[..16].to_vec(),
             expires_at_ms: words.number("expires", 2_000_000)?,
         }),
-        "close" => Body::CloseOwnerSession(CloseOwnerSession {
-            miner,
-            session_hash: hash(words.name(0)?),
-        }),
+        "close" => {
+            Body::CloseOwnerSession(CloseOwnerSession { miner, session_hash: hash(words.name(0)?) })
+        }
         "hide" => Body::ChangeByOwner(ChangeByOwner {
             miner,
             session_hash: hash(words.name(0)?),
@@ -465,24 +441,14 @@ fn settings(words: &Words<'_>) -> Result<Body> {
     settings.fee_recipients_bps = pool_fees::recipients(words)?;
     rules::set(&mut settings, words)?;
     let reason = words.text("reason", "").into();
-    Ok(Body::ChangeSettings(ChangeSettings {
-        replaces: None,
-        settings: Some(settings),
-        reason,
-    }))
+    Ok(Body::ChangeSettings(ChangeSettings { replaces: None, settings: Some(settings), reason }))
 }
 
 fn share(miner: &str, difficulty: &str, words: &Words<'_>) -> Result<Share> {
-    let network_difficulty: u128 = words
-        .text("net", "100")
-        .parse()
-        .map_err(|_| "net is not a number")?;
+    let network_difficulty: u128 =
+        words.text("net", "100").parse().map_err(|_| "net is not a number")?;
     Ok(Share {
-        miner: if miner == "-" {
-            String::new()
-        } else {
-            miner.into()
-        },
+        miner: if miner == "-" { String::new() } else { miner.into() },
         worker: words.text("worker", "w").into(),
         scheme: words.scheme()?,
         difficulty: number(difficulty)?,
@@ -497,10 +463,7 @@ fn share(miner: &str, difficulty: &str, words: &Words<'_>) -> Result<Share> {
 
 fn report(words: &Words<'_>) -> Result<WorkerReport> {
     let count = |reason: RejectReason, key| -> Result<RejectCount> {
-        Ok(RejectCount {
-            reason: reason.into(),
-            count: words.number(key, 0)?,
-        })
+        Ok(RejectCount { reason: reason.into(), count: words.number(key, 0)? })
     };
     Ok(WorkerReport {
         miner: words.name(0)?.into(),

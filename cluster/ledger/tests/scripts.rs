@@ -82,9 +82,7 @@ fn replay(path: &Path, script: &str) -> String {
             continue;
         }
         if line != "----" {
-            world
-                .run(line)
-                .unwrap_or_else(|error| panic!("{}: `{line}`: {error}", path.display()));
+            world.run(line).unwrap_or_else(|error| panic!("{}: `{line}`: {error}", path.display()));
             continue;
         }
         lines.by_ref().find(|line| line.is_empty());
@@ -105,15 +103,8 @@ fn difference(path: &Path, recorded: &str, present: &str) -> String {
         line += 1;
         let then = recorded.next().unwrap_or("(end)");
         if then != now {
-            return format!(
-                "{}:{line}:\n  recorded: {then}\n  now:      {now}",
-                path.display()
-            );
+            return format!("{}:{line}:\n  recorded: {then}\n  now:      {now}", path.display());
         }
     }
-    format!(
-        "{}:{line}: recorded goes on: {:?}",
-        path.display(),
-        recorded.next()
-    )
+    format!("{}:{line}: recorded goes on: {:?}", path.display(), recorded.next())
 }

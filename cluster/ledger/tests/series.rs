@@ -35,12 +35,7 @@ struct Pool {
 impl Pool {
     fn new() -> Self {
         let (state, booked) = (MemoryState::default(), Vec::new());
-        let mut pool = Self {
-            state,
-            index: 0,
-            time_ms: START_MS,
-            booked,
-        };
+        let mut pool = Self { state, index: 0, time_ms: START_MS, booked };
         pool.apply(change_settings(sample_settings()));
         for miner in MINERS {
             for worker in WORKERS {
@@ -53,10 +48,7 @@ impl Pool {
     fn apply(&mut self, body: Body) {
         self.index += 1;
         let mut overlay = Overlay::new(&self.state);
-        let entry = EntryContext {
-            index: self.index,
-            term: 1,
-        };
+        let entry = EntryContext { index: self.index, term: 1 };
         apply(&mut overlay, entry, &compose("test", self.time_ms, body)).unwrap();
         let changes = overlay.into_changes();
         self.state.commit(changes);
@@ -67,15 +59,7 @@ impl Pool {
         share.worker = worker.into();
         self.apply(credit_shares(self.index, vec![share]));
         let (shares, work) = (1, difficulty.into());
-        self.note(
-            miner,
-            worker,
-            Span {
-                shares,
-                work,
-                ..Span::default()
-            },
-        );
+        self.note(miner, worker, Span { shares, work, ..Span::default() });
     }
 
     fn refuse(&mut self, miner: &'static str, worker: &'static str, reason: i32, count: u64) {
@@ -88,29 +72,14 @@ impl Pool {
         let Body::CreditShares(batch) = credit_shares(self.index, vec![]) else {
             unreachable!("it makes a batch");
         };
-        self.apply(Body::CreditShares(CreditShares {
-            workers: vec![report],
-            ..batch
-        }));
+        self.apply(Body::CreditShares(CreditShares { workers: vec![report], ..batch }));
         let rejects = [(reason, count)].into();
-        self.note(
-            miner,
-            worker,
-            Span {
-                rejects,
-                ..Span::default()
-            },
-        );
+        self.note(miner, worker, Span { rejects, ..Span::default() });
     }
 
     fn note(&mut self, miner: &'static str, worker: &'static str, span: Span) {
         let time_ms = self.time_ms;
-        self.booked.push(Booked {
-            time_ms,
-            miner,
-            worker,
-            span,
-        });
+        self.booked.push(Booked { time_ms, miner, worker, span });
     }
 
     /// What the list says of those that `is_of` picks.
@@ -143,15 +112,8 @@ impl Pool {
     fn check(&self, since_ms: u64, before_ms: u64) {
         let view = LedgerView::new(&self.state);
         for step in Step::ALL {
-            let query = SeriesQuery {
-                step,
-                since_ms,
-                before_ms,
-            };
-            assert_eq!(
-                view.pool_series(query).unwrap(),
-                self.wanted(query, |_| true)
-            );
+            let query = SeriesQuery { step, since_ms, before_ms };
+            assert_eq!(view.pool_series(query).unwrap(), self.wanted(query, |_| true));
             for miner in MINERS {
                 let wanted = self.wanted(query, |booked| booked.miner == miner);
                 assert_eq!(view.miner_series(miner, query).unwrap(), Some(wanted));
@@ -216,11 +178,7 @@ fn of_very_many_spans_the_newest_are_given() {
         pool.time_ms += DAY_MS;
         pool.work("a", "w", 1);
     }
-    let query = SeriesQuery {
-        step: Step::Day,
-        since_ms: 0,
-        before_ms: u64::MAX,
-    };
+    let query = SeriesQuery { step: Step::Day, since_ms: 0, before_ms: u64::MAX };
     let mut wanted = pool.wanted(query, |_| true);
     wanted.drain(..wanted.len() - SPANS_MAX);
     let view = LedgerView::new(&pool.state);
@@ -235,11 +193,7 @@ fn nobody_without_accepted_work_has_a_series() {
     let mut pool = Pool::new();
     pool.refuse("c", "w", 3, 1);
     let view = LedgerView::new(&pool.state);
-    let query = SeriesQuery {
-        step: Step::Hour,
-        since_ms: 0,
-        before_ms: u64::MAX,
-    };
+    let query = SeriesQuery { step: Step::Hour, since_ms: 0, before_ms: u64::MAX };
     assert_eq!(view.miner_series("c", query).unwrap(), None);
     assert_eq!(view.worker_series("c", "w", query).unwrap(), None);
     assert_eq!(view.worker_series("a", "unknown", query).unwrap(), None);

@@ -59,10 +59,7 @@ impl Pool {
 
     fn apply(&mut self, body: Body) {
         self.index += 1;
-        let entry = EntryContext {
-            index: self.index,
-            term: 1,
-        };
+        let entry = EntryContext { index: self.index, term: 1 };
         let mut overlay = Overlay::new(&self.state);
         apply(&mut overlay, entry, &compose("test", 1_000, body)).unwrap();
         let changes = overlay.into_changes();
@@ -130,11 +127,7 @@ fn sample_of_fees() -> Body {
 }
 
 fn all_schemes() -> Settings {
-    Settings {
-        pps_offered: true,
-        fpps_offered: true,
-        ..sample_settings()
-    }
+    Settings { pps_offered: true, fpps_offered: true, ..sample_settings() }
 }
 
 /// Four miners of as many schemes side by side: after many blocks each has what its work was worth
@@ -183,13 +176,7 @@ fn nobody_gains_by_hopping_under_pplns_and_would_if_rounds_were_shared() {
     let seed = seed();
     let (mut gain, mut gain_by_rounds) = (Vec::new(), Vec::new());
     for run in 0..30 {
-        let mut pool = Pool::new(
-            Settings {
-                pplns_fee_bps: 0,
-                ..sample_settings()
-            },
-            seed + run,
-        );
+        let mut pool = Pool::new(Settings { pplns_fee_bps: 0, ..sample_settings() }, seed + run);
         // A window that is not full shares the same among less work, whoever is there.
         for _ in 0..75 {
             pool.mine("early", Scheme::Pplns, 2, 50);
@@ -225,10 +212,7 @@ fn nobody_gains_by_hopping_under_pplns_and_would_if_rounds_were_shared() {
     );
     assert!(error < 0.03, "too few runs to say anything: {error}");
     assert!(pplns < 4.0 * error, "a hopper gains {pplns}");
-    assert!(
-        rounds > 4.0 * rounds_error,
-        "the control does not hop: {rounds}"
-    );
+    assert!(rounds > 4.0 * rounds_error, "the control does not hop: {rounds}");
 }
 
 /// The reserve that is required for a ruin in five pools is used up no more often than that, and
@@ -270,11 +254,7 @@ fn the_reserve_is_used_up_as_often_as_its_formula_says() {
     let (mut low, mut high) = (1e-3, 10.0);
     for _ in 0..60 {
         let middle = (low + high) / 2.0;
-        *(if step(middle) < 1.0 {
-            &mut low
-        } else {
-            &mut high
-        }) = middle;
+        *(if step(middle) < 1.0 { &mut low } else { &mut high }) = middle;
     }
     // Used up is what cannot pay the next share, which lies between nothing and one payment.
     let exact = (-low * blocks).exp()..(-low * (blocks - PAID)).exp();

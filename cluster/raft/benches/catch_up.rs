@@ -146,15 +146,10 @@ async fn propose(leader: &RaftNode, next: &AtomicU64) {
 
 /// A long name of its own for every worker, which the database cannot compress away.
 fn incompressible_name(worker: u64) -> String {
-    let mut hash = blake3::Hasher::new()
-        .update(&worker.to_be_bytes())
-        .finalize_xof();
+    let mut hash = blake3::Hasher::new().update(&worker.to_be_bytes()).finalize_xof();
     let mut bytes = [0; NAME_BYTES];
     hash.fill(&mut bytes);
-    bytes
-        .iter()
-        .map(|byte| char::from(b'0' + byte % 64))
-        .collect()
+    bytes.iter().map(|byte| char::from(b'0' + byte % 64)).collect()
 }
 
 /// Proposes one batch after the other while `work` runs, and for `at_least` so long; returns p50
@@ -192,9 +187,8 @@ async fn latency_under_load(
 fn copy_seconds(directory: &Path, bytes: u64) -> f64 {
     let begin = Instant::now();
     let mut file = File::create(directory.join("copy")).unwrap();
-    let block: Vec<u8> = (0..1_u32 << 18)
-        .flat_map(|n| n.wrapping_mul(2_654_435_761).to_be_bytes())
-        .collect();
+    let block: Vec<u8> =
+        (0..1_u32 << 18).flat_map(|n| n.wrapping_mul(2_654_435_761).to_be_bytes()).collect();
     for _ in 0..bytes >> 20 {
         file.write_all(&block).unwrap();
     }

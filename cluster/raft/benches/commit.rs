@@ -77,10 +77,7 @@ struct Measured {
 
 async fn measure(proposers: u64, shares: u64, miners: u64) -> Measured {
     let directory = tempfile::tempdir().unwrap();
-    let identity = Identity {
-        cluster_id: [1; 16],
-        node_id: 1,
-    };
+    let identity = Identity { cluster_id: [1; 16], node_id: 1 };
     let on_fatal = |reason: &str| panic!("the node stopped: {reason}");
     let config = RaftNodeConfig::new(directory.path(), identity, Arc::new(on_fatal));
     let node = RaftNode::start(config).await.unwrap();
@@ -128,11 +125,7 @@ fn batch(sequence: u64, shares: u64, miners: u64) -> Body {
 }
 
 async fn propose(node: &RaftNode, body: Body) {
-    let outcome = node
-        .propose(compose("bench", 1, body))
-        .await
-        .unwrap()
-        .outcome;
+    let outcome = node.propose(compose("bench", 1, body)).await.unwrap().outcome;
     assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
 }
 

@@ -137,10 +137,8 @@ mod tests {
     #[test]
     fn proposals_are_bounded_in_number_and_given_back() {
         let admission = admission(2, 1 << 20);
-        let (first, _second) = (
-            admission.admit(COIN, 10).unwrap(),
-            admission.admit(COIN, 10).unwrap(),
-        );
+        let (first, _second) =
+            (admission.admit(COIN, 10).unwrap(), admission.admit(COIN, 10).unwrap());
         let refused = admission.admit(COIN, 10).err().unwrap();
         assert!(matches!(refused, ChangeError::Refused(why) if why.starts_with("overloaded")));
         drop(first);

@@ -121,8 +121,7 @@ impl RaftNode {
         peer: (u64, &str),
     ) -> Result<peer::StatusResponse, AskError> {
         let message = peer::StatusRequest {};
-        self.forward(peer, STATUS_TIMEOUT, message, PeerClient::status)
-            .await
+        self.forward(peer, STATUS_TIMEOUT, message, PeerClient::status).await
     }
 
     /// Calls another node over the channel for [`Purpose::Forward`], for `timeout` at most.
@@ -133,9 +132,7 @@ impl RaftNode {
         message: Q,
         method: impl Method<Q, A>,
     ) -> Result<A, AskError> {
-        self.channels()?
-            .call(peer, Purpose::Forward, timeout, message, method)
-            .await
+        self.channels()?.call(peer, Purpose::Forward, timeout, message, method).await
     }
 
     pub(crate) fn channels(&self) -> Result<&Channels, AskError> {

@@ -13,9 +13,7 @@ impl RaftNode {
     pub async fn back_up(&self, request: BackupRequest) -> Result<FoundBackup, StoreError> {
         let state = self.state.clone();
         let made = tokio::task::spawn_blocking(move || state.back_up(&request));
-        made.await.map_err(|panic| StoreError::Write {
-            what: "a backup",
-            source: Box::new(panic),
-        })?
+        made.await
+            .map_err(|panic| StoreError::Write { what: "a backup", source: Box::new(panic) })?
     }
 }

@@ -32,8 +32,7 @@ impl RaftNode {
     pub(crate) async fn change(&self, change: Change) -> Result {
         let deadline = Instant::now() + CHANGE_TIMEOUT;
         let route = Route::begin(self.config.identity.node_id);
-        self.until_led(deadline, || self.change_for_peer(change.clone(), route))
-            .await
+        self.until_led(deadline, || self.change_for_peer(change.clone(), route)).await
     }
 
     /// As `change`, but tried once.
@@ -48,8 +47,7 @@ impl RaftNode {
         }
         match self.leader_elsewhere() {
             Some((leader, address)) if route.hops < HOPS_MAX => {
-                self.pass_change_on(&change, (leader, &address), route.next())
-                    .await
+                self.pass_change_on(&change, (leader, &address), route.next()).await
             }
             Some((leader, _)) => Err(ChangeError::NotLed(format!("node {leader} is the leader"))),
             None => Err(ChangeError::NotLed("no leader is known".to_owned())),
@@ -75,9 +73,7 @@ impl RaftNode {
             Some(Changed::NotLeader(reason)) => Err(ChangeError::NotLed(reason)),
             Some(Changed::Refused(reason)) => Err(ChangeError::Refused(reason)),
             Some(Changed::Unknown(reason)) => Err(ChangeError::Unknown(reason)),
-            None => Err(ChangeError::Unknown(
-                "the response has no result".to_owned(),
-            )),
+            None => Err(ChangeError::Unknown("the response has no result".to_owned())),
         }
     }
 
@@ -159,10 +155,7 @@ impl RaftNode {
             ));
         }
         self.ask_admit((node_id, &address)).await?;
-        let node = PoolNode {
-            peer_address: address,
-            ..PoolNode::default()
-        };
+        let node = PoolNode { peer_address: address, ..PoolNode::default() };
         let change = ChangeMembers::AddNodes(BTreeMap::from([(node_id, node)]));
         self.write_membership(&stored, change, true).await
     }
@@ -207,8 +200,7 @@ impl RaftNode {
         voters.extend(&new);
         check_two(&voters, is_forced)?;
         check_majority(&members, &voters)?;
-        self.write_membership(&stored, ChangeMembers::AddVoterIds(new), true)
-            .await
+        self.write_membership(&stored, ChangeMembers::AddVoterIds(new), true).await
     }
 
     async fn remove_here(&self, node_id: u64, is_forced: bool) -> Result {
@@ -260,8 +252,7 @@ impl RaftNode {
         self.hand_over_before_leaving(old).await?;
         self.keep_ids(old).await?;
         let stored = self.stored_membership();
-        self.write_membership(&stored, ChangeMembers::ReplaceAllVoters(voters), false)
-            .await
+        self.write_membership(&stored, ChangeMembers::ReplaceAllVoters(voters), false).await
     }
 
     /// Makes sure that the largest id ever seen is still known when a node is gone.
@@ -277,10 +268,7 @@ impl RaftNode {
         if kept >= all {
             return Ok(());
         }
-        let node = PoolNode {
-            ids_up_to: all,
-            ..own.clone()
-        };
+        let node = PoolNode { ids_up_to: all, ..own.clone() };
         let change = ChangeMembers::SetNodes(BTreeMap::from([(own_id, node)]));
         self.write_membership(&stored, change, true).await
     }
@@ -298,13 +286,9 @@ impl RaftNode {
         change: ChangeMembers<u64, PoolNode>,
         retain: bool,
     ) -> Result {
-        let unchanged = Precondition::LastMembershipLogId {
-            last_membership_log_id: *seen.log_id(),
-        };
-        let written = self
-            .raft
-            .change_membership_if(change, retain, [unchanged])
-            .await;
+        let unchanged =
+            Precondition::LastMembershipLogId { last_membership_log_id: *seen.log_id() };
+        let written = self.raft.change_membership_if(change, retain, [unchanged]).await;
         written.map(drop).map_err(ChangeError::of_write)
     }
 
@@ -328,9 +312,7 @@ impl RaftNode {
 
     async fn ask_admit(&self, peer: (u64, &str)) -> Result {
         let call = self.forward(peer, ASK_TIMEOUT, peer::AdmitRequest {}, PeerClient::admit);
-        call.await
-            .map(drop)
-            .or_else(|error| refused(error.to_string()))
+        call.await.map(drop).or_else(|error| refused(error.to_string()))
     }
 
     /// The largest node id the cluster has ever seen, as far as this node knows.
@@ -341,10 +323,7 @@ impl RaftNode {
 
 /// The largest node id ever seen, as far as these members know.
 pub(crate) fn ids_up_to<'a>(nodes: impl Iterator<Item = (&'a u64, &'a PoolNode)>) -> u64 {
-    nodes
-        .map(|(node_id, node)| node.ids_up_to.max(*node_id))
-        .max()
-        .unwrap_or(0)
+    nodes.map(|(node_id, node)| node.ids_up_to.max(*node_id)).max().unwrap_or(0)
 }
 
 fn voters(members: &[Member]) -> BTreeSet<u64> {

@@ -164,10 +164,7 @@ pub struct Timing {
 impl Default for Timing {
     /// For a local network: a silent leader is replaced in 0.55 to 0.85 s.
     fn default() -> Self {
-        Self {
-            heartbeat_ms: 100,
-            election_timeout_ms: 250,
-        }
+        Self { heartbeat_ms: 100, election_timeout_ms: 250 }
     }
 }
 
@@ -251,10 +248,7 @@ mod tests {
     fn every_timing_that_a_configuration_may_have_is_one_that_openraft_takes() {
         for (heartbeat_ms, election_timeout_ms) in [(10, 20), (100, 250), (30_000, 60_000)] {
             let mut config = testing::config("unused", 1);
-            config.timing = Timing {
-                heartbeat_ms,
-                election_timeout_ms,
-            };
+            config.timing = Timing { heartbeat_ms, election_timeout_ms };
             let openraft = config.openraft().unwrap();
             assert!(openraft.heartbeat_interval >= heartbeat_ms);
             assert!(openraft.heartbeat_interval < openraft.election_timeout_min);

@@ -106,9 +106,7 @@ impl Watcher {
         let peers = membership.nodes().filter(|(id, _)| **id != self.node_id);
         (
             membership.voter_ids().collect(),
-            peers
-                .map(|(id, node)| (*id, self.roster.way_to(*id, &node.peer_address)))
-                .collect(),
+            peers.map(|(id, node)| (*id, self.roster.way_to(*id, &node.peer_address))).collect(),
         )
     }
 
@@ -158,12 +156,7 @@ impl Watcher {
 
     fn report(&self, finding: &Finding, voters: usize) {
         match finding {
-            Finding::OwnIsWrong {
-                index,
-                own,
-                theirs,
-                nodes,
-            } => {
+            Finding::OwnIsWrong { index, own, theirs, nodes } => {
                 let (own, theirs) = (hex::encode(own), hex::encode(theirs));
                 let (id, nodes) = (self.node_id, list(nodes));
                 let directory = self.data_directory.display();
@@ -204,12 +197,7 @@ impl Watcher {
     }
 
     fn describe(&self, difference: &Difference) -> String {
-        let Difference {
-            node_id,
-            index,
-            own,
-            theirs,
-        } = difference;
+        let Difference { node_id, index, own, theirs } = difference;
         let id = self.node_id;
         let (own, theirs) = (hex::encode(own), hex::encode(theirs));
         format!(

@@ -29,10 +29,7 @@ impl Cluster for RaftNode {
         let leadership = leadership_of(&self.raft.metrics().borrow_watched());
         match self.fail_stop.reason() {
             None => leadership,
-            Some(_) => Leadership {
-                leader_id: None,
-                ..leadership
-            },
+            Some(_) => Leadership { leader_id: None, ..leadership },
         }
     }
 
@@ -41,13 +38,10 @@ impl Cluster for RaftNode {
         // So that the first look at each counts as a change.
         applied.mark_changed();
         leadership.mark_changed();
-        Box::pin(stream::unfold(
-            (applied, leadership),
-            |(mut applied, mut leadership)| async {
-                let event = next_event(&mut applied, &mut leadership).await?;
-                Some((event, (applied, leadership)))
-            },
-        ))
+        Box::pin(stream::unfold((applied, leadership), |(mut applied, mut leadership)| async {
+            let event = next_event(&mut applied, &mut leadership).await?;
+            Some((event, (applied, leadership)))
+        }))
     }
 }
 

@@ -60,10 +60,7 @@ impl RaftNode {
     async fn refuse_known_id(&self) -> Result<(), RaftNodeError> {
         let node_id = self.config.identity.node_id;
         for status in self.ask_seeds().await {
-            let known = status
-                .members
-                .iter()
-                .find(|member| member.node_id == node_id);
+            let known = status.members.iter().find(|member| member.node_id == node_id);
             let is_used = match known {
                 // A learner of which nobody has seen anything may only have been restarted.
                 Some(member) => member.is_voter || member.matched_index.is_some(),
@@ -132,10 +129,7 @@ impl RaftNode {
     }
 
     async fn initialize(&self) -> Result<(), Fatal<TypeConfig>> {
-        let node = PoolNode {
-            peer_address: self.address.clone(),
-            ..PoolNode::default()
-        };
+        let node = PoolNode { peer_address: self.address.clone(), ..PoolNode::default() };
         let members = BTreeMap::from([(self.config.identity.node_id, node)]);
         match self.raft.initialize(members).await {
             // Somebody was faster, which is as good.
@@ -171,10 +165,7 @@ impl RaftNode {
         if self.address.is_empty() || own.peer_address == self.address {
             return Ok(());
         }
-        let node = PoolNode {
-            peer_address: self.address.clone(),
-            ..own
-        };
+        let node = PoolNode { peer_address: self.address.clone(), ..own };
         let change = openraft::ChangeMembers::SetNodes(BTreeMap::from([(node_id, node)]));
         let written = self.write_membership(&stored, change, true).await;
         written.map_err(|error| self.failed(error.to_string()))

@@ -50,9 +50,7 @@ impl ChangeError {
             }
             RaftError::APIError(ClientWriteError::LogEntryDiscarded(forward)) => {
                 let reason = reason_of(&forward);
-                Self::Unknown(format!(
-                    "the leader changed after the entry was written: {reason}"
-                ))
+                Self::Unknown(format!("the leader changed after the entry was written: {reason}"))
             }
             RaftError::APIError(ClientWriteError::PreconditionFailed(_)) => {
                 Self::NotLed("the membership was changed concurrently".to_owned())
@@ -91,10 +89,7 @@ pub(crate) struct Route {
 impl Route {
     /// It begins here.
     pub(crate) fn begin(own_id: u64) -> Self {
-        Self {
-            origin: own_id,
-            hops: 0,
-        }
+        Self { origin: own_id, hops: 0 }
     }
 
     /// It was passed on by a caller, which may have got it from `origin`.
@@ -108,10 +103,7 @@ impl Route {
 
     /// It is passed on once more.
     pub(crate) fn next(self) -> Self {
-        Self {
-            hops: self.hops + 1,
-            ..self
-        }
+        Self { hops: self.hops + 1, ..self }
     }
 }
 

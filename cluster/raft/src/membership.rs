@@ -37,8 +37,7 @@ const SILENT_MAX_MS: u64 = 1_000;
 impl Member {
     /// Whether it answered lately, as far as the leader knows.
     pub fn is_heard(&self) -> bool {
-        self.silent_ms
-            .is_some_and(|silent_ms| silent_ms <= SILENT_MAX_MS)
+        self.silent_ms.is_some_and(|silent_ms| silent_ms <= SILENT_MAX_MS)
     }
 
     /// Whether it has nearly all of the leader's log, so that it may vote.
@@ -64,10 +63,7 @@ impl RaftNode {
     /// Gives learners that have caught up a vote, all in one change. Two voters are refused
     /// unless forced: with two, the loss of either one stops the cluster.
     pub async fn promote(&self, node_ids: &[u64], is_forced: bool) -> Result<(), ChangeError> {
-        let promote = peer::Promote {
-            node_ids: node_ids.to_vec(),
-            is_forced,
-        };
+        let promote = peer::Promote { node_ids: node_ids.to_vec(), is_forced };
         self.change(Change::Promote(promote)).await
     }
 
@@ -82,10 +78,7 @@ impl RaftNode {
     /// for ever, all in one change: the number of voters stays as it is. This is how a node that
     /// lost its disk is replaced.
     pub async fn swap(&self, old: u64, new: u64) -> Result<(), ChangeError> {
-        let swap = peer::Swap {
-            old_node_id: old,
-            new_node_id: new,
-        };
+        let swap = peer::Swap { old_node_id: old, new_node_id: new };
         self.change(Change::Swap(swap)).await
     }
 
@@ -122,14 +115,8 @@ impl RaftNode {
         let last = metrics.last_log_index;
         let own_id = self.config.identity.node_id;
         let member = |(node_id, node): (&u64, &raftpool_store::PoolNode)| {
-            let matched = metrics
-                .replication
-                .as_ref()
-                .and_then(|all| *all.get(node_id)?);
-            let heard = metrics
-                .heartbeat
-                .as_ref()
-                .and_then(|all| *all.get(node_id)?);
+            let matched = metrics.replication.as_ref().and_then(|all| *all.get(node_id)?);
+            let heard = metrics.heartbeat.as_ref().and_then(|all| *all.get(node_id)?);
             let is_leading_self = *node_id == own_id && metrics.replication.is_some();
             let matched_index = match is_leading_self {
                 true => last,

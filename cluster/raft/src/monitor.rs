@@ -46,11 +46,7 @@ pub(crate) fn leadership_of(metrics: &RaftMetrics<TypeConfig>) -> Leadership {
         Ok(()) => metrics.current_leader,
         Err(_) => None,
     };
-    Leadership {
-        node_id: metrics.id,
-        term: metrics.current_term,
-        leader_id,
-    }
+    Leadership { node_id: metrics.id, term: metrics.current_term, leader_id }
 }
 
 async fn publish(raft: Raft, fail_stop: Arc<FailStop>, leadership: watch::Sender<Leadership>) {
@@ -64,11 +60,7 @@ async fn publish(raft: Raft, fail_stop: Arc<FailStop>, leadership: watch::Sender
         leadership.send_if_modified(|known| {
             let changed = *known != present;
             if changed {
-                tracing::info!(
-                    term = present.term,
-                    leader = present.leader_id,
-                    "leadership"
-                );
+                tracing::info!(term = present.term, leader = present.leader_id, "leadership");
                 *known = present;
             }
             changed
@@ -105,9 +97,8 @@ async fn watch_disk(log: LogStore, fail_stop: Arc<FailStop>, limit: Duration) {
         let running = log.sync_running().unwrap_or_default();
         if running >= limit {
             let running_ms = running.as_millis();
-            return fail_stop.trip(&format!(
-                "the disk is stalled: fsync has been running for {running_ms} ms"
-            ));
+            return fail_stop
+                .trip(&format!("the disk is stalled: fsync has been running for {running_ms} ms"));
         }
     }
 }

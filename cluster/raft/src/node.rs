@@ -125,9 +125,7 @@ impl RaftNode {
             Ok(raft) => raft,
             Err(fatal) => {
                 close(store).await;
-                return Err(RaftNodeError::Consensus {
-                    reason: fatal.to_string(),
-                });
+                return Err(RaftNodeError::Consensus { reason: fatal.to_string() });
             }
         };
         let (node, listener) = Self::assemble(config, raft, store, side);
@@ -254,11 +252,7 @@ impl RaftNode {
         // A statement of its own, so that the metrics are given back at its end.
         let running_state = self.raft.metrics().borrow_watched().running_state.clone();
         match running_state {
-            Ok(()) => self
-                .store
-                .lock()
-                .is_none()
-                .then(|| "the node was shut down".to_owned()),
+            Ok(()) => self.store.lock().is_none().then(|| "the node was shut down".to_owned()),
             Err(Fatal::Stopped) => Some("the node was shut down".to_owned()),
             Err(fatal) => Some(fatal.to_string()),
         }
@@ -271,10 +265,7 @@ impl RaftNode {
 
     /// Where peers connect; `None` in a node that runs alone, or was shut down.
     pub fn peer_address(&self) -> Option<SocketAddr> {
-        self.listener
-            .lock()
-            .as_ref()
-            .map(|listener| listener.address)
+        self.listener.lock().as_ref().map(|listener| listener.address)
     }
 
     /// Waits until somebody leads and everything that was committed before this node started is
@@ -305,9 +296,7 @@ impl RaftNode {
     }
 
     pub(crate) fn failed(&self, reason: String) -> RaftNodeError {
-        RaftNodeError::Consensus {
-            reason: self.fail_stop.reason().map_or(reason, str::to_owned),
-        }
+        RaftNodeError::Consensus { reason: self.fail_stop.reason().map_or(reason, str::to_owned) }
     }
 
     /// Waits until somebody leads and everything committed before is applied here.
@@ -329,14 +318,11 @@ impl PeerSide {
             CertificateStore::open_renewed(&peers.certificates, data, identity, clock);
         let certificates = Arc::new(certificates.map_err(RaftNodeError::Certificates)?);
         let dialer = Dialer::new(peers.connect_from);
-        let dialer = dialer.map_err(|error| RaftNodeError::Resolver {
-            reason: error.to_string(),
-        })?;
+        let dialer =
+            dialer.map_err(|error| RaftNodeError::Resolver { reason: error.to_string() })?;
         let listener = bind(peers.listen).await;
-        let listener = listener.map_err(|source| RaftNodeError::Listen {
-            address: peers.listen,
-            source,
-        })?;
+        let listener =
+            listener.map_err(|source| RaftNodeError::Listen { address: peers.listen, source })?;
         let address = match peers.address.strip_suffix(":0") {
             Some(host) => format!("{host}:{}", listener.1.port()),
             None => peers.address.clone(),
@@ -349,23 +335,14 @@ impl PeerSide {
             roster.clone(),
             dialer,
         );
-        Ok(Self {
-            channels: Arc::new(channels),
-            roster,
-            certificates,
-            listener,
-            address,
-        })
+        Ok(Self { channels: Arc::new(channels), roster, certificates, listener, address })
     }
 }
 
 impl Drop for RaftNode {
     /// A node that was not shut down stops with the process; until then nobody watches it.
     fn drop(&mut self) {
-        self.monitors
-            .get_mut()
-            .drain(..)
-            .for_each(|monitor| monitor.abort());
+        self.monitors.get_mut().drain(..).for_each(|monitor| monitor.abort());
     }
 }
 
@@ -374,9 +351,7 @@ async fn open_store(config: &RaftNodeConfig) -> Result<Store, RaftNodeError> {
     let mut options = StoreOptions::new(directory, config.identity, config.on_fatal.clone());
     options.fault = config.fault.clone();
     let opened = tokio::task::spawn_blocking(move || Store::open(&options)).await;
-    opened
-        .map_err(|_| RaftNodeError::OpenPanicked)?
-        .map_err(RaftNodeError::Store)
+    opened.map_err(|_| RaftNodeError::OpenPanicked)?.map_err(RaftNodeError::Store)
 }
 
 async fn close(store: Store) {

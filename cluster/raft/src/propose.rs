@@ -92,11 +92,7 @@ impl RaftNode {
         let proposal = Proposal::new(command);
         let route = Route::of_peer(request.hops, request.origin, caller);
         let place = self.attempt(&proposal, &permit, deadline, route).await?;
-        let mut committed = peer::Committed {
-            index: place.index,
-            term: place.term,
-            outcome: None,
-        };
+        let mut committed = peer::Committed { index: place.index, term: place.term, outcome: None };
         // Only programs of 0.1.0 do not say where a command comes from.
         if request.origin == 0 {
             let outcome = self.applied_here(place, deadline).await?.outcome;
@@ -114,9 +110,7 @@ impl RaftNode {
     ) -> Result<Committed, ChangeError> {
         let deadline = Instant::now() + self.config.propose_timeout;
         let permit = self.admit_proposal(&command)?;
-        let place = self
-            .write(&Proposal::new(command), &permit, deadline)
-            .await?;
+        let place = self.write(&Proposal::new(command), &permit, deadline).await?;
         self.applied_here(place, deadline).await
     }
 
@@ -141,8 +135,7 @@ impl RaftNode {
                 self.write(proposal, permit, deadline).await
             }
             Some((leader, address)) if route.hops < HOPS_MAX => {
-                self.pass_on(proposal, (leader, &address), deadline, route.next())
-                    .await
+                self.pass_on(proposal, (leader, &address), deadline, route.next()).await
             }
             Some((leader, _)) => Err(ChangeError::NotLed(format!("node {leader} is the leader"))),
         }
@@ -199,9 +192,7 @@ impl RaftNode {
             Some(Proposed::NotLeader(reason)) => Err(ChangeError::NotLed(reason)),
             Some(Proposed::NotAccepted(reason)) => Err(ChangeError::Refused(reason)),
             Some(Proposed::Unknown(reason)) => Err(ChangeError::Unknown(reason)),
-            None => Err(ChangeError::Unknown(
-                "the response has no result".to_owned(),
-            )),
+            None => Err(ChangeError::Unknown("the response has no result".to_owned())),
         }
     }
 
@@ -216,15 +207,9 @@ impl RaftNode {
             return Err(unknown("was not applied on this node in time"));
         }
         match self.reader.outcome(index, term) {
-            Some(outcome) => Ok(Committed {
-                index,
-                term,
-                outcome,
-            }),
+            Some(outcome) => Ok(Committed { index, term, outcome }),
             // As after a snapshot, which has what came of everything and says it of nothing.
-            None => Err(unknown(
-                "is committed, but its outcome is unknown on this node",
-            )),
+            None => Err(unknown("is committed, but its outcome is unknown on this node")),
         }
     }
 
@@ -265,9 +250,7 @@ impl RaftNode {
         self.check_version(command)?;
         let (bytes, bytes_max) = (command.encoded_len(), self.config.command_bytes_max);
         if bytes > bytes_max {
-            return refused(format!(
-                "the command is {bytes} bytes long; the limit is {bytes_max}"
-            ));
+            return refused(format!("the command is {bytes} bytes long; the limit is {bytes_max}"));
         }
         Ok(())
     }

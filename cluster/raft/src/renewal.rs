@@ -64,10 +64,7 @@ impl RaftNode {
         let Some(clock) = &self.config.clock else {
             return false;
         };
-        let (from_ms, until_ms) = (
-            certificates.node_from_ms(),
-            certificates.node_expires_at_ms(),
-        );
+        let (from_ms, until_ms) = (certificates.node_from_ms(), certificates.node_expires_at_ms());
         clock.now_ms() >= from_ms + until_ms.saturating_sub(from_ms) / 3
     }
 
@@ -96,9 +93,7 @@ impl RaftNode {
         mut problem: String,
     ) -> Result<String, String> {
         use peer::renew_response::Result as Renewed;
-        let request = peer::RenewRequest {
-            public_key: public_key.into(),
-        };
+        let request = peer::RenewRequest { public_key: public_key.into() };
         let channels = self.channels().map_err(|error| error.to_string())?;
         for other in self.other_members() {
             let address = self.roster.way_to(other, "");
@@ -134,7 +129,7 @@ impl RaftNode {
         });
         let (Some(directory), Some(clock)) = (directory, &self.config.clock) else {
             return Err(
-                "no member holds the certificate authority (`cluster issue --with-ca`)".to_owned(),
+                "no member holds the certificate authority (`cluster issue --with-ca`)".to_owned()
             );
         };
         let id = self.config.identity.node_id;
@@ -179,10 +174,7 @@ impl RaftNode {
         if certificates_from_ms <= node.certificates_from_ms {
             return Ok(());
         }
-        let node = PoolNode {
-            certificates_from_ms,
-            ..node.clone()
-        };
+        let node = PoolNode { certificates_from_ms, ..node.clone() };
         let change = ChangeMembers::SetNodes(BTreeMap::from([(node_id, node)]));
         self.write_membership(&stored, change, true).await?;
         tracing::info!(node = node_id, "revoked a member's older certificates");

@@ -26,9 +26,7 @@ pub(crate) struct Hearing {
 impl Hearing {
     /// Silence is counted from now on.
     pub(crate) fn new() -> Self {
-        Self {
-            last: Mutex::new((None, Instant::now())),
-        }
+        Self { last: Mutex::new((None, Instant::now())) }
     }
 }
 

@@ -176,9 +176,7 @@ impl RaftNode {
             peer: self.peer_status(),
             divergence: compared.divergence,
             compared_index: compared.index,
-            finalized_version: self
-                .finalized_version()
-                .map_or(0, |finalized| finalized.version),
+            finalized_version: self.finalized_version().map_or(0, |finalized| finalized.version),
             twin: self.twin_met(),
             failed_dry_run: self.failed_dry_run.recent(),
             address_problem: self.address_problem(),

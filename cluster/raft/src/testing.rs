@@ -8,10 +8,7 @@ use crate::{Identity, RaftNodeConfig};
 pub(crate) const CLUSTER: [u8; 16] = [0xc1; 16];
 
 pub(crate) fn identity(node_id: u64) -> Identity {
-    Identity {
-        cluster_id: CLUSTER,
-        node_id,
-    }
+    Identity { cluster_id: CLUSTER, node_id }
 }
 
 /// A node with the usual limits, whose stop is nobody's concern.

@@ -34,11 +34,7 @@ impl RaftNode {
         drop(met);
         if is_news {
             let id = self.config.identity.node_id;
-            tracing::error!(
-                node = id,
-                address,
-                "another process has this node's identity"
-            );
+            tracing::error!(node = id, address, "another process has this node's identity");
         }
     }
 

@@ -66,11 +66,8 @@ impl RaftNode {
         if let Some(obstacle) = self.obstacle_to_finalizing(version).await {
             return refused(obstacle);
         }
-        let finalize = peer::Finalize {
-            version,
-            author: author.to_owned(),
-            reason: reason.to_owned(),
-        };
+        let finalize =
+            peer::Finalize { version, author: author.to_owned(), reason: reason.to_owned() };
         self.change(Change::Finalize(finalize)).await
     }
 
@@ -83,11 +80,7 @@ impl RaftNode {
             return refused(obstacle);
         }
         let now_ms = self.config.clock.as_ref().map_or(0, |clock| clock.now_ms());
-        let finalize = FinalizeVersion {
-            version,
-            reason: asked.reason,
-            term,
-        };
+        let finalize = FinalizeVersion { version, reason: asked.reason, term };
         let command = compose(asked.author, now_ms, Body::FinalizeVersion(finalize));
         let committed = self.propose_as_leader(command).await;
         let committed = committed.map_err(|error| match error {
@@ -101,9 +94,9 @@ impl RaftNode {
                 Ok(())
             }
             Outcome::Rejected(rejection) => Err(ChangeError::Refused(rejection.to_string())),
-            other => Err(ChangeError::Refused(format!(
-                "unexpected outcome of finalization: {other:?}"
-            ))),
+            other => {
+                Err(ChangeError::Refused(format!("unexpected outcome of finalization: {other:?}")))
+            }
         }
     }
 
@@ -151,10 +144,7 @@ impl RaftNode {
         if finalized.version <= known {
             return Ok(());
         }
-        Err(RaftNodeError::NewerCommands {
-            finalized: finalized.version,
-            known,
-        })
+        Err(RaftNodeError::NewerCommands { finalized: finalized.version, known })
     }
 }
 
@@ -217,26 +207,14 @@ mod tests {
 
     #[test]
     fn every_member_must_know_a_version_learners_too_and_who_does_not_is_named() {
-        let survey = |last| {
-            vec![
-                (member(1), status(2)),
-                (member(2), status(3)),
-                (member(3), last),
-            ]
-        };
+        let survey = |last| vec![(member(1), status(2)), (member(2), status(3)), (member(3), last)];
         assert_eq!(obstacle_in(&survey(status(2)), 2), None);
         let old = obstacle_in(&survey(status(1)), 2).unwrap();
-        assert!(
-            old.contains("node 3 supports command versions up to 1"),
-            "{old}"
-        );
+        assert!(old.contains("node 3 supports command versions up to 1"), "{old}");
         let silent = obstacle_in(&survey(Err("refused".into())), 2).unwrap();
         assert!(silent.contains("node 3 is unreachable"), "{silent}");
         let ahead = obstacle_in(&survey(status(2)), 3).unwrap();
-        assert!(
-            ahead.contains("node 1 supports command versions up to 2"),
-            "{ahead}"
-        );
+        assert!(ahead.contains("node 1 supports command versions up to 2"), "{ahead}");
     }
 
     #[test]

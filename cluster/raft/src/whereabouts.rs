@@ -245,16 +245,11 @@ impl RaftNode {
             // It has several addresses, and this one was chosen by whoever added it.
             (_, Ok(_)) => return Ok(()),
             (Err(error), Err(_)) => {
-                return refused(format!(
-                    "the node is not reachable at {address} either: {error}"
-                ));
+                return refused(format!("the node is not reachable at {address} either: {error}"));
             }
             (Ok(_), Err(_)) => {}
         }
-        let node = PoolNode {
-            peer_address: address.clone(),
-            ..node.clone()
-        };
+        let node = PoolNode { peer_address: address.clone(), ..node.clone() };
         let change = ChangeMembers::SetNodes(BTreeMap::from([(node_id, node)]));
         self.write_membership(&stored, change, true).await?;
         tracing::info!(node = node_id, address, "member address changed");

@@ -182,10 +182,7 @@ async fn new_node_and_one_that_was_away_for_long_catch_up_by_a_snapshot() {
     assert!(!new.status().joined);
     nodes.add(&leader, 4).await;
     wait_credited(&new, 200).await;
-    println!(
-        "caught up by a snapshot in {} ms",
-        started.elapsed().as_millis()
-    );
+    println!("caught up by a snapshot in {} ms", started.elapsed().as_millis());
     wait_until("the new node knows what it is", async || {
         let status = new.status();
         status.snapshot_index.is_some() && status.joined && status.learners == [4]
@@ -238,19 +235,12 @@ async fn without_a_majority_nothing_is_acknowledged_and_service_returns_with_it(
     for sequence in 1..=3 {
         let error = credit(&alone, sequence).await.unwrap_err();
         assert!(
-            matches!(
-                error,
-                ProposeError::NotAccepted(_) | ProposeError::Unknown(_)
-            ),
+            matches!(error, ProposeError::NotAccepted(_) | ProposeError::Unknown(_)),
             "{error}"
         );
     }
     alone.linearize().await.unwrap_err();
-    assert_eq!(
-        summary(&alone),
-        before,
-        "reads go on, and nothing has happened"
-    );
+    assert_eq!(summary(&alone), before, "reads go on, and nothing has happened");
 
     nodes.start(others[0]).await;
     for sequence in 1..=3 {
@@ -272,18 +262,9 @@ async fn changes_can_be_repeated_and_what_costs_the_majority_is_refused() {
     nodes.start(2).await;
     nodes.add(&one, 2).await;
     nodes.add(&one, 2).await;
-    refused(
-        one.add_learner(2, "localhost:1").await,
-        "already a member, at",
-    );
-    refused(
-        one.add_learner(3, "localhost").await,
-        "expected a host and port",
-    );
-    refused(
-        one.add_learner(3, &nodes.address(2)).await,
-        "node 2 already uses address",
-    );
+    refused(one.add_learner(2, "localhost:1").await, "already a member, at");
+    refused(one.add_learner(3, "localhost").await, "expected a host and port");
+    refused(one.add_learner(3, &nodes.address(2)).await, "node 2 already uses address");
     refused(one.transfer(2).await, "is not a voter");
     wait_until("node 2 has caught up", async || {
         let members = one.members().await;
@@ -323,9 +304,7 @@ async fn changes_can_be_repeated_and_what_costs_the_majority_is_refused() {
     let healthy = nodes.follower().await;
     wait_until("the silence is noticed", async || {
         let members = through.members().await;
-        members
-            .iter()
-            .any(|member| member.node_id == silent && member.silent_ms > Some(1_100))
+        members.iter().any(|member| member.node_id == silent && member.silent_ms > Some(1_100))
     })
     .await;
     refused(through.remove(healthy, true).await, "only 1 respond");
@@ -416,10 +395,7 @@ async fn a_node_whose_clock_is_far_ahead_is_told_so_and_does_not_move_the_ledger
     })
     .await;
     let node = nodes.get(nodes.follower().await);
-    let at = |sequence, proposed_at_ms| Command {
-        proposed_at_ms,
-        ..batch(sequence)
-    };
+    let at = |sequence, proposed_at_ms| Command { proposed_at_ms, ..batch(sequence) };
     node.propose(at(1, 601_000)).await.unwrap();
     let refused = node.propose(at(2, 601_001)).await.unwrap_err();
     assert!(

@@ -21,10 +21,7 @@ async fn coins_require_version_9_and_their_batches_with_equal_ids_stay_apart() {
     let other = command(credit_shares(1, shares.into()));
 
     node.finalize(COINS_VERSION - 1, "otto", "-").await.unwrap();
-    let early = [
-        node.propose(add.clone()).await,
-        second.propose(other.clone()).await,
-    ];
+    let early = [node.propose(add.clone()).await, second.propose(other.clone()).await];
     for result in early {
         let Err(ProposeError::NotAccepted(reason)) = result else {
             panic!("{result:?}");

@@ -51,10 +51,8 @@ async fn load(node: &RaftNode, sequences: RangeInclusive<u64>) {
 }
 
 async fn wait_compared(node: &RaftNode, index: u64) {
-    wait_until("all nodes are compared", async || {
-        node.status().compared_index >= Some(index)
-    })
-    .await;
+    wait_until("all nodes are compared", async || node.status().compared_index >= Some(index))
+        .await;
 }
 
 fn assert_sound(node: &RaftNode) {
@@ -65,10 +63,8 @@ fn assert_sound(node: &RaftNode) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_with_a_spoiled_ledger_stops_and_says_so_and_the_others_go_on() {
     // Node 1 has founded the cluster and leads it, node 3 follows.
-    let cases: [(u64, Adjust, &str); 2] = [
-        (1, spoiled::<1>, "nodes 2 and 3"),
-        (3, spoiled::<3>, "nodes 1 and 2"),
-    ];
+    let cases: [(u64, Adjust, &str); 2] =
+        [(1, spoiled::<1>, "nodes 2 and 3"), (3, spoiled::<3>, "nodes 1 and 2")];
     for (id, adjust, others) in cases {
         let mut nodes = Nodes::form_with(&[1, 2, 3], adjust).await;
         let wrong = nodes.get(id);
@@ -148,15 +144,9 @@ async fn two_nodes_that_differ_go_on_and_say_so_until_a_third_decides() {
     let (right, wrong) = (nodes.get(1), nodes.get(3));
     load(&right, 1..=150).await;
     for node in [&right, &wrong] {
-        wait_until("the difference is told", async || {
-            node.status().divergence.is_some()
-        })
-        .await;
+        wait_until("the difference is told", async || node.status().divergence.is_some()).await;
         let text = node.status().divergence.unwrap();
-        assert!(
-            text.contains("the correct one cannot be determined"),
-            "{text}"
-        );
+        assert!(text.contains("the correct one cannot be determined"), "{text}");
         assert!(text.contains("at index"), "{text}");
     }
     load(&right, 151..=160).await;
@@ -168,10 +158,7 @@ async fn two_nodes_that_differ_go_on_and_say_so_until_a_third_decides() {
     nodes.start(2).await;
     let reason = wait_stopped(&wrong).await;
     assert!(reason.contains("nodes 1 and 2, a majority"), "{reason}");
-    wait_until("nothing differs any more", async || {
-        right.status().divergence.is_none()
-    })
-    .await;
+    wait_until("nothing differs any more", async || right.status().divergence.is_none()).await;
     load(&right, 161..=170).await;
     assert_sound(&nodes.get(2));
 }

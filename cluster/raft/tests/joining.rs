@@ -44,10 +44,7 @@ async fn an_emptied_directory_does_not_start_under_its_old_id_and_names_the_comm
     nodes.start(4).await;
     nodes.add(&through, 4).await;
     swap(&nodes, lost, 4).await;
-    wait_until("the swap is known", async || {
-        !through.other_members().contains(&lost)
-    })
-    .await;
+    wait_until("the swap is known", async || !through.other_members().contains(&lost)).await;
     std::fs::remove_dir_all(nodes.directory(lost)).unwrap();
     let error = nodes.try_start(lost).await.err().unwrap();
     assert_eq!(is_id_of_a_member(&error), Some(false), "{error}");
@@ -114,22 +111,13 @@ async fn members_ask_each_other_and_nobody_else_may() {
 
     let four = nodes.start(4).await;
     let stranger = four.ask(3, question(), DEADLINE).await.unwrap_err();
-    assert!(
-        matches!(stranger, AskError::NotSent(_)),
-        "it knows no members: {stranger}"
-    );
+    assert!(matches!(stranger, AskError::NotSent(_)), "it knows no members: {stranger}");
     let survey = one.survey().await;
     assert_eq!(survey.len(), 3);
-    assert!(
-        survey.iter().all(|(_, status)| status.is_ok()),
-        "{survey:?}"
-    );
+    assert!(survey.iter().all(|(_, status)| status.is_ok()), "{survey:?}");
     nodes.stop(3).await;
     let survey = one.survey().await;
-    let silent = survey
-        .iter()
-        .find(|(member, _)| member.node_id == 3)
-        .unwrap();
+    let silent = survey.iter().find(|(member, _)| member.node_id == 3).unwrap();
     assert!(silent.1.is_err(), "{silent:?}");
     let gone = one.ask(3, question(), DEADLINE).await.unwrap_err();
     assert!(!matches!(gone, AskError::Refused(_)), "{gone}");

@@ -35,10 +35,7 @@ impl Batches {
         let Some(line) = line.strip_suffix('.') else {
             return;
         };
-        match line
-            .split_once(' ')
-            .map(|(kind, number)| (kind, number.parse()))
-        {
+        match line.split_once(' ').map(|(kind, number)| (kind, number.parse())) {
             Some(("proposing", Ok(sequence))) => drop(self.proposed.insert(sequence)),
             Some(("acknowledged", Ok(sequence))) => drop(self.acknowledged.insert(sequence)),
             _ => {}
@@ -46,18 +43,13 @@ impl Batches {
     }
 
     fn open(&self) -> Vec<u64> {
-        self.proposed
-            .difference(&self.acknowledged)
-            .copied()
-            .collect()
+        self.proposed.difference(&self.acknowledged).copied().collect()
     }
 }
 
 #[test]
 fn killed_node_credits_every_batch_once() {
-    let seed = std::env::var("RAFTPOOL_SEED")
-        .ok()
-        .and_then(|seed| seed.parse().ok());
+    let seed = std::env::var("RAFTPOOL_SEED").ok().and_then(|seed| seed.parse().ok());
     let seed: u64 = seed.unwrap_or_else(rand::random);
     println!("RAFTPOOL_SEED={seed}");
     let mut random = StdRng::seed_from_u64(seed);
@@ -83,26 +75,15 @@ fn killed_node_credits_every_batch_once() {
         assert_eq!(summary(&node).1, batches.proposed.len() as u64);
         node.shutdown().await;
     });
-    assert!(
-        batches.acknowledged.len() > 100,
-        "{} were acknowledged",
-        batches.acknowledged.len()
-    );
+    assert!(batches.acknowledged.len() > 100, "{} were acknowledged", batches.acknowledged.len());
 }
 
 fn check(node: &RaftNode, round: usize, batches: &Batches) {
     for sequence in &batches.acknowledged {
-        assert_eq!(
-            credited(node, *sequence),
-            1,
-            "round {round}: acknowledged {sequence}"
-        );
+        assert_eq!(credited(node, *sequence), 1, "round {round}: acknowledged {sequence}");
     }
     for sequence in batches.open() {
-        assert!(
-            credited(node, sequence) <= 1,
-            "round {round}: open {sequence}"
-        );
+        assert!(credited(node, sequence) <= 1, "round {round}: open {sequence}");
     }
 }
 
@@ -127,10 +108,7 @@ fn kill_under_load(directory: &Path, random: &mut StdRng, batches: &mut Batches)
     let mut wanted = random.random_range(-40..150).max(0);
     let mut is_started = false;
     loop {
-        let line = output
-            .next()
-            .expect("the child goes on until it is killed")
-            .unwrap();
+        let line = output.next().expect("the child goes on until it is killed").unwrap();
         batches.note(&line);
         wanted -= i32::from(line.starts_with("acknowledged"));
         is_started |= line.starts_with("starting");
@@ -144,9 +122,7 @@ fn kill_under_load(directory: &Path, random: &mut StdRng, batches: &mut Batches)
     child.kill().unwrap();
     child.wait().unwrap();
     // What is still in the pipe was said as well.
-    output
-        .map_while(Result::ok)
-        .for_each(|line| batches.note(&line));
+    output.map_while(Result::ok).for_each(|line| batches.note(&line));
 }
 
 /// Not a test of its own: what the test above starts and kills. Does nothing otherwise.
@@ -156,10 +132,7 @@ fn child_proposes_until_it_is_killed() {
         return;
     };
     let again = std::env::var(CHILD_AGAIN).unwrap();
-    let again: Vec<u64> = again
-        .split(',')
-        .filter_map(|number| number.parse().ok())
-        .collect();
+    let again: Vec<u64> = again.split(',').filter_map(|number| number.parse().ok()).collect();
     let next: u64 = std::env::var(CHILD_NEXT).unwrap().parse().unwrap();
     let runtime = tokio::runtime::Runtime::new().unwrap();
     // The test harness has begun a line.
@@ -169,9 +142,7 @@ fn child_proposes_until_it_is_killed() {
 
 fn tell(kind: &str, sequence: u64) {
     let mut output = std::io::stdout().lock();
-    output
-        .write_all(format!("{kind} {sequence}.\n").as_bytes())
-        .unwrap();
+    output.write_all(format!("{kind} {sequence}.\n").as_bytes()).unwrap();
     output.flush().unwrap();
 }
 

@@ -43,10 +43,7 @@ async fn proposed_command_is_applied_and_read_back() {
     assert_eq!(status.voters, [1]);
     assert_eq!(status.proposals.committed, 3);
     assert_eq!(status.in_flight, 0);
-    assert!(
-        status.log.sync.count >= 3 && status.log.entries >= 3,
-        "{status:?}"
-    );
+    assert!(status.log.sync.count >= 3 && status.log.entries >= 3, "{status:?}");
     node.shutdown().await;
 }
 
@@ -67,10 +64,7 @@ async fn restarted_node_has_the_ledger_and_still_knows_repeated_batches() {
     let restarted = start(directory.path()).await;
     assert_eq!(summary(&restarted), before);
     assert!(restarted.leadership().term > term);
-    assert_eq!(
-        credit(&restarted, 7).await.unwrap().outcome,
-        Outcome::AlreadyCredited
-    );
+    assert_eq!(credit(&restarted, 7).await.unwrap().outcome, Outcome::AlreadyCredited);
     let next = credit(&restarted, 21).await.unwrap();
     assert_one_credited(&next);
     restarted.shutdown().await;
@@ -100,9 +94,7 @@ async fn watcher_is_told_the_present_and_then_what_is_applied() {
     let first = events.next().await.unwrap();
     assert!(matches!(first, ClusterEvent::Leadership(leadership) if leadership.is_leader()));
     let second = events.next().await.unwrap();
-    let ClusterEvent::Applied { index: present } = second else {
-        panic!("{second:?}")
-    };
+    let ClusterEvent::Applied { index: present } = second else { panic!("{second:?}") };
     let mut last = present;
     for sequence in 1..=30 {
         last = credit(&node, sequence).await.unwrap().index;
@@ -129,18 +121,8 @@ async fn command_no_node_could_apply_is_not_accepted() {
     config.command_bytes_max = 2_000;
     let node = RaftNode::start(config).await.unwrap();
     let good = command(change_settings(sample_settings()));
-    let too_large = Command {
-        author: "x".repeat(2_000),
-        ..good.clone()
-    };
-    for bad in [
-        Command {
-            format: 77,
-            ..good.clone()
-        },
-        Command { body: None, ..good },
-        too_large,
-    ] {
+    let too_large = Command { author: "x".repeat(2_000), ..good.clone() };
+    for bad in [Command { format: 77, ..good.clone() }, Command { body: None, ..good }, too_large] {
         let refused = node.propose(bad).await.unwrap_err();
         assert!(matches!(refused, ProposeError::NotAccepted(_)), "{refused}");
     }
@@ -153,10 +135,7 @@ async fn command_no_node_could_apply_is_not_accepted() {
 async fn directory_of_another_node_or_in_use_is_refused() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
-    let refused = RaftNode::start(config(directory.path()).0)
-        .await
-        .err()
-        .unwrap();
+    let refused = RaftNode::start(config(directory.path()).0).await.err().unwrap();
     assert!(matches!(refused, RaftNodeError::Store(_)), "{refused}");
     node.shutdown().await;
     let mut other = config(directory.path()).0;
@@ -213,11 +192,7 @@ async fn node_with_a_failed_disk_has_stopped_and_says_so() {
         assert_eq!(fatal.lock().unwrap().len(), 1, "told once");
         assert!(!node.leadership().is_leader());
         assert!(node.status().stopped.is_some());
-        assert_eq!(
-            credited(&node, 1),
-            1,
-            "what was acknowledged can still be read"
-        );
+        assert_eq!(credited(&node, 1), 1, "what was acknowledged can still be read");
         node.shutdown().await;
 
         let node = start(directory.path()).await;
@@ -299,18 +274,12 @@ async fn log_stays_bounded_and_what_was_purged_is_not_missed() {
     found(&node).await;
     credit_up_to(&node, 400).await;
     in_time(wait_purged(&node, 250)).await;
-    in_time(wait_until("the log is short", async || {
-        node.status().log.entries < 150
-    }))
-    .await;
+    in_time(wait_until("the log is short", async || node.status().log.entries < 150)).await;
     let before = summary(&node);
     node.shutdown().await;
     let node = RaftNode::start(config).await.unwrap();
     assert_eq!(summary(&node), before);
-    assert_eq!(
-        credit(&node, 400).await.unwrap().outcome,
-        Outcome::AlreadyCredited
-    );
+    assert_eq!(credit(&node, 400).await.unwrap().outcome, Outcome::AlreadyCredited);
     assert_eq!(credited(&node, 3), 1);
     node.shutdown().await;
 }
@@ -345,11 +314,8 @@ async fn proposals_side_by_side_share_their_syncs() {
 #[test]
 fn asking_for_the_status_all_the_time_keeps_nothing_from_going_on() {
     let directory = tempfile::tempdir().unwrap();
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(2)
-        .enable_all()
-        .build()
-        .unwrap();
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
     let node = runtime.block_on(async {
         let node = start(directory.path()).await;
         found(&node).await;

@@ -32,8 +32,7 @@ fn late_nodes_are_old_and_in_time(config: &mut RaftNodeConfig) {
 }
 
 async fn finalize(node: &RaftNode) -> Result<(), ChangeError> {
-    node.finalize(COMMAND_VERSION, "otto", "all are upgraded")
-        .await
+    node.finalize(COMMAND_VERSION, "otto", "all are upgraded").await
 }
 
 fn finalized(node: &RaftNode) -> u32 {
@@ -53,10 +52,7 @@ async fn a_version_is_finalized_only_when_every_member_answers_that_it_knows_it(
     }
     let one = nodes.get(1);
     let unknown = one.finalize(COMMAND_VERSION + 1, "otto", "-").await;
-    refused(
-        unknown,
-        &format!("node 1 supports command versions up to {COMMAND_VERSION}"),
-    );
+    refused(unknown, &format!("node 1 supports command versions up to {COMMAND_VERSION}"));
 
     nodes.stop(3).await;
     refused(finalize(&nodes.get(1)).await, "node 3 is unreachable");
@@ -70,10 +66,7 @@ async fn a_version_is_finalized_only_when_every_member_answers_that_it_knows_it(
     for node in nodes.all() {
         assert_eq!(finalized(node), COMMAND_VERSION);
         let told = node.finalized_version().unwrap();
-        assert_eq!(
-            (told.author.as_str(), told.reason.as_str()),
-            ("otto", "all are upgraded")
-        );
+        assert_eq!((told.author.as_str(), told.reason.as_str()), ("otto", "all are upgraded"));
         // Once more is as good, and leaves the first one's word.
         finalize(node).await.unwrap();
         assert_eq!(node.finalized_version().unwrap(), told);
@@ -101,10 +94,7 @@ async fn a_learner_counts_and_an_older_program_neither_joins_nor_comes_back() {
     let added = one.add_learner(4, &nodes.address(4)).await;
     refused(added, "node 4 supports command versions up to 1");
     nodes.stop(4).await;
-    wait_until("the learner has it", async || {
-        finalized(&nodes.get(3)) == COMMAND_VERSION
-    })
-    .await;
+    wait_until("the learner has it", async || finalized(&nodes.get(3)) == COMMAND_VERSION).await;
     nodes.stop(3).await;
     match nodes.try_start(3).await.map(drop) {
         Err(error @ RaftNodeError::NewerCommands { .. }) => {

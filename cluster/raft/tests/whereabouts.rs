@@ -154,10 +154,7 @@ async fn nodes_far_from_each_other_keep_their_leader_while_nothing_happens() {
     let is_sampled = async || through.status().round_trips.len() == 2;
     wait_until("both round trips are measured", is_sampled).await;
     let measured = through.status().round_trips;
-    assert!(
-        measured.values().all(|time| *time >= 2 * DELAY),
-        "{measured:?}"
-    );
+    assert!(measured.values().all(|time| *time >= 2 * DELAY), "{measured:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -203,11 +200,8 @@ async fn a_removed_node_that_comes_back_with_its_disk_and_certificate_moves_noth
     };
     let back = nodes.start(removed).await;
     let other = (1..=4).find(|id| ![leader, removed].contains(id)).unwrap();
-    let changes = [
-        back.transfer(other).await,
-        back.remove(other, true).await,
-        back.revoke(other).await,
-    ];
+    let changes =
+        [back.transfer(other).await, back.remove(other, true).await, back.revoke(other).await];
     for change in changes {
         assert!(change.is_err(), "{change:?}");
     }

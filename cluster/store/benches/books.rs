@@ -46,16 +46,8 @@ struct Hours {
     workers_each: u64,
 }
 
-const SIX_HOURS: Hours = Hours {
-    hours: 6,
-    miners: 1_000,
-    workers_each: 1,
-};
-const DAY: Hours = Hours {
-    hours: 24,
-    miners: 2_000,
-    workers_each: 5,
-};
+const SIX_HOURS: Hours = Hours { hours: 6, miners: 1_000, workers_each: 1 };
+const DAY: Hours = Hours { hours: 24, miners: 2_000, workers_each: 5 };
 
 struct Books {
     store: Store,
@@ -67,31 +59,17 @@ struct Books {
 
 impl Books {
     async fn open(directory: &Path) -> Self {
-        let identity = Identity {
-            cluster_id: [0xb0; 16],
-            node_id: 1,
-        };
+        let identity = Identity { cluster_id: [0xb0; 16], node_id: 1 };
         let on_fatal = Arc::new(|reason: &str| panic!("the store stopped: {reason}"));
         let options = StoreOptions::new(directory, identity, on_fatal);
         let store = Store::open(&options).unwrap();
-        let mut books = Self {
-            state: store.state(),
-            store,
-            index: 0,
-            now_ms: 1_700_000_000_000,
-            log_bytes: 0,
-        };
-        let blank = Entry {
-            log_id: log_id(0),
-            payload: EntryPayload::Blank,
-        };
+        let mut books =
+            Self { state: store.state(), store, index: 0, now_ms: 1_700_000_000_000, log_bytes: 0 };
+        let blank = Entry { log_id: log_id(0), payload: EntryPayload::Blank };
         let first = stream::iter([Ok((blank, None))]);
         books.state.apply(first).await.unwrap();
         books
-            .apply(vec![change_settings(Settings {
-                pps_offered: true,
-                ..sample_settings()
-            })])
+            .apply(vec![change_settings(Settings { pps_offered: true, ..sample_settings() })])
             .await;
         books
     }
@@ -170,27 +148,12 @@ async fn crowd() {
     for number in 1..=3 {
         let sequence = 100 + number;
         let shares = (0..100).map(|miner| sample_share(&address(miner), 1, 1_000 * CROWD));
-        plain.push(
-            books
-                .apply(vec![credit_shares(sequence, shares.collect())])
-                .await,
-        );
+        plain.push(books.apply(vec![credit_shares(sequence, shares.collect())]).await);
         let share = sample_share(&address(0), 1_000, 1_000 * CROWD);
-        found.push(
-            books
-                .apply(vec![record_block(hash(number), number, share)])
-                .await,
-        );
+        found.push(books.apply(vec![record_block(hash(number), number, share)]).await);
         let amount = 123_456_789;
-        settled.push(
-            books
-                .apply(vec![settle_block(hash(number), amount, number)])
-                .await,
-        );
-        while !books
-            .view(|view| view.blocks_undistributed().unwrap())
-            .is_empty()
-        {
+        settled.push(books.apply(vec![settle_block(hash(number), amount, number)]).await);
+        while !books.view(|view| view.blocks_undistributed().unwrap()).is_empty() {
             parts.push(books.apply(vec![distribute_block(hash(number))]).await);
         }
     }
@@ -239,9 +202,7 @@ async fn million() {
 async fn hours(pool: Hours) {
     let kept = std::env::var_os("RAFTPOOL_BENCH_DIRECTORY");
     let temporary = tempfile::tempdir().unwrap();
-    let directory = kept
-        .as_ref()
-        .map_or(temporary.path(), |kept| Path::new(kept));
+    let directory = kept.as_ref().map_or(temporary.path(), |kept| Path::new(kept));
     let mut books = Books::open(directory).await;
     let deposit = move_funds(Account::Deposits, Account::Reserve, 1_000_000_000_000);
     books.apply(vec![deposit]).await;
@@ -272,10 +233,7 @@ async fn hours(pool: Hours) {
             ])
             .await;
         // What one command cannot hand out goes on right away.
-        while !books
-            .view(|view| view.blocks_undistributed().unwrap())
-            .is_empty()
-        {
+        while !books.view(|view| view.blocks_undistributed().unwrap()).is_empty() {
             busy += books.apply(vec![distribute_block(hash(number))]).await;
         }
     }

@@ -170,10 +170,8 @@ fn make(
     let earlier = earlier.iter().map(|name| directory.join(name)).collect();
     let mut checks = Checks::of_node(directory, identity.node_id, time_ms);
     let filler = Filler::new(&making, earlier, &mut checks);
-    let Attached {
-        files: attached,
-        missing,
-    } = filler.fill(&snapshot, attachments, recorded, progress)?;
+    let Attached { files: attached, missing } =
+        filler.fill(&snapshot, attachments, recorded, progress)?;
     checks.save();
     snapshot.write_manifest(&making)?;
     let attachments_blake3 = write_attached(&making, &attached)?;
@@ -356,8 +354,5 @@ fn read_checkpoint<T>(
 }
 
 fn damaged(path: &Path, problem: String) -> StoreError {
-    StoreError::Backup {
-        path: path.into(),
-        problem,
-    }
+    StoreError::Backup { path: path.into(), problem }
 }

@@ -90,21 +90,15 @@ impl Database {
             database.set_manual_wal_flush(true);
             database.set_writable_file_max_buffer_size(LOST_BYTES_MAX);
         }
-        let descriptors = families
-            .iter()
-            .map(|name| ColumnFamilyDescriptor::new(*name, family.clone()));
+        let descriptors =
+            families.iter().map(|name| ColumnFamilyDescriptor::new(*name, family.clone()));
         let db = DB::open_cf_descriptors(&database, path, descriptors).map_err(unopened(path))?;
         let db = Arc::new(db);
         if loses_unsynced {
             // RocksDB flushes when it is closed, so it never is.
             std::mem::forget(db.clone());
         }
-        Ok(Self {
-            db,
-            loses_unsynced,
-            retired: Retired::default(),
-            _claim: claim,
-        })
+        Ok(Self { db, loses_unsynced, retired: Retired::default(), _claim: claim })
     }
 
     pub(crate) fn db(&self) -> &DB {
@@ -112,18 +106,14 @@ impl Database {
     }
 
     pub(crate) fn family(&self, name: &'static str) -> &ColumnFamily {
-        self.db
-            .cf_handle(name)
-            .expect("every family used is opened with the database")
+        self.db.cf_handle(name).expect("every family used is opened with the database")
     }
 
     /// Writes without waiting for the disk.
     pub(crate) fn write(&self, what: &'static str, batch: WriteBatch) -> Result<(), StoreError> {
         let mut options = WriteOptions::default();
         options.set_sync(false);
-        self.db
-            .write_opt(batch, &options)
-            .map_err(StoreError::write(what))
+        self.db.write_opt(batch, &options).map_err(StoreError::write(what))
     }
 
     /// Waits until everything written so far is on the disk.
@@ -131,24 +121,17 @@ impl Database {
         if self.loses_unsynced {
             return Ok(());
         }
-        self.db
-            .flush_wal(true)
-            .map_err(StoreError::write("the write-ahead log (fsync)"))
+        self.db.flush_wal(true).map_err(StoreError::write("the write-ahead log (fsync)"))
     }
 
     /// A small record of the `meta` family.
     pub(crate) fn meta(&self, key: &'static str) -> Result<Option<Vec<u8>>, StoreError> {
-        self.db
-            .get_cf(self.family(family::META), key)
-            .map_err(StoreError::read(key))
+        self.db.get_cf(self.family(family::META), key).map_err(StoreError::read(key))
     }
 
     /// Bytes in tables and memtables.
     pub(crate) fn size_bytes(&self, families: &[&'static str]) -> u64 {
-        let properties = [
-            "rocksdb.total-sst-files-size",
-            "rocksdb.cur-size-all-mem-tables",
-        ];
+        let properties = ["rocksdb.total-sst-files-size", "rocksdb.cur-size-all-mem-tables"];
         let sizes = families.iter().flat_map(|name| {
             let of = |property| self.db.property_int_value_cf(self.family(name), property);
             properties.map(of)
@@ -210,10 +193,7 @@ fn open_to_look(path: &Path, options: &Options) -> Result<DB, StoreError> {
 }
 
 fn unopened(path: &Path) -> impl FnOnce(rocksdb::Error) -> StoreError {
-    move |source| StoreError::OpenDatabase {
-        path: path.into(),
-        source,
-    }
+    move |source| StoreError::OpenDatabase { path: path.into(), source }
 }
 
 /// Has a database whose writes are not synced come back as it was at one moment.
@@ -223,9 +203,8 @@ fn unopened(path: &Path) -> impl FnOnce(rocksdb::Error) -> StoreError {
 /// followed by the next one, unless each says what the one before had. Only the text form of the
 /// options has that switch.
 fn recovering_a_prefix(path: &Path, options: &mut Options) -> Result<Options, StoreError> {
-    let mut options = options
-        .get_options_from_string("track_and_verify_wals=true")
-        .map_err(unopened(path))?;
+    let mut options =
+        options.get_options_from_string("track_and_verify_wals=true").map_err(unopened(path))?;
     options.set_wal_recovery_mode(DBRecoveryMode::PointInTime);
     Ok(options)
 }
@@ -239,10 +218,7 @@ impl Drop for Retired {
             && let Err(error) = files::remove_directory(directory)
         {
             // What is left is removed at the next start.
-            tracing::warn!(
-                error = error.chain(),
-                "cannot remove an old state directory"
-            );
+            tracing::warn!(error = error.chain(), "cannot remove an old state directory");
         }
     }
 }

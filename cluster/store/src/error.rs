@@ -231,11 +231,7 @@ impl StoreError {
         path: impl Into<PathBuf>,
     ) -> impl FnOnce(io::Error) -> Self {
         let path = path.into();
-        move |source| Self::File {
-            action,
-            path,
-            source,
-        }
+        move |source| Self::File { action, path, source }
     }
 
     /// For `map_err` on reads of a database.
@@ -248,10 +244,7 @@ impl StoreError {
     where
         E: Into<Box<dyn std::error::Error + Send + Sync>>,
     {
-        move |source| Self::Write {
-            what,
-            source: source.into(),
-        }
+        move |source| Self::Write { what, source: source.into() }
     }
 
     pub(crate) fn damaged(what: &'static str, problem: impl ToString) -> Self {

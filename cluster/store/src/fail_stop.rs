@@ -13,10 +13,7 @@ pub struct FailStop {
 
 impl FailStop {
     pub(crate) fn new(on_fatal: OnFatal) -> Self {
-        Self {
-            reason: OnceLock::new(),
-            on_fatal,
-        }
+        Self { reason: OnceLock::new(), on_fatal }
     }
 
     /// Stops the store; only the first reason counts, and is told to the caller's `on_fatal`.
@@ -37,9 +34,7 @@ impl FailStop {
     pub(crate) fn check(&self) -> Result<(), StoreError> {
         match self.reason() {
             None => Ok(()),
-            Some(reason) => Err(StoreError::Stopped {
-                reason: reason.to_owned(),
-            }),
+            Some(reason) => Err(StoreError::Stopped { reason: reason.to_owned() }),
         }
     }
 

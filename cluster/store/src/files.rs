@@ -18,10 +18,8 @@ const OTHERS: u32 = 0o077;
 pub(crate) fn write_atomically(path: &Path, content: &[u8]) -> Result<(), StoreError> {
     let temporary = path.with_extension("tmp");
     let mut file = create(&temporary)?;
-    file.write_all(content)
-        .map_err(StoreError::file("write", &temporary))?;
-    file.sync_all()
-        .map_err(StoreError::file("sync", &temporary))?;
+    file.write_all(content).map_err(StoreError::file("write", &temporary))?;
+    file.sync_all().map_err(StoreError::file("sync", &temporary))?;
     drop(file);
     fs::rename(&temporary, path).map_err(StoreError::file("rename to", path))?;
     sync_parent(path)
@@ -29,12 +27,8 @@ pub(crate) fn write_atomically(path: &Path, content: &[u8]) -> Result<(), StoreE
 
 /// An empty file, whether there was one or not.
 pub(crate) fn create(path: &Path) -> Result<File, StoreError> {
-    let file = OpenOptions::new()
-        .write(true)
-        .create(true)
-        .truncate(true)
-        .mode(FILE_MODE)
-        .open(path);
+    let file =
+        OpenOptions::new().write(true).create(true).truncate(true).mode(FILE_MODE).open(path);
     file.map_err(StoreError::file("create", path))
 }
 
@@ -48,9 +42,7 @@ pub(crate) fn sync_parent(path: &Path) -> Result<(), StoreError> {
 
 /// Makes the content of a file, or the names in a directory, durable.
 pub(crate) fn sync(path: &Path) -> Result<(), StoreError> {
-    File::open(path)
-        .and_then(|file| file.sync_all())
-        .map_err(StoreError::file("sync", path))
+    File::open(path).and_then(|file| file.sync_all()).map_err(StoreError::file("sync", path))
 }
 
 /// Makes a directory, durably, if it does not exist.
@@ -140,12 +132,8 @@ pub(crate) struct DirectoryLock {
 impl DirectoryLock {
     pub(crate) fn acquire(directory: &Path) -> Result<Self, StoreError> {
         let path: PathBuf = directory.join("LOCK");
-        let file = File::options()
-            .create(true)
-            .truncate(false)
-            .write(true)
-            .mode(FILE_MODE)
-            .open(&path);
+        let file =
+            File::options().create(true).truncate(false).write(true).mode(FILE_MODE).open(&path);
         let file = file.map_err(StoreError::file("open", &path))?;
         let locked = file.try_lock();
         Self::of(directory, path, file, locked)
@@ -173,9 +161,9 @@ impl DirectoryLock {
     ) -> Result<Self, StoreError> {
         match locked {
             Ok(()) => Ok(Self { _file: file }),
-            Err(fs::TryLockError::WouldBlock) => Err(StoreError::InUse {
-                path: directory.to_owned(),
-            }),
+            Err(fs::TryLockError::WouldBlock) => {
+                Err(StoreError::InUse { path: directory.to_owned() })
+            }
             Err(fs::TryLockError::Error(source)) => Err(StoreError::file("lock", path)(source)),
         }
     }

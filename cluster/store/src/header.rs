@@ -41,14 +41,11 @@ pub fn stored_identity(directory: &Path) -> Result<Option<Identity>, StoreError>
     match fs::read(&path) {
         Ok(bytes) => parse(directory, &path, &bytes).map(Some),
         Err(error) if error.kind() == ErrorKind::NotFound => {
-            let has_databases = ["raft", "state"]
-                .iter()
-                .any(|name| directory.join(name).exists());
+            let has_databases = ["raft", "state"].iter().any(|name| directory.join(name).exists());
             match has_databases {
-                true => Err(StoreError::MissingHeader {
-                    directory: directory.into(),
-                    header: path,
-                }),
+                true => {
+                    Err(StoreError::MissingHeader { directory: directory.into(), header: path })
+                }
                 false => Ok(None),
             }
         }
@@ -83,11 +80,7 @@ pub(crate) fn check_version(path: &Path, found: u32) -> Result<(), StoreError> {
     match found {
         FORMAT_VERSION => Ok(()),
         ..FORMAT_VERSION => Err(StoreError::OlderVersion { path, found }),
-        _ => Err(StoreError::NewerVersion {
-            path,
-            found,
-            supported: FORMAT_VERSION,
-        }),
+        _ => Err(StoreError::NewerVersion { path, found, supported: FORMAT_VERSION }),
     }
 }
 
@@ -109,10 +102,7 @@ pub(crate) fn check_cluster(
 
 fn render(identity: Identity) -> String {
     let cluster = hex::encode(identity.cluster_id);
-    let body = format!(
-        "{MAGIC} {FORMAT_VERSION}\ncluster {cluster}\nnode {}\n",
-        identity.node_id
-    );
+    let body = format!("{MAGIC} {FORMAT_VERSION}\ncluster {cluster}\nnode {}\n", identity.node_id);
     format!("{body}check {}\n", check_of(&body))
 }
 
@@ -128,18 +118,12 @@ fn parse(directory: &Path, path: &Path, bytes: &[u8]) -> Result<Identity, StoreE
     let text = std::str::from_utf8(bytes).map_err(|_| damaged("not a text file"))?;
     let mut lines = text.lines();
     let mut value_of = |name: &str| {
-        let line = lines
-            .next()
-            .ok_or_else(|| damaged(&format!("missing line `{name}`")))?;
-        let value = line
-            .strip_prefix(name)
-            .and_then(|rest| rest.strip_prefix(' '));
+        let line = lines.next().ok_or_else(|| damaged(&format!("missing line `{name}`")))?;
+        let value = line.strip_prefix(name).and_then(|rest| rest.strip_prefix(' '));
         value.ok_or_else(|| damaged(&format!("expected `{name} ...`, found `{line}`")))
     };
     let version = value_of(MAGIC)?;
-    let version: u32 = version
-        .parse()
-        .map_err(|_| damaged("the version is not a number"))?;
+    let version: u32 = version.parse().map_err(|_| damaged("the version is not a number"))?;
     if version == 0 {
         return Err(damaged("invalid version 0"));
     }
@@ -147,28 +131,20 @@ fn parse(directory: &Path, path: &Path, bytes: &[u8]) -> Result<Identity, StoreE
     check_version(directory, version)?;
     let cluster_id = FromHex::from_hex(value_of("cluster")?);
     let cluster_id = cluster_id.map_err(|_| damaged("invalid cluster ID: expected 16 bytes"))?;
-    let node_id = value_of("node")?
-        .parse()
-        .map_err(|_| damaged("the node ID is not a number"))?;
+    let node_id = value_of("node")?.parse().map_err(|_| damaged("the node ID is not a number"))?;
     let check = value_of("check")?;
     let body_end = text.rfind("check ").unwrap_or_default();
     if check != check_of(&text[..body_end]) {
         return Err(damaged("checksum mismatch"));
     }
-    Ok(Identity {
-        cluster_id,
-        node_id,
-    })
+    Ok(Identity { cluster_id, node_id })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const IDENTITY: Identity = Identity {
-        cluster_id: [7; 16],
-        node_id: 3,
-    };
+    const IDENTITY: Identity = Identity { cluster_id: [7; 16], node_id: 3 };
 
     fn read(content: &str) -> Result<Option<Identity>, StoreError> {
         let directory = tempfile::tempdir().unwrap();
@@ -202,11 +178,7 @@ mod tests {
         let error = read("raftpool-data 9\nsomething else\n").unwrap_err();
         assert!(matches!(
             error,
-            StoreError::NewerVersion {
-                found: 9,
-                supported: FORMAT_VERSION,
-                ..
-            }
+            StoreError::NewerVersion { found: 9, supported: FORMAT_VERSION, .. }
         ));
         assert!(error.to_string().contains("run the newer binary"));
     }
@@ -222,14 +194,7 @@ mod tests {
         node.node_id = 4;
         cluster.cluster_id = [8; 16];
         let other_node = claim(path, node).unwrap_err();
-        assert!(matches!(
-            other_node,
-            StoreError::WrongNode {
-                found: 3,
-                expected: 4,
-                ..
-            }
-        ));
+        assert!(matches!(other_node, StoreError::WrongNode { found: 3, expected: 4, .. }));
         let other = claim(path, cluster).unwrap_err();
         assert!(matches!(other, StoreError::WrongCluster { .. }));
         assert!(other.to_string().contains(&hex::encode([7; 16])));

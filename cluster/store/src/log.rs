@@ -60,10 +60,7 @@ impl LogStore {
 
     /// How long the running `fsync` has taken; `None` when none runs.
     pub fn sync_running(&self) -> Option<Duration> {
-        self.core
-            .metrics
-            .sync_running_ms()
-            .map(Duration::from_millis)
+        self.core.metrics.sync_running_ms().map(Duration::from_millis)
     }
 
     /// Bytes of entries appended since the store was opened.
@@ -76,8 +73,7 @@ impl LogStore {
     /// # Errors
     /// When the store is closed, or the disk fails.
     pub async fn flush(&self) -> io::Result<()> {
-        self.acknowledged(|acknowledge| Operation::Flush { acknowledge })
-            .await
+        self.acknowledged(|acknowledge| Operation::Flush { acknowledge }).await
     }
 
     /// Writes and syncs what is queued and ends the threads; blocks until they have ended.
@@ -113,10 +109,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 
     async fn get_log_state(&mut self) -> io::Result<LogState<TypeConfig>> {
         let index = self.core.index.lock();
-        Ok(LogState {
-            last_purged_log_id: index.purged,
-            last_log_id: index.last.or(index.purged),
-        })
+        Ok(LogState { last_purged_log_id: index.purged, last_log_id: index.last.or(index.purged) })
     }
 
     async fn get_log_reader(&mut self) -> LogReader {
@@ -125,11 +118,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 
     async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
         let record = record::encode_vote(vote);
-        self.acknowledged(|acknowledge| Operation::Vote {
-            record,
-            acknowledge,
-        })
-        .await?;
+        self.acknowledged(|acknowledge| Operation::Vote { record, acknowledge }).await?;
         self.core.index.lock().vote = Some(*vote);
         Ok(())
     }
@@ -154,20 +143,13 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         I::IntoIter: openraft::OptionalSend,
     {
         self.core.fail_stop.check()?;
-        let entries = entries
-            .into_iter()
-            .map(|entry| (record::encode_entry(&entry), entry));
+        let entries = entries.into_iter().map(|entry| (record::encode_entry(&entry), entry));
         let entries: Vec<_> = entries.collect();
         // The lock is held while sending, so that the queue has the order of the index.
         let mut index = self.core.index.lock();
         let records = self.core.fail_stop.trip_on_error(index.append(entries))?;
-        self.core
-            .metrics
-            .appended(records.iter().map(|(_, record)| record.len()).sum());
-        self.writer.send(Operation::Append {
-            records,
-            flushed: callback,
-        })?;
+        self.core.metrics.appended(records.iter().map(|(_, record)| record.len()).sum());
+        self.writer.send(Operation::Append { records, flushed: callback })?;
         Ok(())
     }
 
@@ -200,9 +182,6 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         .await?;
         let core = self.core.clone();
         let dropped = tokio::task::spawn_blocking(move || core.drop_purged_tables()).await;
-        Ok(self
-            .core
-            .fail_stop
-            .trip_on_error(dropped.map_err(io::Error::other)?)?)
+        Ok(self.core.fail_stop.trip_on_error(dropped.map_err(io::Error::other)?)?)
     }
 }

@@ -35,14 +35,10 @@ impl StillBooks {
             return Ok(None);
         };
         let database = open_still_state(&current)?;
-        let books = Self {
-            database,
-            _lock: lock,
-        };
+        let books = Self { database, _lock: lock };
         let cluster = books.database.get_cf(books.family(family::META), CLUSTER);
-        if let Some(Ok(found)) = cluster
-            .map_err(StoreError::read(CLUSTER))?
-            .map(<[u8; 16]>::try_from)
+        if let Some(Ok(found)) =
+            cluster.map_err(StoreError::read(CLUSTER))?.map(<[u8; 16]>::try_from)
         {
             header::check_cluster(&current, found, identity.cluster_id)?;
         }
@@ -62,8 +58,6 @@ impl StillBooks {
     }
 
     fn family(&self, name: &'static str) -> &rocksdb::ColumnFamily {
-        self.database
-            .cf_handle(name)
-            .expect("every family used is opened with the database")
+        self.database.cf_handle(name).expect("every family used is opened with the database")
     }
 }

@@ -75,8 +75,7 @@ impl LogMetrics {
     }
 
     pub(crate) fn appended(&self, bytes: usize) {
-        self.appended_bytes
-            .fetch_add(bytes as u64, Ordering::Relaxed);
+        self.appended_bytes.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
     pub(crate) fn appended_bytes(&self) -> u64 {
@@ -84,8 +83,7 @@ impl LogMetrics {
     }
 
     pub(crate) fn sync_started(&self) {
-        self.sync_started
-            .store(self.now_us() + 1, Ordering::Relaxed);
+        self.sync_started.store(self.now_us() + 1, Ordering::Relaxed);
     }
 
     /// Counts the `fsync` that was started last and returns how long it took.
@@ -112,10 +110,7 @@ impl LogMetrics {
             count += bucket.load(Ordering::Relaxed);
             count
         };
-        let buckets = BUCKETS_US
-            .iter()
-            .zip(&self.counts)
-            .map(|(us, n)| (*us, cumulative(n)));
+        let buckets = BUCKETS_US.iter().zip(&self.counts).map(|(us, n)| (*us, cumulative(n)));
         let buckets = buckets.collect();
         let count = cumulative(&self.counts[BUCKETS_US.len()]);
         LatencyHistogram {

@@ -100,20 +100,14 @@ pub fn encode_entry(entry: &Entry) -> Vec<u8> {
             PayloadRecord::Membership(membership_record(membership))
         }
     };
-    seal(&EntryRecord {
-        log_id: Some(log_id_record(&entry.log_id)),
-        payload: Some(payload),
-    })
+    seal(&EntryRecord { log_id: Some(log_id_record(&entry.log_id)), payload: Some(payload) })
 }
 
 /// Decodes the log entry stored under `index`.
 pub(crate) fn decode_entry_at(index: u64, bytes: &[u8]) -> Result<Entry, StoreError> {
     let entry = decode_entry(bytes)?;
     if entry.log_id.index() != index {
-        let problem = format!(
-            "{} is stored under the key of entry {index}",
-            entry.log_id.index()
-        );
+        let problem = format!("{} is stored under the key of entry {index}", entry.log_id.index());
         return Err(StoreError::damaged("log entry", problem));
     }
     Ok(entry)
@@ -126,10 +120,8 @@ pub(crate) fn decode_entry_at(index: u64, bytes: &[u8]) -> Result<Entry, StoreEr
 pub fn decode_entry(bytes: &[u8]) -> Result<Entry, StoreError> {
     const WHAT: &str = "log entry";
     let record: EntryRecord = open(WHAT, bytes)?;
-    let log_id = record
-        .log_id
-        .map(log_id_of)
-        .ok_or_else(|| StoreError::damaged(WHAT, "missing log ID"))?;
+    let log_id =
+        record.log_id.map(log_id_of).ok_or_else(|| StoreError::damaged(WHAT, "missing log ID"))?;
     let payload = match record.payload {
         Some(PayloadRecord::Blank(_)) => EntryPayload::Blank,
         Some(PayloadRecord::Command(bytes)) => {
@@ -147,11 +139,7 @@ pub fn decode_entry(bytes: &[u8]) -> Result<Entry, StoreError> {
 pub fn encode_vote(vote: &Vote) -> Vec<u8> {
     let leader = &vote.leader_id;
     let (term, node_id) = (leader.term, leader.node_id);
-    seal(&VoteRecord {
-        term,
-        node_id,
-        committed: vote.committed,
-    })
+    seal(&VoteRecord { term, node_id, committed: vote.committed })
 }
 
 /// Decodes a vote.
@@ -190,10 +178,7 @@ pub(crate) fn encode_membership(stored: &StoredMembership) -> Vec<u8> {
 pub(crate) fn decode_membership(bytes: &[u8]) -> Result<StoredMembership, StoreError> {
     let record: StoredMembershipRecord = open("membership", bytes)?;
     let membership = membership_of(record.membership.unwrap_or_default())?;
-    Ok(StoredMembership::new(
-        record.log_id.map(log_id_of),
-        membership,
-    ))
+    Ok(StoredMembership::new(record.log_id.map(log_id_of), membership))
 }
 
 fn seal(record: &impl Message) -> Vec<u8> {
@@ -218,11 +203,7 @@ fn open<R: Message + Default>(what: &'static str, bytes: &[u8]) -> Result<R, Sto
 
 fn log_id_record(log_id: &LogId) -> LogIdRecord {
     let leader = log_id.committed_leader_id();
-    LogIdRecord {
-        term: leader.term,
-        node_id: leader.node_id,
-        index: log_id.index(),
-    }
+    LogIdRecord { term: leader.term, node_id: leader.node_id, index: log_id.index() }
 }
 
 fn log_id_of(record: LogIdRecord) -> LogId {
@@ -232,19 +213,14 @@ fn log_id_of(record: LogIdRecord) -> LogId {
 
 fn membership_record(membership: &Membership) -> MembershipRecord {
     let configs = membership.get_joint_config().iter();
-    let configs = configs.map(|ids| VotersRecord {
-        node_ids: ids.iter().copied().collect(),
-    });
+    let configs = configs.map(|ids| VotersRecord { node_ids: ids.iter().copied().collect() });
     let nodes = membership.nodes().map(|(node_id, node)| NodeRecord {
         node_id: *node_id,
         peer_address: node.peer_address.clone(),
         ids_up_to: node.ids_up_to,
         certificates_from_ms: node.certificates_from_ms,
     });
-    MembershipRecord {
-        configs: configs.collect(),
-        nodes: nodes.collect(),
-    }
+    MembershipRecord { configs: configs.collect(), nodes: nodes.collect() }
 }
 
 fn membership_of(record: MembershipRecord) -> Result<Membership, StoreError> {
@@ -270,11 +246,7 @@ mod tests {
     use super::*;
 
     fn position(term: u64, index: u64) -> LogId {
-        log_id_of(LogIdRecord {
-            term,
-            node_id: 1,
-            index,
-        })
+        log_id_of(LogIdRecord { term, node_id: 1, index })
     }
 
     type Payload = EntryPayload<Proposal, u64, PoolNode>;
@@ -306,11 +278,8 @@ mod tests {
 
     #[test]
     fn entries_of_each_kind_are_read_back() {
-        for payload in [
-            EntryPayload::Blank,
-            command(),
-            EntryPayload::Membership(membership(5_000)),
-        ] {
+        for payload in [EntryPayload::Blank, command(), EntryPayload::Membership(membership(5_000))]
+        {
             let entry = entry(payload);
             assert_eq!(decode_entry_at(7, &encode_entry(&entry)).unwrap(), entry);
         }
@@ -342,10 +311,7 @@ mod tests {
             StoredMembership::default(),
             StoredMembership::new(Some(position(1, 2)), membership(5_000)),
         ] {
-            assert_eq!(
-                decode_membership(&encode_membership(&stored)).unwrap(),
-                stored
-            );
+            assert_eq!(decode_membership(&encode_membership(&stored)).unwrap(), stored);
         }
     }
 
@@ -357,14 +323,8 @@ mod tests {
         let stored = StoredMembership::new(Some(position(1, 2)), membership(0));
         for (record, expected) in [
             (encoded(EntryPayload::Blank), "ac6844a10a060803100118071001"),
-            (
-                encoded(command()),
-                "5afff2f10a060803100118071a0a08011a066e6f64652031",
-            ),
-            (
-                encode_vote(&Vote::new_committed(4, 2)),
-                "2f88d821080410021801",
-            ),
+            (encoded(command()), "5afff2f10a060803100118071a0a08011a066e6f64652031"),
+            (encode_vote(&Vote::new_committed(4, 2)), "2f88d821080410021801"),
             (encode_log_id(&position(3, 7)), "f0a12145080310011807"),
             (
                 encode_membership(&stored),

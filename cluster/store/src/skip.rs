@@ -43,10 +43,7 @@ pub struct SkippedEntry {
 pub fn skip_entry(options: &StoreOptions, index: u64) -> Result<Option<SkippedEntry>, StoreError> {
     let directory = &options.directory;
     let (open, _released) = mpsc::channel(1);
-    let claim = Claim {
-        _lock: Arc::new(DirectoryLock::acquire(directory)?),
-        _open: open,
-    };
+    let claim = Claim { _lock: Arc::new(DirectoryLock::acquire(directory)?), _open: open };
     let raft = Database::open_raft(&directory.join("raft"), options, claim.clone())?;
     let fail_stop = Arc::new(FailStop::new(options.on_fatal.clone()));
     let log = LogCore::open(raft, options, fail_stop)?;
@@ -70,20 +67,13 @@ pub fn skip_entry(options: &StoreOptions, index: u64) -> Result<Option<SkippedEn
     let (command, failure) = failure_of_last(&state, &entries).map_err(refused)?;
     let copy = directory.join(format!("skipped-entry-{index}"));
     files::write_atomically(&copy, &record::encode_entry(entry))?;
-    let empty = Entry {
-        log_id: entry.log_id,
-        payload: EntryPayload::Blank,
-    };
+    let empty = Entry { log_id: entry.log_id, payload: EntryPayload::Blank };
     let mut batch = WriteBatch::default();
     let entries = log.database.family(family::LOG);
     batch.put_cf(entries, key(index), record::encode_entry(&empty));
     log.database.write("an empty entry", batch)?;
     log.database.sync()?;
-    Ok(Some(SkippedEntry {
-        command,
-        failure,
-        copy,
-    }))
+    Ok(Some(SkippedEntry { command, failure, copy }))
 }
 
 /// Applies the entries in memory; all but the last must succeed.

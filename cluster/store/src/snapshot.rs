@@ -73,14 +73,7 @@ impl Snapshots {
         let kept_max = kept_max.max(1);
         let (list, making) = (Mutex::new(list), Mutex::new(()));
         let received = AtomicU64::new(0);
-        Ok(Self {
-            directory,
-            identity,
-            kept_max,
-            list,
-            making,
-            received,
-        })
+        Ok(Self { directory, identity, kept_max, list, making, received })
     }
 
     pub(crate) fn newest(&self) -> Option<Arc<SnapshotFiles>> {
@@ -168,11 +161,7 @@ impl Snapshots {
     }
 
     fn find(&self, path: &Path) -> Option<Arc<SnapshotFiles>> {
-        self.list
-            .lock()
-            .iter()
-            .find(|files| files.path() == path)
-            .cloned()
+        self.list.lock().iter().find(|files| files.path() == path).cloned()
     }
 
     /// Removes the snapshots that nobody reads and for which `condition` holds, given how many
@@ -193,9 +182,7 @@ impl Snapshots {
             }
             !remove
         });
-        removed
-            .iter()
-            .try_for_each(|path| disk::remove_directory(path))
+        removed.iter().try_for_each(|path| disk::remove_directory(path))
     }
 }
 
@@ -219,14 +206,10 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         let core = self.core.clone();
         let built = tokio::task::spawn_blocking(move || {
             let database = core.database()?;
-            core.fail_stop
-                .trip_on_error(core.snapshots.build(&database))
+            core.fail_stop.trip_on_error(core.snapshots.build(&database))
         });
         let files = built.await.map_err(io::Error::other)??;
-        Ok(Snapshot {
-            meta: files.meta().clone(),
-            snapshot: files,
-        })
+        Ok(Snapshot { meta: files.meta().clone(), snapshot: files })
     }
 }
 
@@ -236,12 +219,7 @@ fn name_of(position: Option<LogId>) -> String {
         return format!("{PREFIX}-empty");
     };
     let leader = position.committed_leader_id();
-    format!(
-        "{PREFIX}{:020}-{:020}-{:020}",
-        position.index(),
-        leader.term,
-        leader.node_id
-    )
+    format!("{PREFIX}{:020}-{:020}-{:020}", position.index(), leader.term, leader.node_id)
 }
 
 /// What the checkpoint in a directory covers.

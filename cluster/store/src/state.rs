@@ -121,10 +121,7 @@ impl RaftStateMachine<TypeConfig> for StateStore {
         &mut self,
     ) -> io::Result<Option<openraft::alias::SnapshotOf<TypeConfig, Arc<SnapshotFiles>>>> {
         let newest = self.core.snapshots.newest();
-        Ok(newest.map(|files| Snapshot {
-            meta: files.meta().clone(),
-            snapshot: files,
-        }))
+        Ok(newest.map(|files| Snapshot { meta: files.meta().clone(), snapshot: files }))
     }
 }
 

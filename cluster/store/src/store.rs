@@ -41,10 +41,7 @@ impl Store {
         header::claim(directory, options.identity)?;
         keep_private(directory)?;
         let (open, released) = mpsc::channel(1);
-        let claim = Claim {
-            _lock: lock,
-            _open: open,
-        };
+        let claim = Claim { _lock: lock, _open: open };
         let fail_stop = Arc::new(FailStop::new(options.on_fatal.clone()));
 
         let raft = directory.join("raft");
@@ -57,12 +54,7 @@ impl Store {
         let snapshots = directory.join("snapshots");
         let snapshots = Snapshots::open(snapshots, options.identity, options.snapshots_kept)?;
         let core = StateCore::open(state, snapshots, options, claim, fail_stop.clone())?;
-        Ok(Self {
-            log,
-            core: Arc::new(core),
-            fail_stop,
-            released,
-        })
+        Ok(Self { log, core: Arc::new(core), fail_stop, released })
     }
 
     /// The log, for openraft.

@@ -98,18 +98,9 @@ mod tests {
 
     #[test]
     fn proposal_display_counts_and_hides_the_payload() {
-        let share = Share {
-            miner: "xel:secret".into(),
-            ..Share::default()
-        };
-        let body = Body::CreditShares(CreditShares {
-            shares: vec![share],
-            ..Default::default()
-        });
-        let proposal = Proposal::new(Command {
-            body: Some(body),
-            ..Command::default()
-        });
+        let share = Share { miner: "xel:secret".into(), ..Share::default() };
+        let body = Body::CreditShares(CreditShares { shares: vec![share], ..Default::default() });
+        let proposal = Proposal::new(Command { body: Some(body), ..Command::default() });
         assert_eq!(proposal.to_string(), "credit_shares(shares: 1, workers: 0)");
         assert!(!format!("{proposal:?}").contains("secret"));
     }

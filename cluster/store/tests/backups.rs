@@ -14,10 +14,7 @@ use crate::common::{apply_usual, files_of, open, options, paths_in};
 const DAY_MS: u64 = 86_400_000;
 
 fn archive_in(root: &Path) -> Vec<Attachment> {
-    vec![Attachment {
-        name: "archive".to_owned(),
-        directory: root.join("archive"),
-    }]
+    vec![Attachment { name: "archive".to_owned(), directory: root.join("archive") }]
 }
 
 fn back_up(store: &Store, root: &Path, made_at_ms: u64) -> PathBuf {
@@ -107,10 +104,7 @@ async fn silent_damage_is_found_within_a_day_and_repaired_in_every_backup() {
     for backup in [&first, &second, &third] {
         verify(backup).unwrap();
     }
-    assert_eq!(
-        inode(&first.join("archive/one")),
-        inode(&third.join("archive/one"))
-    );
+    assert_eq!(inode(&first.join("archive/one")), inode(&third.join("archive/one")));
     store.close().await.unwrap();
 }
 
@@ -157,10 +151,7 @@ async fn attachments_are_stored_once_verified_and_restored() {
     let data = root.path().join("restored");
     let mut options = options(&data);
     (options.identity.cluster_id, options.identity.node_id) = ([2; 16], 9);
-    let founding = Founding {
-        peer_address: String::new(),
-        commands: Vec::new(),
-    };
+    let founding = Founding { peer_address: String::new(), commands: Vec::new() };
     restore_backup(&second, &options, &founding, &archive_in(&data), &|_, _| {}).unwrap();
     assert_eq!(fs::read(data.join(one)).unwrap(), b"one");
     let two = "archive/journal/2.parquet";

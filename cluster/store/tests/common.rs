@@ -19,10 +19,7 @@ use raftpool_store::{
     TypeConfig,
 };
 
-pub const IDENTITY: Identity = Identity {
-    cluster_id: [0xc1; 16],
-    node_id: 1,
-};
+pub const IDENTITY: Identity = Identity { cluster_id: [0xc1; 16], node_id: 1 };
 
 /// Options of a small store, for which any failure is one of the test.
 pub fn options(directory: &Path) -> StoreOptions {
@@ -46,10 +43,7 @@ pub fn log_id(term: u64, index: u64) -> LogId {
 }
 
 pub fn blank(term: u64, index: u64) -> Entry {
-    Entry {
-        log_id: log_id(term, index),
-        payload: EntryPayload::Blank,
-    }
+    Entry { log_id: log_id(term, index), payload: EntryPayload::Blank }
 }
 
 /// A command that leaves a trace of `text` in a pool that has settings.
@@ -78,10 +72,7 @@ pub fn usual_entry(index: u64) -> Entry {
 
 fn entry_of(term: u64, index: u64, body: Body) -> Entry {
     let command: Command = raftpool_ledger::compose("test", index, body);
-    Entry {
-        log_id: log_id(term, index),
-        payload: EntryPayload::Normal(Proposal::new(command)),
-    }
+    Entry { log_id: log_id(term, index), payload: EntryPayload::Normal(Proposal::new(command)) }
 }
 
 /// Appends and returns what tells that the entries are durable.

@@ -14,9 +14,7 @@ use raftpool_store::{BackupRequest, Identity, StillBooks, Store, StoreError, sto
 fn refused(directory: &Path, identity: Identity) -> StoreError {
     let mut options = options(directory);
     options.identity = identity;
-    Store::open(&options)
-        .err()
-        .expect("the directory is refused")
+    Store::open(&options).err().expect("the directory is refused")
 }
 
 /// Fills a log whose newest write-ahead file holds all of it.
@@ -48,17 +46,7 @@ async fn directory_of_another_node_cluster_or_version_is_refused_by_name() {
     other_node.node_id = 2;
     other_cluster.cluster_id = [9; 16];
     let error = refused(path, other_node);
-    assert!(
-        matches!(
-            error,
-            WrongNode {
-                found: 1,
-                expected: 2,
-                ..
-            }
-        ),
-        "{error}"
-    );
+    assert!(matches!(error, WrongNode { found: 1, expected: 2, .. }), "{error}");
     let error = refused(path, other_cluster);
     assert!(matches!(error, WrongCluster { .. }), "{error}");
 
@@ -121,10 +109,7 @@ async fn torn_tail_of_the_log_is_forgiven_wherever_it_is_torn() {
         assert_eq!(indexes, (0..kept).collect::<Vec<_>>(), "a prefix");
         // An entry takes between 200 and 250 bytes of the file.
         let lost = 20 - kept;
-        assert!(
-            (1..=torn_bytes / 200 + 1).contains(&lost),
-            "{lost} of {torn_bytes} bytes"
-        );
+        assert!((1..=torn_bytes / 200 + 1).contains(&lost), "{lost} of {torn_bytes} bytes");
     }
 }
 
@@ -221,13 +206,7 @@ async fn books_and_backups_are_their_owners_alone_also_where_they_were_not() {
     apply_usual(&store, 0..2).await;
     let first = store.state().back_up(&request(1)).unwrap().path;
     store.close().await.unwrap();
-    for directory in [
-        &data,
-        &data.join("raft"),
-        &data.join("state"),
-        &backups,
-        &first,
-    ] {
+    for directory in [&data, &data.join("raft"), &data.join("state"), &backups, &first] {
         assert_eq!(mode(directory), 0o700, "{}", directory.display());
     }
     for (path, (_, _, _, mode)) in below(&first) {
@@ -236,10 +215,7 @@ async fn books_and_backups_are_their_owners_alone_also_where_they_were_not() {
 
     let inner = ["raft", "state", "snapshots"].map(|name| data.join(name));
     let wide = || {
-        inner
-            .iter()
-            .chain([&data, &first])
-            .for_each(|path| set_mode(path, 0o755));
+        inner.iter().chain([&data, &first]).for_each(|path| set_mode(path, 0o755));
     };
     wide();
     let store = open(&data);

@@ -69,11 +69,7 @@ fn bench(directory: &Path) -> Bench {
     let on_fatal = move |reason: &str| told.lock().unwrap().push(reason.to_owned());
     let mut options = options_with(directory, Arc::new(on_fatal));
     options.fault = Some(disk.clone());
-    Bench {
-        store: Store::open(&options).unwrap(),
-        disk,
-        fatal,
-    }
+    Bench { store: Store::open(&options).unwrap(), disk, fatal }
 }
 
 async fn is_ready<F: Future + Unpin>(future: &mut F) -> bool {
@@ -88,9 +84,7 @@ async fn append_is_readable_at_once_but_acknowledged_only_after_the_sync() {
     disk.set_closed(true);
     let mut durable = Vec::new();
     for index in 0..10 {
-        durable.push(Box::pin(
-            append(&mut log, vec![blank(1, index)]).await.unwrap(),
-        ));
+        durable.push(Box::pin(append(&mut log, vec![blank(1, index)]).await.unwrap()));
         let read = log.try_get_log_entries(..).await.unwrap();
         assert_eq!(read.len() as u64, index + 1);
     }
@@ -104,10 +98,7 @@ async fn append_is_readable_at_once_but_acknowledged_only_after_the_sync() {
     for waiting in &mut durable {
         assert!(!is_ready(waiting).await, "acknowledged before the fsync");
     }
-    assert!(
-        !is_ready(&mut voted).await,
-        "the vote was acknowledged before the fsync"
-    );
+    assert!(!is_ready(&mut voted).await, "the vote was acknowledged before the fsync");
     // Once the writer has reached the vote, all ten appends are queued for a sync. A writer that is
     // still behind when the gate opens could need one sync for each.
     while disk.writes.load(Ordering::SeqCst) < 11 {
@@ -129,11 +120,7 @@ async fn failed_sync_acknowledges_nothing_and_stops_the_store() {
     let mut log = store.log();
     append_durably(&mut log, vec![blank(1, 0)]).await;
     disk.fail_sync.store(true, Ordering::SeqCst);
-    let refused = append(&mut log, vec![blank(1, 1)])
-        .await
-        .unwrap()
-        .await
-        .unwrap_err();
+    let refused = append(&mut log, vec![blank(1, 1)]).await.unwrap().await.unwrap_err();
     assert!(refused.to_string().contains("no space left"), "{refused}");
     // The disk is well again, but what it lost nobody knows: only a restart helps.
     disk.fail_sync.store(false, Ordering::SeqCst);
@@ -147,17 +134,8 @@ async fn failed_sync_acknowledges_nothing_and_stops_the_store() {
 
     let store = bench(directory.path()).store;
     let mut log = store.log();
-    let last = log
-        .get_log_state()
-        .await
-        .unwrap()
-        .last_log_id
-        .unwrap()
-        .index();
-    assert!(
-        last == 0 || last == 1,
-        "the acknowledged entry is there, the other may be"
-    );
+    let last = log.get_log_state().await.unwrap().last_log_id.unwrap().index();
+    assert!(last == 0 || last == 1, "the acknowledged entry is there, the other may be");
     append_durably(&mut log, vec![blank(1, last + 1)]).await;
     drop(log);
     store.close().await.unwrap();
@@ -188,10 +166,7 @@ async fn failed_write_of_the_state_changes_nothing_and_stops_the_store() {
     let (applied, _) = store.state().applied_state().await.unwrap();
     assert_eq!(applied.map(|applied| applied.index()), Some(0));
     let mut log = store.log();
-    assert!(
-        append(&mut log, vec![blank(1, 0)]).await.is_err(),
-        "the log stops as well"
-    );
+    assert!(append(&mut log, vec![blank(1, 0)]).await.is_err(), "the log stops as well");
     assert_eq!(fatal.lock().unwrap().len(), 1);
 }
 

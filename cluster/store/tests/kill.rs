@@ -50,18 +50,10 @@ fn killed_process_loses_nothing_it_acknowledged() {
     let directory = tempfile::tempdir().unwrap();
     let mut acknowledged = Acknowledged::default();
     for round in 0..ROUNDS {
-        kill_after(
-            random.random_range(1..200),
-            directory.path(),
-            &mut random,
-            &mut acknowledged,
-        );
+        kill_after(random.random_range(1..200), directory.path(), &mut random, &mut acknowledged);
         TypeConfig::run(check(directory.path(), round, &acknowledged));
     }
-    assert!(
-        acknowledged.index.is_some_and(|index| index > 200),
-        "{acknowledged:?}"
-    );
+    assert!(acknowledged.index.is_some_and(|index| index > 200), "{acknowledged:?}");
     assert!(acknowledged.purged.is_some(), "{acknowledged:?}");
 }
 
@@ -82,10 +74,7 @@ fn kill_after(lines: usize, directory: &Path, random: &mut StdRng, noted: &mut A
     let mut output = BufReader::new(child.stdout.take().unwrap()).lines();
     let mut told = 0;
     loop {
-        let line = output
-            .next()
-            .expect("the child goes on until it is killed")
-            .unwrap();
+        let line = output.next().expect("the child goes on until it is killed").unwrap();
         noted.note(&line);
         told += usize::from(line.starts_with("appended"));
         if told >= lines && (told > 0 || line.starts_with("opening")) {
@@ -98,9 +87,7 @@ fn kill_after(lines: usize, directory: &Path, random: &mut StdRng, noted: &mut A
     child.kill().unwrap();
     child.wait().unwrap();
     // What is still in the pipe was acknowledged as well.
-    output
-        .map_while(Result::ok)
-        .for_each(|line| noted.note(&line));
+    output.map_while(Result::ok).for_each(|line| noted.note(&line));
 }
 
 async fn check(directory: &Path, round: usize, acknowledged: &Acknowledged) {
@@ -108,30 +95,15 @@ async fn check(directory: &Path, round: usize, acknowledged: &Acknowledged) {
     let mut log = store.log();
     let state = log.get_log_state().await.unwrap();
     let last = state.last_log_id.map(|last| last.index());
-    assert!(
-        last >= acknowledged.index,
-        "round {round}: {last:?} < {acknowledged:?}"
-    );
+    assert!(last >= acknowledged.index, "round {round}: {last:?} < {acknowledged:?}");
     let purged = state.last_purged_log_id.map(|purged| purged.index());
-    assert!(
-        purged >= acknowledged.purged,
-        "round {round}: {purged:?} < {acknowledged:?}"
-    );
-    let term = log
-        .read_vote()
-        .await
-        .unwrap()
-        .map(|vote| vote.leader_id.term);
-    assert!(
-        term >= acknowledged.term,
-        "round {round}: {term:?} < {acknowledged:?}"
-    );
+    assert!(purged >= acknowledged.purged, "round {round}: {purged:?} < {acknowledged:?}");
+    let term = log.read_vote().await.unwrap().map(|vote| vote.leader_id.term);
+    assert!(term >= acknowledged.term, "round {round}: {term:?} < {acknowledged:?}");
 
     let first = purged.map_or(0, |purged| purged + 1);
     let entries = log.try_get_log_entries(..).await.unwrap();
-    let expected: Vec<_> = (first..last.map_or(0, |last| last + 1))
-        .map(entry)
-        .collect();
+    let expected: Vec<_> = (first..last.map_or(0, |last| last + 1)).map(entry).collect();
     assert!(entries == expected, "round {round}: entries differ");
     drop(log);
     store.close().await.unwrap();
@@ -152,10 +124,7 @@ fn child_appends_until_it_is_killed() {
     let seed = std::env::var(CHILD_SEED).unwrap().parse().unwrap();
     // The test harness has begun a line.
     println!();
-    TypeConfig::run(append_for_ever(
-        Path::new(&directory),
-        StdRng::seed_from_u64(seed),
-    ));
+    TypeConfig::run(append_for_ever(Path::new(&directory), StdRng::seed_from_u64(seed)));
 }
 
 fn tell(kind: &str, number: u64) {
@@ -171,17 +140,11 @@ async fn append_for_ever(directory: &Path, mut random: StdRng) {
     let state = log.get_log_state().await.unwrap();
     let mut next = state.last_log_id.map_or(0, |last| last.index() + 1);
     let mut purged = state.last_purged_log_id.map_or(0, |purged| purged.index());
-    let mut term = log
-        .read_vote()
-        .await
-        .unwrap()
-        .map_or(0, |vote| vote.leader_id.term);
+    let mut term = log.read_vote().await.unwrap().map_or(0, |vote| vote.leader_id.term);
     let mut running = FuturesUnordered::new();
     loop {
         let count = random.random_range(1..6);
-        let durable = append(&mut log, (next..next + count).map(entry).collect())
-            .await
-            .unwrap();
+        let durable = append(&mut log, (next..next + count).map(entry).collect()).await.unwrap();
         next += count;
         let last = next - 1;
         running.push(async move {

@@ -29,18 +29,13 @@ async fn stream_crosses_from_disk_to_memory_without_a_seam() {
     let store = open_without_memory(directory.path());
     let mut log = store.log();
     for first in (0..1_000).step_by(100) {
-        let entries = (first..first + 100)
-            .map(|index| command(1, index, "x"))
-            .collect();
+        let entries = (first..first + 100).map(|index| command(1, index, "x")).collect();
         append_durably(&mut log, entries).await;
     }
     assert!(log.status().tail_bytes <= 500);
     let mut reader = log.get_log_reader().await;
     let stream = reader.entries_stream(7..).await;
-    let read: Vec<_> = stream
-        .map(|entry| index_of(&entry.unwrap()))
-        .collect()
-        .await;
+    let read: Vec<_> = stream.map(|entry| index_of(&entry.unwrap())).collect().await;
     assert_eq!(read, (7..1_000).collect::<Vec<_>>());
     drop((log, reader));
     store.close().await.unwrap();
@@ -57,11 +52,7 @@ async fn limited_read_returns_some_entries_but_never_a_hole() {
     let mut reader = log.get_log_reader().await;
     for start in 0..6 {
         let read = reader.limited_get_log_entries(start, 6).await.unwrap();
-        assert!(
-            !read.is_empty() && read.len() <= 2,
-            "{} entries of 700 KiB",
-            read.len()
-        );
+        assert!(!read.is_empty() && read.len() <= 2, "{} entries of 700 KiB", read.len());
         assert_eq!(index_of(&read[0]), start);
     }
     drop((log, reader));
@@ -95,9 +86,7 @@ async fn change(log: &mut raftpool_store::LogStore, mut random: StdRng) {
     let (mut term, mut next, mut purged) = (1, 0_u64, 0);
     for _ in 0..400 {
         let count = random.random_range(1..10);
-        let entries = (next..next + count)
-            .map(|index| blank(term, index))
-            .collect();
+        let entries = (next..next + count).map(|index| blank(term, index)).collect();
         append_durably(log, entries).await;
         next += count;
         match random.random_range(0..6) {
@@ -124,10 +113,7 @@ async fn read_until(mut reader: LogReader, done: Arc<AtomicBool>, mut random: St
     let mut reads = 0;
     while !done.load(Ordering::SeqCst) {
         let start = random.random_range(0..2_000);
-        let entries = reader
-            .try_get_log_entries(start..start + 500)
-            .await
-            .unwrap();
+        let entries = reader.try_get_log_entries(start..start + 500).await.unwrap();
         for pair in entries.windows(2) {
             assert_eq!(index_of(&pair[0]) + 1, index_of(&pair[1]));
             // An entry of an older term after one of a newer was cut off already.
@@ -152,10 +138,7 @@ async fn truncated_and_purged_log_is_the_same_after_reopening() {
     // An older purge changes nothing.
     log.purge(log_id(1, 4)).await.unwrap();
     let before = log.try_get_log_entries(..).await.unwrap();
-    assert_eq!(
-        before.iter().map(index_of).collect::<Vec<_>>(),
-        (10..22).collect::<Vec<_>>()
-    );
+    assert_eq!(before.iter().map(index_of).collect::<Vec<_>>(), (10..22).collect::<Vec<_>>());
     drop(log);
     store.close().await.unwrap();
 

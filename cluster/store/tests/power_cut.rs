@@ -78,11 +78,7 @@ async fn state_without_the_end_of_an_older_write_ahead_file_goes_back_to_before_
     let again = contents(&store.reader());
     store.close().await.unwrap();
     assert_eq!(contents(&open(&directory).reader()), again);
-    assert_eq!(
-        contents(&open(&copy).reader()),
-        again,
-        "also at the next start"
-    );
+    assert_eq!(contents(&open(&copy).reader()), again, "also at the next start");
 }
 
 async fn write(store: &Store, entry: Entry) {

@@ -135,11 +135,7 @@ async fn snapshot_carries_the_state_to_another_node() {
     let target = open(to.path());
     assert_eq!(contents(&target.reader()), expected);
     let generations = fs::read_dir(to.path().join("state")).unwrap();
-    assert_eq!(
-        generations.count(),
-        2,
-        "the pointer and the generation in use"
-    );
+    assert_eq!(generations.count(), 2, "the pointer and the generation in use");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -205,10 +201,7 @@ async fn what_is_copied_beside_the_writer_is_of_one_moment() {
     for (index, digest) in &copies {
         assert_eq!(*digest, hex::encode(digests[index]), "at {index} of {next}");
     }
-    assert!(
-        copies.last() > copies.first(),
-        "nothing was written meanwhile"
-    );
+    assert!(copies.last() > copies.first(), "nothing was written meanwhile");
     store.close().await.unwrap();
 }
 
@@ -216,10 +209,7 @@ async fn what_is_copied_beside_the_writer_is_of_one_moment() {
 fn digests(reader: &StateReader) -> BTreeMap<u64, [u8; 32]> {
     let checkpoints = reader.checkpoints();
     assert!(checkpoints.is_sorted_by_key(|checkpoint| checkpoint.index));
-    checkpoints
-        .into_iter()
-        .map(|checkpoint| (checkpoint.index, checkpoint.digest))
-        .collect()
+    checkpoints.into_iter().map(|checkpoint| (checkpoint.index, checkpoint.digest)).collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -231,10 +221,7 @@ async fn checkpoint_has_the_digest_of_its_index_however_the_entries_come() {
         apply_usual(&second, start..end).await;
     }
     let reader = second.reader();
-    assert_eq!(
-        digests(&reader).into_keys().collect::<Vec<_>>(),
-        [0, 64, 128]
-    );
+    assert_eq!(digests(&reader).into_keys().collect::<Vec<_>>(), [0, 64, 128]);
     assert_eq!(digests(&reader)[&128], contents(&reader).1);
     for index in 129..300 {
         apply_usual(&second, index..index + 1).await;
@@ -254,10 +241,7 @@ async fn checkpoint_has_the_digest_of_its_index_however_the_entries_come() {
     for store in [&first, &second] {
         apply_usual(store, 321..390).await;
     }
-    assert_eq!(
-        digests(&second.reader())[&384],
-        digests(&first.reader())[&384]
-    );
+    assert_eq!(digests(&second.reader())[&384], digests(&first.reader())[&384]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -328,10 +312,7 @@ async fn snapshot_with_a_damaged_file_is_refused_and_the_state_stays() {
     apply_usual(&target, 0..3).await;
     let before = all_pairs(&target.reader());
     let error = install(&target, &taken).await.unwrap_err();
-    assert!(
-        error.to_string().contains("does not match the manifest"),
-        "{error}"
-    );
+    assert!(error.to_string().contains("does not match the manifest"), "{error}");
     assert_eq!(all_pairs(&target.reader()), before);
 }
 

@@ -76,11 +76,7 @@ fn aborted_process_loses_what_it_acknowledged_only_with_a_disk_that_loses() {
         let directory = tempfile::tempdir().unwrap();
         TypeConfig::run(prepare(directory.path()));
         let ended = Command::new(std::env::current_exe().unwrap())
-            .args([
-                "--exact",
-                "unsynced::child_writes_and_aborts",
-                "--test-threads=1",
-            ])
+            .args(["--exact", "unsynced::child_writes_and_aborts", "--test-threads=1"])
             .env(CHILD_DIRECTORY, directory.path())
             .env(CHILD_LOSES, loses_unsynced.to_string())
             .output()

@@ -137,12 +137,7 @@ impl Accounts {
         let (typed, salt) = (typed.to_owned(), first_bytes(issuer.random()));
         let hash = self.hashing.run(move |hasher| hasher.hash(&typed, &salt));
         let (hash, keys) = (hash.await?, &self.parts.keys);
-        Ok(keys.seal(
-            Purpose::PASSWORD,
-            &user.to_be_bytes(),
-            &hash,
-            issuer.random(),
-        ))
+        Ok(keys.seal(Purpose::PASSWORD, &user.to_be_bytes(), &hash, issuer.random()))
     }
 }
 
@@ -172,10 +167,7 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(keys::make_account_link))
         .routes(routes!(keys::revoke_account_link))
         .routes(routes!(addresses::account_addresses))
-        .routes(routes!(
-            addresses::follow_address,
-            addresses::unfollow_address
-        ))
+        .routes(routes!(addresses::follow_address, addresses::unfollow_address))
         .routes(routes!(addresses::account_challenge))
         .routes(routes!(addresses::own_address))
         .routes(routes!(incentives::account_incentives))
@@ -185,10 +177,7 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(incentives::account_commissions))
         .routes(routes!(incentives::account_credits))
         .routes(routes!(payout_methods::payout_methods))
-        .routes(routes!(
-            payout_methods::choose_payout_method,
-            payout_methods::remove_payout_method
-        ))
+        .routes(routes!(payout_methods::choose_payout_method, payout_methods::remove_payout_method))
         .routes(routes!(payout_methods::start_stripe_onboarding))
         .routes(routes!(sales::account_sales))
         .routes(routes!(sales::account_sale))
@@ -210,11 +199,7 @@ pub(crate) fn entrance<S: Clone + Send + Sync + 'static>() -> OpenApiRouter<S> {
         .routes(routes!(sessions::end_other_sessions))
         .routes(routes!(sessions::end_session))
         .routes(routes!(factors::change_password))
-        .routes(routes!(
-            factors::offer_totp,
-            factors::set_totp,
-            factors::remove_totp
-        ))
+        .routes(routes!(factors::offer_totp, factors::set_totp, factors::remove_totp))
         .routes(routes!(factors::renew_recovery_codes))
         .routes(routes!(passkeys::passkey_challenge))
         .routes(routes!(passkeys::passkey_options))
@@ -233,10 +218,7 @@ fn metrics(registry: &Registry) -> Result<(IntCounterVec, IntCounter), prometheu
     for result in ["accepted", "wrong", "limited"] {
         logins.with_label_values(&[result]);
     }
-    let hashes = IntCounter::new(
-        "raftpool_password_hashes_total",
-        "Password hashes computed.",
-    )?;
+    let hashes = IntCounter::new("raftpool_password_hashes_total", "Password hashes computed.")?;
     registry.register(Box::new(logins.clone()))?;
     registry.register(Box::new(hashes.clone()))?;
     Ok((logins, hashes))

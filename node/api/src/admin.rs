@@ -101,12 +101,7 @@ impl AdminServer {
         let (stop, stopped) = watch::channel(false);
         let accepting = tokio::spawn(accept(socket, router, stopped));
         tracing::info!(path = %path.display(), "serving the admin socket");
-        Ok(Self {
-            admins,
-            path: path.into(),
-            stop,
-            accepting,
-        })
+        Ok(Self { admins, path: path.into(), stop, accepting })
     }
 
     /// Stops listening, lets the requests that are under way finish in time, and removes the

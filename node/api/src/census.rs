@@ -29,11 +29,8 @@ pub(crate) const RANKED_MAX: usize = 100;
 type Row = (view::Miner, u64);
 
 /// What miners are ordered by: speed, work in the window, payments.
-const VALUES: [fn(&Row) -> u128; 3] = [
-    |row| row.1.into(),
-    |row| row.0.window_score,
-    |row| row.0.paid_atomic.into(),
-];
+const VALUES: [fn(&Row) -> u128; 3] =
+    [|row| row.1.into(), |row| row.0.window_score, |row| row.0.paid_atomic.into()];
 
 /// Counts once for all who ask.
 #[derive(Default)]
@@ -82,10 +79,7 @@ impl Census {
 fn count(view: &LedgerView<'_>, offline: OfflineAfter) -> Result<Counted, StateError> {
     let time_ms = view.time_ms()?;
     let mut counted = Counted {
-        active: Active {
-            miners: 0,
-            workers: 0,
-        },
+        active: Active { miners: 0, workers: 0 },
         by_hashrate: Vec::new(),
         by_window: Vec::new(),
         by_paid: Vec::new(),
@@ -129,11 +123,7 @@ impl Counted {
 
     /// Takes a miner into the orders of which it is among the first, unless it wants to be in none.
     fn rank(&mut self, view: &LedgerView<'_>, row: Row) -> Result<(), StateError> {
-        let orders = [
-            &mut self.by_hashrate,
-            &mut self.by_window,
-            &mut self.by_paid,
-        ];
+        let orders = [&mut self.by_hashrate, &mut self.by_window, &mut self.by_paid];
         let places = [0, 1, 2].map(|order| place_in(orders[order], &row, VALUES[order]));
         // That costs a read, and few get this far.
         if places.iter().all(Option::is_none) || view.is_hidden(&row.0.address)? {

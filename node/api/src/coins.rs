@@ -61,9 +61,7 @@ impl Coins {
         let all = reader.read(min_index, |view| view.coins()).await?;
         Ok(all.map(|mut coins| {
             coins.retain(|coin| self.slots.iter().any(|(id, _)| *id == coin.params.id));
-            CoinList {
-                coins: coins.into_iter().map(CoinSummary::from).collect(),
-            }
+            CoinList { coins: coins.into_iter().map(CoinSummary::from).collect() }
         }))
     }
 

@@ -31,9 +31,7 @@ fn router_of<S: Clone + Send + Sync + 'static>(
 ) -> Router<S> {
     let routes = routes.into_iter();
     routes.fold(Router::new(), |router, (path, handler)| {
-        router
-            .route(&format!("{path}/"), handler.clone())
-            .route(&path, handler)
+        router.route(&format!("{path}/"), handler.clone()).route(&path, handler)
     })
 }
 

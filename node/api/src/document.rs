@@ -74,10 +74,7 @@ pub fn openapi_json() -> &'static str {
 /// `GET /api/v1/openapi.json`
 pub(crate) async fn show() -> Response {
     let headers = [
-        (
-            header::CONTENT_TYPE,
-            HeaderValue::from_static("application/json"),
-        ),
+        (header::CONTENT_TYPE, HeaderValue::from_static("application/json")),
         (header::CACHE_CONTROL, HeaderValue::from_static("no-cache")),
     ];
     (headers, openapi_json()).into_response()
@@ -90,21 +87,14 @@ fn document() -> OpenApi {
     components.schemas.extend(unnamed());
     for refusal in REFUSALS {
         let described = refusal.describe();
-        components
-            .responses
-            .insert(refusal.name.into(), RefOr::T(described));
+        components.responses.insert(refusal.name.into(), RefOr::T(described));
     }
     components.add_security_schemes_from_iter(schemes());
     for item in document.paths.paths.values_mut() {
         if let Some(operation) = &mut item.get {
             complete(operation);
         }
-        let changes = [
-            &mut item.post,
-            &mut item.put,
-            &mut item.patch,
-            &mut item.delete,
-        ];
+        let changes = [&mut item.post, &mut item.put, &mut item.patch, &mut item.delete];
         for operation in changes.into_iter().flatten() {
             complete_change(operation);
         }
@@ -174,9 +164,8 @@ fn info() -> Info {
 /// Adds what holds for every path.
 fn complete(operation: &mut Operation) {
     let parameters = operation.parameters.get_or_insert_default();
-    let names_something = parameters
-        .iter()
-        .any(|parameter| parameter.parameter_in == ParameterIn::Path);
+    let names_something =
+        parameters.iter().any(|parameter| parameter.parameter_in == ParameterIn::Path);
     parameters.push(min_index());
     let responses = &mut operation.responses.responses;
     if let Some(RefOr::T(answer)) = responses.get_mut("200")
@@ -185,9 +174,7 @@ fn complete(operation: &mut Operation) {
         let index = HeaderBuilder::new()
             .description(Some("Log index at which the response was read."))
             .schema(ObjectBuilder::new().schema_type(SchemaType::new(Type::Integer)));
-        answer
-            .headers
-            .insert(INDEX_HEADER.as_str().into(), index.build());
+        answer.headers.insert(INDEX_HEADER.as_str().into(), index.build());
     }
     let is_private = operation.security.is_some();
     for refusal in REFUSALS {

@@ -81,9 +81,7 @@ pub(crate) fn rejects(counts: &BTreeMap<i32, u64>) -> BTreeMap<&'static str, u64
 /// Counts of refused shares, as the process has them, under the names of their reasons.
 pub fn rejects_by_name(counts: BTreeMap<RejectReason, u64>) -> BTreeMap<&'static str, u64> {
     let counts = counts.into_iter();
-    counts
-        .map(|(reason, count)| (reject_reason_name(reason), count))
-        .collect()
+    counts.map(|(reason, count)| (reject_reason_name(reason), count)).collect()
 }
 
 /// Counts as answers have them.

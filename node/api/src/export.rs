@@ -305,16 +305,11 @@ fn export_miners(
                 (Account::Sold, miner.sold_atomic),
             ];
             let own = own.map(|(account, amount)| (account, i128::from(amount)));
-            let own = own
-                .into_iter()
-                .chain([(Account::Debt, -i128::from(miner.debt_atomic))]);
+            let own = own.into_iter().chain([(Account::Debt, -i128::from(miner.debt_atomic))]);
             let own = own.filter(|(_, amount)| *amount != 0);
             let amounts = own.map(|(account, amount)| (name(account), amount.to_string()));
             let credits = incentives::credits(view, &miner.address, &moved)?.into_iter();
-            let row = ExportRow::Miner {
-                miner: miner.address,
-                amounts: amounts.collect(),
-            };
+            let row = ExportRow::Miner { miner: miner.address, amounts: amounts.collect() };
             if credits.chain([row]).try_for_each(&mut *emit).is_break() {
                 return Ok(());
             }
@@ -339,17 +334,13 @@ fn entry_row(entry: &view::JournalEntry) -> ExportRow {
 fn accounts(accounts: &view::Accounts) -> Amounts {
     let signed = accounts.by_account().into_iter();
     let signed = signed.filter(|(_, amount)| *amount != 0);
-    signed
-        .map(|(account, amount)| (name(account), amount.to_string()))
-        .collect()
+    signed.map(|(account, amount)| (name(account), amount.to_string())).collect()
 }
 
 /// Amounts by name.
 pub(crate) fn named(amounts: &BTreeMap<Account, i64>) -> Amounts {
     let amounts = amounts.iter();
-    amounts
-        .map(|(account, amount)| (name(*account), amount.to_string()))
-        .collect()
+    amounts.map(|(account, amount)| (name(*account), amount.to_string())).collect()
 }
 
 fn name(account: Account) -> String {

@@ -70,20 +70,12 @@ pub struct Condition {
 impl Condition {
     /// A condition with what was seen.
     pub fn new(name: &'static str, met: bool, detail: impl Into<String>) -> Self {
-        Self {
-            name,
-            met,
-            detail: detail.into(),
-            is_hint: false,
-        }
+        Self { name, met, detail: detail.into(), is_hint: false }
     }
 
     /// A condition that a node is ready without.
     pub fn hint(name: &'static str, met: bool, detail: impl Into<String>) -> Self {
-        Self {
-            is_hint: true,
-            ..Self::new(name, met, detail)
-        }
+        Self { is_hint: true, ..Self::new(name, met, detail) }
     }
 
     /// Whether nothing speaks against sending somebody to the node.

@@ -61,9 +61,7 @@ fn exported_workers(view: &LedgerView<'_>, user: &User) -> Result<Vec<Value>, St
     let mut workers = Vec::new();
     for address in roster::addresses_of(view, user, None) {
         let all = view.user_workers(user, address, None, usize::MAX)?;
-        let chosen = all
-            .iter()
-            .filter(|seen| seen.is_placed || seen.name.is_some());
+        let chosen = all.iter().filter(|seen| seen.is_placed || seen.name.is_some());
         workers.extend(chosen.map(|seen| {
             json!({
                 "address": address,

@@ -26,14 +26,8 @@ pub(crate) const HEADERS: [(HeaderName, HeaderValue); 6] = [
             "x-raftpool-index, etag, retry-after, ratelimit, ratelimit-policy",
         ),
     ),
-    (
-        header::X_CONTENT_TYPE_OPTIONS,
-        HeaderValue::from_static("nosniff"),
-    ),
-    (
-        header::REFERRER_POLICY,
-        HeaderValue::from_static("no-referrer"),
-    ),
+    (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
+    (header::REFERRER_POLICY, HeaderValue::from_static("no-referrer")),
     (header::X_FRAME_OPTIONS, HeaderValue::from_static("DENY")),
     (header::CACHE_CONTROL, HeaderValue::from_static("no-store")),
     (
@@ -85,8 +79,7 @@ pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Ne
         headers.entry(name).or_insert_with(|| value.clone());
     }
     let route = route.as_ref().map_or("unmatched", MatchedPath::as_str);
-    app.http_metrics
-        .observe(route, response.status(), started.elapsed());
+    app.http_metrics.observe(route, response.status(), started.elapsed());
     response
 }
 
@@ -145,9 +138,7 @@ fn leave_out_what_is_known(response: &mut Response, known: &HeaderValue) {
 }
 
 fn has_body(headers: &HeaderMap) -> bool {
-    let is_empty = headers
-        .get(header::CONTENT_LENGTH)
-        .is_none_or(|length| length == "0");
+    let is_empty = headers.get(header::CONTENT_LENGTH).is_none_or(|length| length == "0");
     !is_empty || headers.contains_key(header::TRANSFER_ENCODING)
 }
 
@@ -162,9 +153,7 @@ fn refuse_body() -> Response {
 
 fn is_preflight(request: &Request) -> bool {
     request.method() == Method::OPTIONS
-        && request
-            .headers()
-            .contains_key(header::ACCESS_CONTROL_REQUEST_METHOD)
+        && request.headers().contains_key(header::ACCESS_CONTROL_REQUEST_METHOD)
 }
 
 /// An owner's session is given as a header, so any page that may read may also ask for changes. Cookies

@@ -81,9 +81,5 @@ fn in_lines(name: &str, conditions: &[Condition]) -> Response {
 }
 
 fn status_of(is_met: bool) -> StatusCode {
-    if is_met {
-        StatusCode::OK
-    } else {
-        StatusCode::SERVICE_UNAVAILABLE
-    }
+    if is_met { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE }
 }

@@ -33,10 +33,7 @@ impl HttpMetrics {
     /// Registers the metrics.
     pub(crate) fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
         let requests = IntCounterVec::new(
-            Opts::new(
-                "raftpool_http_requests_total",
-                "HTTP requests served, by route and status.",
-            ),
+            Opts::new("raftpool_http_requests_total", "HTTP requests served, by route and status."),
             &["route", "status"],
         )?;
         let seconds = HistogramVec::new(
@@ -54,12 +51,8 @@ impl HttpMetrics {
 
     /// Counts one answer.
     pub(crate) fn observe(&self, route: &str, status: StatusCode, elapsed: Duration) {
-        self.requests
-            .with_label_values(&[route, status_class(status)])
-            .inc();
-        self.seconds
-            .with_label_values(&[route])
-            .observe(elapsed.as_secs_f64());
+        self.requests.with_label_values(&[route, status_class(status)]).inc();
+        self.seconds.with_label_values(&[route]).observe(elapsed.as_secs_f64());
     }
 }
 

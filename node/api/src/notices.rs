@@ -46,19 +46,14 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(rules::notice_settings))
         .routes(routes!(rules::change_notice_rules))
         .routes(routes!(hours::set_notice_hours))
-        .routes(routes!(
-            unsubscribe::unsubscribe_page,
-            unsubscribe::unsubscribe
-        ))
+        .routes(routes!(unsubscribe::unsubscribe_page, unsubscribe::unsubscribe))
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
 }
 
 /// All about an account's notices, for the export of its data; contacts are without their text.
 pub(crate) fn exported(view: &LedgerView<'_>, user: &User) -> Result<Value, StateError> {
     let contacts = view.notice_settings(user.id)?.contacts;
-    let contacts = contacts
-        .iter()
-        .filter_map(|known| Contact::new(known, None));
+    let contacts = contacts.iter().filter_map(|known| Contact::new(known, None));
     // The ledger bounds the notices of a day, and the days.
     let history = view.user_notices(user.id, None, usize::MAX)?.into_iter();
     let coins = view.coins()?;

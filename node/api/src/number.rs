@@ -105,11 +105,8 @@ pub(crate) fn time_ms(time_ms: u64) -> Option<u64> {
 }
 
 fn decimal_ratio(numerator: u128, denominator: u128) -> String {
-    let (whole, mut rest, mut divisor) = (
-        numerator / denominator,
-        numerator % denominator,
-        denominator,
-    );
+    let (whole, mut rest, mut divisor) =
+        (numerator / denominator, numerator % denominator, denominator);
     // Ten times the rest must fit; what is shifted out lies far below the last digit.
     while divisor > u128::MAX / 10 {
         divisor >>= 1;
@@ -148,11 +145,7 @@ mod tests {
     fn ratios_at_the_edge_of_the_type_do_not_overflow() {
         check(u128::MAX, u128::MAX, "1.000000");
         check(u128::MAX - 1, u128::MAX, "0.999999");
-        check(
-            u128::MAX,
-            1,
-            "340282366920938463463374607431768211455.000000",
-        );
+        check(u128::MAX, 1, "340282366920938463463374607431768211455.000000");
         check(u128::MAX / 2, u128::MAX, "0.499999");
     }
 
@@ -167,10 +160,7 @@ mod tests {
     fn a_decimal_is_read_as_it_is_written_and_nothing_else_is() {
         for value in [0, 1, u128::MAX] {
             let text = serde_json::to_string(&Decimal(value)).unwrap();
-            assert_eq!(
-                serde_json::from_str::<Decimal>(&text).unwrap(),
-                Decimal(value)
-            );
+            assert_eq!(serde_json::from_str::<Decimal>(&text).unwrap(), Decimal(value));
         }
         for wrong in ["\"\"", "\"+1\"", "\"-1\"", "\"1.0\"", "1", "\"1e3\""] {
             assert!(serde_json::from_str::<Decimal>(wrong).is_err(), "{wrong}");

@@ -86,16 +86,9 @@ pub(crate) async fn text_to_sign(
             cluster: challenge::scope(&cluster_id(app).await?, app.coin()?),
             site: site::site_for(headers, &site::sites_of(app)),
         },
-        false => Place::Pool {
-            address: pool.value.address.clone(),
-        },
+        false => Place::Pool { address: pool.value.address.clone() },
     };
-    let challenge = Challenge {
-        miner: miner.to_owned(),
-        place,
-        made_at_ms,
-        nonce,
-    };
+    let challenge = Challenge { miner: miner.to_owned(), place, made_at_ms, nonce };
     Ok(pool.map(|_| OwnerChallenge {
         text: challenge.text_for(aim),
         expires_at_ms: made_at_ms + challenge::GOOD_FOR_MS,
@@ -112,10 +105,7 @@ pub(crate) async fn open(
     let signed = check_signed(app, miner, Aim::Settings, &proof.text, &proof.signature).await?;
     // The text may have been used at another node.
     proposing::confirm(&*app.cluster).await?;
-    let session = format!(
-        "{SESSION_PREFIX}{}",
-        URL_SAFE_NO_PAD.encode(app.issuer.random())
-    );
+    let session = format!("{SESSION_PREFIX}{}", URL_SAFE_NO_PAD.encode(app.issuer.random()));
     let expires_at_ms = signed.now_ms + SESSION_TIME_MS;
     let body = opening(miner, &session_hash(&session), signed);
     if proof.end_others {
@@ -139,17 +129,8 @@ pub(crate) async fn spend<F: Future<Output = Result<u64, Problem>>>(
     by_account: impl FnOnce(AddressProof) -> F,
 ) -> Result<u64, Problem> {
     let hash = app.issuer.random();
-    propose(
-        app,
-        miner,
-        "signed for an account",
-        opening(miner, &hash, signed),
-    )
-    .await?;
-    let proof = AddressProof {
-        miner: miner.to_owned(),
-        owner_session_hash: hash.to_vec(),
-    };
+    propose(app, miner, "signed for an account", opening(miner, &hash, signed)).await?;
+    let proof = AddressProof { miner: miner.to_owned(), owner_session_hash: hash.to_vec() };
     let done = by_account(proof).await;
     if done.is_err() {
         // Else it would keep one of the address's few places until it ends.
@@ -236,10 +217,7 @@ pub(crate) async fn check_signed(
     challenge.check(&here).map_err(refused)?;
     let signed = app.issuer.check_signature(miner, text, &signature);
     signed.map_err(|detail| Problem::new(problem::SIGNATURE_WRONG, detail))?;
-    Ok(Signed {
-        now_ms,
-        nonce: challenge.nonce,
-    })
+    Ok(Signed { now_ms, nonce: challenge.nonce })
 }
 
 /// Ends a session.
@@ -254,12 +232,10 @@ pub(crate) async fn close(app: &App, session: &Session) -> Result<u64, Problem> 
 pub(crate) async fn end_all(app: &App, miner: &str) -> Result<u64, Problem> {
     let wanted = miner.to_owned();
     let now_ms = app.clock.now_ms();
-    let open = app.private.read(None, move |view| {
-        view.open_owner_sessions(&wanted, now_ms.max(view.time_ms()?))
-    });
-    let At {
-        mut index, value, ..
-    } = open.await?;
+    let open = app
+        .private
+        .read(None, move |view| view.open_owner_sessions(&wanted, now_ms.max(view.time_ms()?)));
+    let At { mut index, value, .. } = open.await?;
     for hash in value {
         let command = command_of(app, miner, closing(miner, &hash));
         // One that has ended meanwhile is no reason to leave the others open.
@@ -316,9 +292,7 @@ fn command_of(app: &App, miner: &str, body: Body) -> Command {
 /// What the ledger would say, as far as this node knows it.
 async fn refusal_of(app: &App, command: &Command) -> Result<At<Option<Rejection>>, Problem> {
     let command = command.clone();
-    let asked = app
-        .private
-        .read(None, move |view| view.refusal_of(&command));
+    let asked = app.private.read(None, move |view| view.refusal_of(&command));
     asked.await
 }
 
@@ -329,12 +303,7 @@ fn later(app: &App, ledger_time_ms: u64) -> u64 {
 
 async fn cluster_id(app: &App) -> Result<String, Problem> {
     let id = app.hub.cluster_id().await;
-    id.ok_or_else(|| {
-        Problem::new(
-            problem::BUSY,
-            "this node is shutting down; try another node",
-        )
-    })
+    id.ok_or_else(|| Problem::new(problem::BUSY, "this node is shutting down; try another node"))
 }
 
 /// The session of the account that owns the address, or else that which [`session_of`] finds.
@@ -344,9 +313,7 @@ pub(crate) async fn owner_of(
     request: &Parts,
 ) -> Result<Session, Problem> {
     let given = request.headers.get(header::AUTHORIZATION);
-    if given
-        .and_then(|given| bearer(given.to_str().ok()?))
-        .is_none()
+    if given.and_then(|given| bearer(given.to_str().ok()?)).is_none()
         && let Some(caller) = Caller::logged_in(request).await?
         && followed(&caller.record, &miner)
             .is_some_and(|address| address.is_owned && address.coin == app.coin_id.field())
@@ -383,11 +350,7 @@ pub(crate) async fn session_of(
     let over =
         || required("the session has expired or belongs to another address; prove ownership again");
     let expires_at_ms = expires_at_ms.ok_or_else(over)?;
-    Ok(Session {
-        miner,
-        hash,
-        expires_at_ms,
-    })
+    Ok(Session { miner, hash, expires_at_ms })
 }
 
 async fn look(app: &App, miner: &str, hash: [u8; 32]) -> Result<Option<u64>, Problem> {
@@ -411,10 +374,7 @@ async fn pool_of(app: &App, miner: &str) -> Result<At<Pool>, Problem> {
     let found = app.private.read(None, move |view| {
         let (miner, settings) = (view.miner(&wanted)?, view.settings()?);
         let names_sites = view.finalized_version()?.version >= SITES_SINCE_VERSION;
-        Ok(miner.and(settings).map(|settings| Pool {
-            address: settings.pool_address,
-            names_sites,
-        }))
+        Ok(miner.and(settings).map(|settings| Pool { address: settings.pool_address, names_sites }))
     });
     found.await?.or_not_found(|| unknown_miner(miner))
 }

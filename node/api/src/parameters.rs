@@ -130,10 +130,7 @@ impl<T: Takes> Asked<T> {
     /// What the query of `uri` asks for.
     pub(crate) fn of(uri: &Uri) -> Result<Self, Problem> {
         let given = Parameters::of(uri, &T::names())?;
-        Ok(Self {
-            min_index: given.read(MIN_INDEX)?,
-            by: T::read(&given)?,
-        })
+        Ok(Self { min_index: given.read(MIN_INDEX)?, by: T::read(&given)? })
     }
 }
 
@@ -192,10 +189,7 @@ impl Parameters {
                 ));
             }
             if pairs[..place].iter().any(|(earlier, _)| earlier == name) {
-                return Err(Problem::parameter(
-                    name,
-                    "duplicate parameter; specify it only once",
-                ));
+                return Err(Problem::parameter(name, "duplicate parameter; specify it only once"));
             }
         }
         let parameters = Self { pairs };
@@ -215,10 +209,7 @@ impl Parameters {
     }
 
     fn text_of(&self, name: &str) -> Option<&str> {
-        self.pairs
-            .iter()
-            .find(|(known, _)| known == name)
-            .map(|(_, value)| value.as_str())
+        self.pairs.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }
 }
 
@@ -237,15 +228,7 @@ mod tests {
     fn numbers_are_plain_digits() {
         assert_eq!(of("before=12").unwrap().before, Some(12));
         assert_eq!(of("").unwrap().before, None);
-        for wrong in [
-            "",
-            "-1",
-            "%2B1",
-            "1.0",
-            "0x1",
-            "18446744073709551616",
-            "1%20",
-        ] {
+        for wrong in ["", "-1", "%2B1", "1.0", "0x1", "18446744073709551616", "1%20"] {
             assert!(of(&format!("before={wrong}")).is_err(), "{wrong}");
         }
     }

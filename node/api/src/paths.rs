@@ -83,11 +83,7 @@ pub struct Post<B, T> {
 
 impl<T> Get<T> {
     const fn new(path: &'static str) -> Self {
-        Self {
-            path: Cow::Borrowed(path),
-            parameters: Vec::new(),
-            answer: PhantomData,
-        }
+        Self { path: Cow::Borrowed(path), parameters: Vec::new(), answer: PhantomData }
     }
 
     /// The path, as routers and clients have it.
@@ -102,10 +98,7 @@ impl<T> Get<T> {
 
     /// The same with this in place of the part in braces.
     pub fn of(self, part: &str) -> Self {
-        Self {
-            path: filled(&self.path, part).into(),
-            ..self
-        }
+        Self { path: filled(&self.path, part).into(), ..self }
     }
 
     /// The same with a parameter.
@@ -117,10 +110,7 @@ impl<T> Get<T> {
 
 impl<B, T> Post<B, T> {
     const fn new(path: &'static str) -> Self {
-        Self {
-            path: Cow::Borrowed(path),
-            about: PhantomData,
-        }
+        Self { path: Cow::Borrowed(path), about: PhantomData }
     }
 
     /// The path, as routers and clients have it.
@@ -130,10 +120,7 @@ impl<B, T> Post<B, T> {
 
     /// The same with this in place of the part in braces.
     pub fn of(self, part: &str) -> Self {
-        Self {
-            path: filled(&self.path, part).into(),
-            ..self
-        }
+        Self { path: filled(&self.path, part).into(), ..self }
     }
 }
 

@@ -168,10 +168,8 @@ impl Problem {
 
     /// A rejection by the ledger, with its field and reason if it has them.
     pub(crate) fn rejected(kind: Kind, rejection: &Rejection) -> Self {
-        let problem = Self {
-            reason: reason_of(rejection),
-            ..Self::new(kind, rejection.to_string())
-        };
+        let problem =
+            Self { reason: reason_of(rejection), ..Self::new(kind, rejection.to_string()) };
         match rejection {
             Rejection::Invalid { field, .. } | Rejection::Fixed { field, .. } => {
                 problem.about(field)
@@ -182,10 +180,7 @@ impl Problem {
 
     /// Names the parameter or field that the client must change.
     pub(crate) fn about(self, name: &str) -> Self {
-        Self {
-            parameter: Some(name.into()),
-            ..self
-        }
+        Self { parameter: Some(name.into()), ..self }
     }
 
     /// What was wrong, and what would be right.
@@ -200,18 +195,12 @@ impl Problem {
 
     /// Says after how many seconds to ask again.
     pub(crate) fn retry_after(self, seconds: u64) -> Self {
-        Self {
-            retry_after_s: Some(seconds),
-            ..self
-        }
+        Self { retry_after_s: Some(seconds), ..self }
     }
 
     /// Says which state the answer was read from.
     pub(crate) fn at(self, index: u64) -> Self {
-        Self {
-            index: Some(index),
-            ..self
-        }
+        Self { index: Some(index), ..self }
     }
 }
 
@@ -274,10 +263,7 @@ pub(crate) enum ProblemCode {}
 
 impl PartialSchema for ProblemCode {
     fn schema() -> RefOr<Schema> {
-        one_of(
-            "Machine-readable error code.",
-            PUBLIC.iter().map(|kind| kind.code),
-        )
+        one_of("Machine-readable error code.", PUBLIC.iter().map(|kind| kind.code))
     }
 }
 
@@ -297,10 +283,7 @@ impl IntoResponse for Problem {
         };
         let mut response = (self.kind.status, Plain(body)).into_response();
         let headers = response.headers_mut();
-        headers.insert(
-            header::CONTENT_TYPE,
-            HeaderValue::from_static("application/problem+json"),
-        );
+        headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
         if let Some(index) = self.index {
             headers.insert(INDEX_HEADER, HeaderValue::from(index));
         }

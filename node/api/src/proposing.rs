@@ -53,11 +53,9 @@ pub(crate) async fn commit(
         Err(ProposeError::Unknown(detail))
     });
     match answer {
-        Ok(Committed {
-            index,
-            outcome: Outcome::Rejected(rejection),
-            ..
-        }) => Ok((index, Some(rejection))),
+        Ok(Committed { index, outcome: Outcome::Rejected(rejection), .. }) => {
+            Ok((index, Some(rejection)))
+        }
         Ok(Committed { index, .. }) => Ok((index, None)),
         Err(error) => Err(not_committed(&error, audience)),
     }
@@ -76,18 +74,16 @@ pub(crate) async fn confirm(cluster: &dyn Cluster) -> Result<(), Problem> {
 
 fn not_committed(error: &ProposeError, audience: Audience) -> Problem {
     let (kind, known) = match error {
-        ProposeError::NotAccepted(_) => (
-            problem::NOT_ACCEPTED,
-            "nothing has changed or will change, so it is safe to retry",
-        ),
+        ProposeError::NotAccepted(_) => {
+            (problem::NOT_ACCEPTED, "nothing has changed or will change, so it is safe to retry")
+        }
         ProposeError::Unknown(_) => (
             problem::OUTCOME_UNKNOWN,
             "the change may or may not take effect, so check the status before retrying",
         ),
-        ProposeError::Stopped(_) => (
-            problem::NODE_STOPPED,
-            "check the status on another node before retrying",
-        ),
+        ProposeError::Stopped(_) => {
+            (problem::NODE_STOPPED, "check the status on another node before retrying")
+        }
     };
     match audience {
         Audience::Operator => Problem::new(kind, format!("{error}; {known}")),

@@ -65,11 +65,7 @@ impl Rates {
     /// Counts a request; gives what is left, and a refusal when the address has asked too often.
     pub(crate) fn count(&self, ip: IpAddr) -> (Left, Option<Problem>) {
         self.tidy();
-        let left = |remaining, reset_s| Left {
-            per_minute: self.per_minute,
-            remaining,
-            reset_s,
-        };
+        let left = |remaining, reset_s| Left { per_minute: self.per_minute, remaining, reset_s };
         match self.limiter.check_key(&network_of(ip)) {
             Ok(state) => {
                 let remaining = state.remaining_burst_capacity();
@@ -96,10 +92,7 @@ impl Rates {
         if self.limiter.len() <= ADDRESSES_KEPT {
             return;
         }
-        let mut tidied_at = self
-            .tidied_at
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut tidied_at = self.tidied_at.lock().unwrap_or_else(PoisonError::into_inner);
         if tidied_at.elapsed() >= TIDY_EVERY {
             *tidied_at = Instant::now();
             self.limiter.retain_recent();

@@ -56,33 +56,17 @@ pub struct At<T> {
 impl<T> At<T> {
     /// The same moment with another value.
     pub(crate) fn map<U>(self, change: impl FnOnce(T) -> U) -> At<U> {
-        let Self {
-            index,
-            ledger_time_ms,
-            value,
-        } = self;
-        At {
-            index,
-            ledger_time_ms,
-            value: change(value),
-        }
+        let Self { index, ledger_time_ms, value } = self;
+        At { index, ledger_time_ms, value: change(value) }
     }
 }
 
 impl<T> At<Option<T>> {
     /// The value, or a "not found" that says at which index it was missing.
     pub(crate) fn or_not_found(self, detail: impl FnOnce() -> String) -> Result<At<T>, Problem> {
-        let Self {
-            index,
-            ledger_time_ms,
-            value,
-        } = self;
+        let Self { index, ledger_time_ms, value } = self;
         match value {
-            Some(value) => Ok(At {
-                index,
-                ledger_time_ms,
-                value,
-            }),
+            Some(value) => Ok(At { index, ledger_time_ms, value }),
             None => Err(Problem::new(problem::NOT_FOUND, detail()).at(index)),
         }
     }
@@ -110,10 +94,7 @@ fn of_text(index: u64, ledger_time_ms: u64, value: &str) -> Response {
     let body = format!("{{\"index\":{index},\"ledger_time_ms\":{ledger_time_ms}{comma}{fields}");
     let headers = [
         (INDEX_HEADER, HeaderValue::from(index)),
-        (
-            header::CONTENT_TYPE,
-            HeaderValue::from_static("application/json"),
-        ),
+        (header::CONTENT_TYPE, HeaderValue::from_static("application/json")),
         (header::CACHE_CONTROL, HeaderValue::from_static("no-cache")),
         (header::ETAG, tag),
     ];
@@ -134,27 +115,17 @@ impl Reader {
         reads_max: usize,
         min_index_timeout: Duration,
     ) -> Self {
-        Self {
-            cluster,
-            turns: Arc::new(Semaphore::new(reads_max)),
-            min_index_timeout,
-        }
+        Self { cluster, turns: Arc::new(Semaphore::new(reads_max)), min_index_timeout }
     }
 
     /// The same ledger, read in turns of their own.
     pub(crate) fn lane(&self, reads_max: usize) -> Self {
-        Self {
-            turns: Arc::new(Semaphore::new(reads_max)),
-            ..self.clone()
-        }
+        Self { turns: Arc::new(Semaphore::new(reads_max)), ..self.clone() }
     }
 
     /// Another coin's ledger, read in the same turns.
     pub(crate) fn over(&self, cluster: &Arc<dyn Cluster>) -> Self {
-        Self {
-            cluster: Arc::clone(cluster),
-            ..self.clone()
-        }
+        Self { cluster: Arc::clone(cluster), ..self.clone() }
     }
 
     /// Runs `query` over the ledger as of one moment, at `min_index` or later.
@@ -209,10 +180,7 @@ impl Reader {
         let turn = Arc::clone(&self.turns).acquire_owned();
         match tokio::time::timeout(TURN_TIMEOUT, turn).await {
             Ok(Ok(turn)) => Ok(turn),
-            _ => Err(Problem::new(
-                problem::BUSY,
-                "retry in a second, or try another node",
-            )),
+            _ => Err(Problem::new(problem::BUSY, "retry in a second, or try another node")),
         }
     }
 
@@ -297,14 +265,13 @@ impl StateRead for Awaited<'_> {
         visit: Visit<'_>,
     ) -> Result<(), StateError> {
         self.check()?;
-        self.state
-            .scan(start, end, direction, &mut |key, value| match self
-                .is_over
-                .load(Ordering::Relaxed)
-            {
-                true => ControlFlow::Break(()),
-                false => visit(key, value),
-            })?;
+        self.state.scan(start, end, direction, &mut |key, value| match self
+            .is_over
+            .load(Ordering::Relaxed)
+        {
+            true => ControlFlow::Break(()),
+            false => visit(key, value),
+        })?;
         self.check()
     }
 }
@@ -334,11 +301,7 @@ fn read_while<T: Send>(
     })?;
     let (ledger_time_ms, value) =
         answer.ok_or_else(|| ReadError::NotCurrent("the query was not run".into()))?;
-    Ok(At {
-        index,
-        ledger_time_ms,
-        value,
-    })
+    Ok(At { index, ledger_time_ms, value })
 }
 
 #[cfg(test)]

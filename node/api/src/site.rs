@@ -32,9 +32,8 @@ const UNBUILT: &str = include_str!("site/unbuilt.html");
 const HASHED: &str = "/assets/";
 
 /// Beginnings of paths that are never a page.
-const NO_PAGES: [&str; 7] = [
-    "/admin/", "/api/", "/assets/", "/getwork", "/livez", "/metrics", "/readyz",
-];
+const NO_PAGES: [&str; 7] =
+    ["/admin/", "/api/", "/assets/", "/getwork", "/livez", "/metrics", "/readyz"];
 
 /// Where a wallet on the visitor's own machine takes requests to sign.
 const XSWD: &str = "ws://127.0.0.1:44325";
@@ -137,10 +136,7 @@ impl Site {
     /// Changes with the page.
     pub(crate) fn version(&self) -> String {
         let tag = self.page.tag.to_str().unwrap_or_default();
-        tag.chars()
-            .filter(char::is_ascii_hexdigit)
-            .take(12)
-            .collect()
+        tag.chars().filter(char::is_ascii_hexdigit).take(12).collect()
     }
 }
 
@@ -164,9 +160,7 @@ pub(crate) async fn show(
         branding
     });
     let urls = app.hub.api_urls();
-    app.site
-        .answer(&method, uri, &headers, &urls, branding.as_ref())
-        .await
+    app.site.answer(&method, uri, &headers, &urls, branding.as_ref()).await
 }
 
 /// Whether the page is shown here, and not a file, an answer for programs, or nothing.
@@ -283,28 +277,12 @@ mod tests {
     #[test]
     fn the_page_of_a_program_without_the_dashboard_loads_nothing_and_says_what_to_do() {
         assert!(UNBUILT.contains("make dashboard"));
-        for attribute in [
-            "src=",
-            "http://",
-            "https://",
-            "style=",
-            "onclick",
-            "innerHTML",
-        ] {
+        for attribute in ["src=", "http://", "https://", "style=", "onclick", "innerHTML"] {
             assert!(!UNBUILT.contains(attribute), "{attribute} in the page");
         }
         let site = Site::new(Vec::new());
-        assert!(
-            !site.policy.contains("script-src 'self'"),
-            "{}",
-            site.policy
-        );
-        assert_eq!(
-            site.policy.matches("'sha256-").count(),
-            2,
-            "{}",
-            site.policy
-        );
+        assert!(!site.policy.contains("script-src 'self'"), "{}", site.policy);
+        assert_eq!(site.policy.matches("'sha256-").count(), 2, "{}", site.policy);
     }
 
     #[test]

@@ -92,9 +92,7 @@ mod tests {
     fn what_people_wrote_stays_text_and_numbers_stay_numbers() {
         let mut out = Vec::new();
         let mut table = TableWriter::new(&mut out);
-        table
-            .write_record(["=1+1", "@SUM(A1)", "-100", "+1 for X"])
-            .unwrap();
+        table.write_record(["=1+1", "@SUM(A1)", "-100", "+1 for X"]).unwrap();
         table.write_record(["\t=1", "＝1", "a=1", "'"]).unwrap();
         table.serialize(&("-2+3", -5, None::<u64>, "a,b")).unwrap();
         table.flush().unwrap();

@@ -45,11 +45,7 @@ impl PoolKept {
             None => (PayoutQueue::read(view)?, Instant::now()),
         };
         let pool = Pool::with_queue(view, queue)?;
-        *self.newest() = Some(Kept {
-            index,
-            pool: pool.clone(),
-            queue_counted,
-        });
+        *self.newest() = Some(Kept { index, pool: pool.clone(), queue_counted });
         Ok(pool)
     }
 

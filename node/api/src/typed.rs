@@ -35,11 +35,7 @@ pub(crate) fn is_address(text: &str) -> bool {
 pub(crate) fn shorten(text: &str) -> String {
     const SHOWN_MAX: usize = 60;
     let shown: String = text.chars().take(SHOWN_MAX).collect();
-    if shown.len() < text.len() {
-        format!("{shown}…")
-    } else {
-        shown
-    }
+    if shown.len() < text.len() { format!("{shown}…") } else { shown }
 }
 
 /// The name of the first character within a text that nobody can see, such as "U+200B". A blank is
@@ -172,13 +168,7 @@ mod tests {
 
     #[test]
     fn what_surrounds_a_text_unseen_does_not_count_and_within_it_has_a_name() {
-        for typed in [
-            "a b",
-            " a b\r\n",
-            "\u{feff}a b",
-            "\u{200b}a b\u{a0}",
-            "\ta b\u{2069}",
-        ] {
+        for typed in ["a b", " a b\r\n", "\u{feff}a b", "\u{200b}a b\u{a0}", "\ta b\u{2069}"] {
             assert_eq!(trimmed(typed), "a b", "{typed:?}");
         }
         assert_eq!(without_blanks("\u{200b}xel:ab \r\n c\u{ad}d "), "xel:abcd");

@@ -79,9 +79,7 @@ mod tests {
     fn visitor(peer: &str, lines: &[&str]) -> String {
         let mut request = Request::new(Body::empty());
         for line in lines {
-            request
-                .headers_mut()
-                .append(FORWARDED_FOR, line.parse().unwrap());
+            request.headers_mut().append(FORWARDED_FOR, line.parse().unwrap());
         }
         let peer: SocketAddr = peer.parse().unwrap();
         request.extensions_mut().insert(ConnectInfo(peer));

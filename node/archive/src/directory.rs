@@ -114,9 +114,7 @@ impl ArchiveDirectory {
         created.map_err(Failure::file("create", parent))?;
         let mut options = File::options();
         options.write(true).create(true).truncate(true).mode(0o600);
-        let file = options
-            .open(&path)
-            .map_err(Failure::file("create", &path))?;
+        let file = options.open(&path).map_err(Failure::file("create", &path))?;
         Ok((file, path))
     }
 
@@ -131,10 +129,7 @@ impl ArchiveDirectory {
         let path = self.path(&file.name)?;
         std::fs::rename(partial, &path).map_err(Failure::file("rename to", &path))?;
         // Every directory up to the root may be new.
-        let parents = path
-            .ancestors()
-            .skip(1)
-            .take(file.name.split('/').count() + 1);
+        let parents = path.ancestors().skip(1).take(file.name.split('/').count() + 1);
         for parent in parents.filter(|parent| !parent.as_os_str().is_empty()) {
             let synced = File::open(parent).and_then(|directory| directory.sync_all());
             synced.map_err(Failure::file("sync", parent))?;
@@ -149,9 +144,7 @@ impl ArchiveDirectory {
     pub(crate) fn open(&self, file: &ArchiveFile) -> Result<(File, Stamp), Failure> {
         let path = self.path(&file.name)?;
         let opened = File::open(&path).map_err(|error| match error.kind() {
-            ErrorKind::NotFound => Failure::Missing {
-                name: file.name.clone(),
-            },
+            ErrorKind::NotFound => Failure::Missing { name: file.name.clone() },
             _ => Failure::file("open", &path)(error),
         })?;
         let metadata = opened.metadata().map_err(Failure::file("inspect", &path))?;
@@ -210,10 +203,7 @@ impl ArchiveDirectory {
                 Ok::<_, Failure>((rows, size_bytes))
             })?;
             let first = rows.partition_point(|row| row.iter().take(start.len()).lt(start.iter()));
-            if rows[first..]
-                .iter()
-                .any(|row| visit(row.clone()).is_break())
-            {
+            if rows[first..].iter().any(|row| visit(row.clone()).is_break()) {
                 break;
             }
         }

@@ -89,11 +89,7 @@ impl Failure {
     }
 
     pub(crate) fn file(action: &'static str, path: &Path) -> impl Fn(std::io::Error) -> Self {
-        move |source| Self::File {
-            action,
-            path: path.to_owned(),
-            source,
-        }
+        move |source| Self::File { action, path: path.to_owned(), source }
     }
 
     pub(crate) fn wrong_rows(name: &str, problem: &'static str) -> Self {

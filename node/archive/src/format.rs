@@ -53,9 +53,7 @@ fn field(column: &Column) -> Result<TypePtr> {
         ColumnKind::Text => of(Physical::BYTE_ARRAY).with_logical_type(Some(LogicalType::String)),
         ColumnKind::Bytes => of(Physical::BYTE_ARRAY),
     };
-    Ok(Arc::new(
-        builder.with_repetition(Repetition::REQUIRED).build()?,
-    ))
+    Ok(Arc::new(builder.with_repetition(Repetition::REQUIRED).build()?))
 }
 
 /// The bytes of a row's texts and byte strings.

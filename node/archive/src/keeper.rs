@@ -134,11 +134,7 @@ impl Keeper {
         let (segments, step) = blocking(move || {
             Ok(read(&*cluster, |state| {
                 let view = LedgerView::new(state);
-                let step = if is_leader {
-                    view.archive_step()?
-                } else {
-                    None
-                };
+                let step = if is_leader { view.archive_step()? } else { None };
                 Ok((view.segments()?, step))
             })?)
         })

@@ -46,10 +46,7 @@ impl Holdings {
     /// Holds no segment until a keeper has run.
     pub fn new(directory: Arc<ArchiveDirectory>) -> Arc<Self> {
         let segments = Mutex::default();
-        Arc::new(Self {
-            directory,
-            segments,
-        })
+        Arc::new(Self { directory, segments })
     }
 
     /// Handles another node's request. What this node lacks yields an empty response.
@@ -87,10 +84,7 @@ impl Holdings {
         };
         self.directory.probe(&file)?;
         let (opened, _) = self.directory.open(&file)?;
-        let length = file
-            .size_bytes
-            .saturating_sub(read.offset_bytes)
-            .min(CHUNK_BYTES);
+        let length = file.size_bytes.saturating_sub(read.offset_bytes).min(CHUNK_BYTES);
         let mut data = vec![0; length as usize];
         let path = self.directory.path(&file.name)?;
         let filled = opened.read_exact_at(&mut data, read.offset_bytes);

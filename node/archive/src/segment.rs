@@ -31,9 +31,7 @@ pub(crate) fn write_table(
 ) -> Result<ArchiveFile, Failure> {
     let (number, month) = (range.number, month_name(range));
     let stem = format!("{coin_name}/{}/{number:04}-{month}", table.name());
-    write_rows(directory, &stem, table, |sink| {
-        each_row(cluster, range, table, sink)
-    })
+    write_rows(directory, &stem, table, |sink| each_row(cluster, range, table, sink))
 }
 
 pub(crate) fn write_rows(
@@ -53,10 +51,7 @@ pub(crate) fn write_rows(
     let hash = hash.map_err(Failure::file("read", &partial))?;
     let file = ArchiveFile {
         table: table.name().into(),
-        name: format!(
-            "{stem}-{}.{EXTENSION}",
-            hex::encode(&hash[..NAME_HASH_BYTES])
-        ),
+        name: format!("{stem}-{}.{EXTENSION}", hex::encode(&hash[..NAME_HASH_BYTES])),
         size_bytes: metadata.map_err(Failure::file("inspect", &partial))?.len(),
         hash: hash.to_vec(),
         rows: content.rows(),

@@ -29,10 +29,7 @@ fn dashboard_files() -> Vec<SiteFile> {
     while let Some(directory) = directories.pop() {
         directories.extend(directory.dirs());
         files.extend(directory.files().filter_map(|file| {
-            Some(SiteFile {
-                path: file.path().to_str()?,
-                bytes: file.contents(),
-            })
+            Some(SiteFile { path: file.path().to_str()?, bytes: file.contents() })
         }));
     }
     files

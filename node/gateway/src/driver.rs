@@ -103,10 +103,7 @@ type Step<T = ()> = Result<T, Interrupted>;
 impl Driver {
     /// A driver that has not started.
     pub fn new(parts: DriverParts) -> Self {
-        Self {
-            parts,
-            tenure: Tenure::default(),
-        }
+        Self { parts, tenure: Tenure::default() }
     }
 
     /// Steps once a second, and reports the current alarms after each step. It never returns, and can be
@@ -134,9 +131,7 @@ impl Driver {
         }
         // An unreadable ledger has its own alert.
         let snapshot = self.snapshot().unwrap_or_default();
-        self.parts
-            .metrics
-            .observe(id, &snapshot.gateway, &snapshot.open);
+        self.parts.metrics.observe(id, &snapshot.gateway, &snapshot.open);
         self.alarms(&snapshot)
     }
 
@@ -149,10 +144,7 @@ impl Driver {
         }
         if self.tenure.term != Some(term) {
             self.parts.cluster.linearize().await?;
-            self.tenure = Tenure {
-                term: Some(term),
-                ..Tenure::default()
-            };
+            self.tenure = Tenure { term: Some(term), ..Tenure::default() };
         }
         self.check().await;
         self.reconcile_if_due().await?;
@@ -210,10 +202,7 @@ impl Driver {
         let due = self.view(|view| {
             let mut due = Vec::new();
             for miner in view.sales_due(now_ms, DUE_MAX)? {
-                if view
-                    .destination(&miner)?
-                    .is_some_and(|(_, it)| it.provider() == id)
-                {
+                if view.destination(&miner)?.is_some_and(|(_, it)| it.provider() == id) {
                     due.push(miner);
                 }
             }
@@ -235,11 +224,7 @@ impl Driver {
         if self.snapshot()?.gateway.is_paused {
             return Ok(());
         }
-        tracing::error!(
-            provider = provider_name(self.parts.id),
-            reason,
-            "pausing the gateway"
-        );
+        tracing::error!(provider = provider_name(self.parts.id), reason, "pausing the gateway");
         let pause = PauseGateway {
             provider: self.parts.id.into(),
             paused: true,
@@ -253,9 +238,7 @@ impl Driver {
     async fn propose(&self, body: Body) -> Step<bool> {
         let (cluster, command) = (&self.parts.cluster, command_name(&body));
         let author = format!("node {}", cluster.leadership().node_id);
-        let committed = cluster
-            .propose(compose(author, self.now_ms(), body))
-            .await?;
+        let committed = cluster.propose(compose(author, self.now_ms(), body)).await?;
         if let Outcome::Rejected(rejection) = committed.outcome {
             tracing::warn!(command, %rejection, "gateway command rejected");
             return Ok(false);
@@ -272,12 +255,7 @@ impl Driver {
             open.retain(|sale| sale.provider() == id);
             let mut refunded = view.refunded_sales()?;
             refunded.retain(|sale| sale.provider() == id);
-            Ok(Snapshot {
-                refunded,
-                is_offered,
-                gateway: view.gateway(id)?,
-                open,
-            })
+            Ok(Snapshot { refunded, is_offered, gateway: view.gateway(id)?, open })
         })
     }
 
@@ -290,9 +268,7 @@ impl Driver {
         &self,
         query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
     ) -> Step<T> {
-        Ok(read(&*self.parts.cluster, |state| {
-            query(&LedgerView::new(state))
-        })?)
+        Ok(read(&*self.parts.cluster, |state| query(&LedgerView::new(state)))?)
     }
 
     /// The term in which this node caught up. The ledger rejects it once another has begun.

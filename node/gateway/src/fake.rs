@@ -164,10 +164,7 @@ impl Fake {
         clock: Arc<dyn Clock>,
     ) -> io::Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
-        let state = State {
-            url: format!("http://{}", listener.local_addr()?),
-            ..State::default()
-        };
+        let state = State { url: format!("http://{}", listener.local_addr()?), ..State::default() };
         let shared = Arc::new(Shared {
             handler,
             payment_path,

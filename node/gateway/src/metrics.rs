@@ -7,12 +7,8 @@ use raftpool_ledger::sales::{Gateway, PROVIDERS, Sale, provider_name, state_name
 use crate::ProviderError;
 
 const RESULTS: [&str; 4] = ["accepted", "rejected", "unavailable", "unknown"];
-const OPEN_STATES: [SaleState; 4] = [
-    SaleState::Reserved,
-    SaleState::Sending,
-    SaleState::Sent,
-    SaleState::Unknown,
-];
+const OPEN_STATES: [SaleState; 4] =
+    [SaleState::Reserved, SaleState::Sending, SaleState::Sent, SaleState::Unknown];
 
 /// What the drivers of one coin count.
 #[derive(Clone)]
@@ -83,15 +79,11 @@ impl Metrics {
         let name = provider_name(provider);
         for state in OPEN_STATES {
             let count = open.iter().filter(|sale| sale.state() == state).count();
-            let gauge = self
-                .open_sales
-                .with_label_values(&[name, state_name(state)]);
+            let gauge = self.open_sales.with_label_values(&[name, state_name(state)]);
             gauge.set(i64::try_from(count).unwrap_or(i64::MAX));
         }
         let seconds = i64::try_from(gateway.reconciled_at_ms / 1_000).unwrap_or(i64::MAX);
         self.reconciled.with_label_values(&[name]).set(seconds);
-        self.paused
-            .with_label_values(&[name])
-            .set(i64::from(gateway.is_paused));
+        self.paused.with_label_values(&[name]).set(i64::from(gateway.is_paused));
     }
 }

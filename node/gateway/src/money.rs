@@ -43,11 +43,7 @@ impl Money {
 
     /// The number with exactly `decimals` places, or `None` if that would require rounding.
     pub(crate) fn text(&self, decimals: u32) -> Option<String> {
-        let (minor, one, width) = (
-            self.minor(decimals)?,
-            10_u64.pow(decimals),
-            decimals as usize,
-        );
+        let (minor, one, width) = (self.minor(decimals)?, 10_u64.pow(decimals), decimals as usize);
         Some(match decimals {
             0 => minor.to_string(),
             _ => format!("{}.{:0width$}", minor / one, minor % one),
@@ -58,12 +54,7 @@ impl Money {
 impl fmt::Display for Money {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let number = [0, 2, DECIMALS].into_iter().find_map(|it| self.text(it));
-        write!(
-            formatter,
-            "{} {}",
-            number.unwrap_or_default(),
-            self.currency
-        )
+        write!(formatter, "{} {}", number.unwrap_or_default(), self.currency)
     }
 }
 
@@ -84,16 +75,7 @@ mod tests {
         let yen = Money::from_minor("JPY", 700, 0).unwrap();
         assert_eq!(yen.text(0).unwrap(), "700");
         assert_eq!(Money::parse("JPY", "700.00"), Some(yen));
-        for text in [
-            "",
-            ".",
-            "-1",
-            "+1",
-            "1e3",
-            "1.2.3",
-            "0.0001",
-            "18446744073709551615",
-        ] {
+        for text in ["", ".", "-1", "+1", "1e3", "1.2.3", "0.0001", "18446744073709551615"] {
             assert_eq!(Money::parse("USD", text), None, "{text}");
         }
     }

@@ -63,18 +63,13 @@ impl PayPal {
         if let Some((header, _)) = cached.filter(|(_, renew_at_ms)| now_ms < *renew_at_ms) {
             return Ok(header);
         }
-        let headers = [
-            ("authorization", self.basic_authorization.as_str()),
-            ("content-type", FORM),
-        ];
+        let headers =
+            [("authorization", self.basic_authorization.as_str()), ("content-type", FORM)];
         let body = Some(form(&[("grant_type", "client_credentials")]));
         // Whatever happens to this request, the one that needs the token has not been sent.
         let unavailable =
             |cause: String| ProviderError::Unavailable(format!("cannot get a token: {cause}"));
-        let response = self
-            .transport
-            .send("/v1/oauth2/token", &headers, body)
-            .await;
+        let response = self.transport.send("/v1/oauth2/token", &headers, body).await;
         let response = response.map_err(|error| unavailable(error.to_string()))?;
         let (body, summary) = (&response.body, response.summary(&response.body["error"]));
         let token = match (response.status, body["access_token"].as_str()) {
@@ -86,10 +81,7 @@ impl PayPal {
         if body["scope"].as_str().is_some_and(lacks_payouts) {
             return Err(ProviderError::Denied("the app cannot use Payouts".into()));
         }
-        let lifetime_ms = body["expires_in"]
-            .as_u64()
-            .unwrap_or(0)
-            .saturating_mul(1_000);
+        let lifetime_ms = body["expires_in"].as_u64().unwrap_or(0).saturating_mul(1_000);
         let renew_at_ms = now_ms.saturating_add(lifetime_ms.saturating_sub(5 * MINUTE_MS));
         let header = format!("Bearer {token}");
         *self.token.lock() = Some((header.clone(), renew_at_ms));
@@ -107,10 +99,8 @@ impl PayPal {
 
     async fn send_once(&self, path: &str, body: Option<String>) -> Result<Response, ProviderError> {
         let authorization = self.authorization().await?;
-        let headers = [
-            ("authorization", authorization.as_str()),
-            ("content-type", "application/json"),
-        ];
+        let headers =
+            [("authorization", authorization.as_str()), ("content-type", "application/json")];
         let response = self.transport.send(path, &headers, body).await?;
         // A token keeps the permissions that it was issued with.
         if matches!(response.status, 401 | 403) {
@@ -122,9 +112,7 @@ impl PayPal {
     async fn batch(&self, reference: &str) -> Result<Value, ProviderError> {
         let response = self.send(&path_of(PAYOUTS, reference)?, None).await?;
         match response.status {
-            404 => Err(ProviderError::Rejected(
-                response.summary(&response.body["name"]),
-            )),
+            404 => Err(ProviderError::Rejected(response.summary(&response.body["name"]))),
             _ => success(response),
         }
     }
@@ -192,9 +180,7 @@ impl Provider for PayPal {
 
 /// A reference from the history as PayPal shows it. Any other reference is returned unchanged.
 pub(crate) fn transaction_id(reference: &str) -> &str {
-    reference
-        .strip_prefix(TRANSACTION_PREFIX)
-        .unwrap_or(reference)
+    reference.strip_prefix(TRANSACTION_PREFIX).unwrap_or(reference)
 }
 
 fn decimals(currency: &str) -> u32 {
@@ -274,9 +260,7 @@ fn record(reference: &str, batch: &Value) -> Result<Record, ProviderError> {
 
 fn payment_of(header: &Value, item: &Value) -> Option<Payment> {
     Some(Payment {
-        key: header["sender_batch_header"]["sender_batch_id"]
-            .as_str()?
-            .to_owned(),
+        key: header["sender_batch_header"]["sender_batch_id"].as_str()?.to_owned(),
         destination: item["receiver"].as_str()?.to_owned(),
         amount: money(&item["amount"])?,
         sender: String::new(),

@@ -40,10 +40,7 @@ impl Stripe {
 
     /// Creates a client without contacting Stripe.
     pub fn new(transport: Transport, secret_key: &str) -> Self {
-        Self {
-            transport,
-            authorization: format!("Bearer {secret_key}"),
-        }
+        Self { transport, authorization: format!("Bearer {secret_key}") }
     }
 
     /// Creates a connected account under the full service agreement, which cross-border transfers
@@ -155,10 +152,7 @@ impl Stripe {
     }
 
     fn headers(&self) -> Vec<(&'static str, &str)> {
-        vec![
-            ("authorization", self.authorization.as_str()),
-            ("stripe-version", API_VERSION),
-        ]
+        vec![("authorization", self.authorization.as_str()), ("stripe-version", API_VERSION)]
     }
 
     /// One page of transfers, and whether there are more.
@@ -232,11 +226,7 @@ impl Provider for Stripe {
     }
 
     fn cancel<'a>(&'a self, _reference: &'a str) -> Call<'a, ()> {
-        Box::pin(async {
-            Err(ProviderError::Rejected(
-                "a transfer is never unclaimed".into(),
-            ))
-        })
+        Box::pin(async { Err(ProviderError::Rejected("a transfer is never unclaimed".into())) })
     }
 
     fn list<'a>(&'a self, key_prefix: &'a str, from_ms: u64, to_ms: u64) -> Call<'a, Listing> {
@@ -256,11 +246,7 @@ impl Provider for Stripe {
                     }
                 }
                 if !has_more {
-                    return Ok(Listing {
-                        payments,
-                        keyless: Vec::new(),
-                        complete_until_ms: to_ms,
-                    });
+                    return Ok(Listing { payments, keyless: Vec::new(), complete_until_ms: to_ms });
                 }
                 let last = identifier(&transfers.last().ok_or_else(malformed)?["id"])?;
                 query = format!("{period}&starting_after={last}");
@@ -288,19 +274,17 @@ fn success(response: Response) -> Result<Value, ProviderError> {
     let summary = response.summary(&error["code"]);
     let retry = response.headers.get("stripe-should-retry");
     let should_retry = retry.is_some_and(|value| value == "true");
-    Err(
-        match (response.status, error["type"].as_str().unwrap_or_default()) {
-            (401 | 403, _) => ProviderError::Denied(summary),
-            (429, _) => ProviderError::Unavailable(summary),
-            _ if should_retry => ProviderError::Unknown(summary),
-            (400, "idempotency_error") => ProviderError::KeyUsed,
-            (400 | 402, _) if error["code"] == "balance_insufficient" => {
-                ProviderError::InsufficientFunds
-            }
-            (400 | 402 | 404, "invalid_request_error") => ProviderError::Rejected(summary),
-            _ => ProviderError::Unknown(summary),
-        },
-    )
+    Err(match (response.status, error["type"].as_str().unwrap_or_default()) {
+        (401 | 403, _) => ProviderError::Denied(summary),
+        (429, _) => ProviderError::Unavailable(summary),
+        _ if should_retry => ProviderError::Unknown(summary),
+        (400, "idempotency_error") => ProviderError::KeyUsed,
+        (400 | 402, _) if error["code"] == "balance_insufficient" => {
+            ProviderError::InsufficientFunds
+        }
+        (400 | 402 | 404, "invalid_request_error") => ProviderError::Rejected(summary),
+        _ => ProviderError::Unknown(summary),
+    })
 }
 
 /// Adds Stripe's message to a rejection, because those that concern the platform's setup have no code.
@@ -323,10 +307,7 @@ fn explained(response: Response) -> Result<Value, ProviderError> {
 fn read(transfer: &Value) -> Option<(Payment, Status)> {
     let currency = transfer["currency"].as_str()?;
     let payment = Payment {
-        key: transfer["transfer_group"]
-            .as_str()
-            .unwrap_or_default()
-            .to_owned(),
+        key: transfer["transfer_group"].as_str().unwrap_or_default().to_owned(),
         destination: transfer["destination"].as_str()?.to_owned(),
         amount: Money::from_minor(currency, transfer["amount"].as_u64()?, decimals(currency))?,
         sender: String::new(),

@@ -46,14 +46,8 @@ impl Transport {
         body: Option<String>,
     ) -> Result<Response, ProviderError> {
         let invalid = || ProviderError::Unavailable("cannot encode the request".into());
-        let method = if body.is_some() {
-            Method::POST
-        } else {
-            Method::GET
-        };
-        let mut request = Request::builder()
-            .method(method)
-            .uri(format!("{}{path}", self.base_url));
+        let method = if body.is_some() { Method::POST } else { Method::GET };
+        let mut request = Request::builder().method(method).uri(format!("{}{path}", self.base_url));
         for (name, value) in headers {
             request = request.header(*name, HeaderValue::from_str(value).map_err(|_| invalid())?);
         }
@@ -114,9 +108,7 @@ pub(crate) fn path_of(collection: &str, id: &str) -> Result<String, ProviderErro
 }
 
 pub(crate) fn form(fields: &[(&str, &str)]) -> String {
-    url::form_urlencoded::Serializer::new(String::new())
-        .extend_pairs(fields)
-        .finish()
+    url::form_urlencoded::Serializer::new(String::new()).extend_pairs(fields).finish()
 }
 
 pub(crate) fn malformed() -> ProviderError {

@@ -48,10 +48,7 @@ struct CoinAlarms {
 impl AlarmWatch {
     /// One that has seen nothing.
     pub fn new(service: Arc<Service>) -> Self {
-        Self {
-            service,
-            coins: BTreeMap::new(),
-        }
+        Self { service, coins: BTreeMap::new() }
     }
 
     /// Compares the alarms with what operators were told, if this node leads.
@@ -89,10 +86,7 @@ impl CoinAlarms {
             return Ok(());
         };
         let now_ms = self.service.clock.now_ms();
-        let facts = alarms
-            .iter()
-            .take(ALARMS_MAX)
-            .map(|alarm| keyed(alarm, now_ms));
+        let facts = alarms.iter().take(ALARMS_MAX).map(|alarm| keyed(alarm, now_ms));
         let now = self.before.insert(facts.collect());
         let Some(before) = before else {
             return Ok(());
@@ -100,13 +94,7 @@ impl CoinAlarms {
         let mut findings = Vec::new();
         for (user_id, reports) in operators {
             let mut find = |key, fact, is_end| {
-                findings.push(Finding {
-                    user_id,
-                    key,
-                    fact,
-                    keep_ms: 0,
-                    is_end,
-                })
+                findings.push(Finding { user_id, key, fact, keep_ms: 0, is_end })
             };
             for (key, fact) in &before {
                 if now.contains_key(key) && !reports.iter().any(|report| report.key == *key) {
@@ -115,11 +103,7 @@ impl CoinAlarms {
             }
             for Report { key, fact, .. } in reports {
                 if !now.contains_key(&key) && !before.contains_key(&key) {
-                    let over = |fact| Fact {
-                        is_resolved: true,
-                        time_ms: now_ms,
-                        ..fact
-                    };
+                    let over = |fact| Fact { is_resolved: true, time_ms: now_ms, ..fact };
                     find(key, fact.map(over), true);
                 }
             }
@@ -133,10 +117,7 @@ fn told(view: &LedgerView<'_>) -> view::Result<Vec<(u64, Vec<Report>)>> {
     let mut operators = Vec::new();
     for user in view.operators()? {
         let contacts = view.notice_settings(user.id)?.contacts;
-        if contacts
-            .iter()
-            .any(|contact| contact.state() == ContactState::On)
-        {
+        if contacts.iter().any(|contact| contact.state() == ContactState::On) {
             let mut reports = view.reports(user.id)?;
             reports.retain(|report| report.key.starts_with(PREFIX.as_bytes()));
             operators.push((user.id, reports));

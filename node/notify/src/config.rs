@@ -140,9 +140,7 @@ pub(crate) fn require(
     setting: &'static str,
     wanted: &'static str,
 ) -> Result<(), ConfigError> {
-    is_right
-        .then_some(())
-        .ok_or(ConfigError::Setting(setting, wanted))
+    is_right.then_some(()).ok_or(ConfigError::Setting(setting, wanted))
 }
 
 /// Refuses what is no URL of HTTP. Plain HTTP is the operator's choice, for a modem next door.
@@ -150,9 +148,5 @@ pub(crate) fn require_url(url: &str, setting: &'static str) -> Result<(), Config
     let is_http = url::Url::parse(url).is_ok_and(|url| {
         matches!(url.scheme(), "http" | "https") && !url.authority().contains('@')
     });
-    require(
-        is_http,
-        setting,
-        "an https:// or http:// URL without a username or password",
-    )
+    require(is_http, setting, "an https:// or http:// URL without a username or password")
 }

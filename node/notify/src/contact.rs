@@ -31,14 +31,8 @@ pub enum Way {
 
 impl Way {
     /// All of them.
-    pub const ALL: [Self; 6] = [
-        Self::Mail,
-        Self::Sms,
-        Self::Webhook,
-        Self::Telegram,
-        Self::Discord,
-        Self::Ntfy,
-    ];
+    pub const ALL: [Self; 6] =
+        [Self::Mail, Self::Sms, Self::Webhook, Self::Telegram, Self::Discord, Self::Ntfy];
 
     /// What metrics and the command line call it.
     pub fn name(self) -> &'static str {
@@ -80,11 +74,7 @@ impl Contact {
     pub(crate) fn of_plain(way: Way, plain: &[u8]) -> Self {
         let plain = String::from_utf8_lossy(plain);
         let mut lines = plain.splitn(2, '\n').map(str::to_owned);
-        Self {
-            way,
-            to: lines.next().unwrap_or_default(),
-            secret: lines.next(),
-        }
+        Self { way, to: lines.next().unwrap_or_default(), secret: lines.next() }
     }
 
     /// Enough to recognize it, and too little to carry a message of whoever chose it.
@@ -110,9 +100,7 @@ impl Contact {
     pub(crate) fn secrets(&self) -> Vec<String> {
         let place = self.to.trim_start_matches("https://");
         let parts = place.split(['@', '+', '/', '?', '&', '=', ':']);
-        let all = parts
-            .chain([self.to.as_str()])
-            .chain(self.secret.as_deref());
+        let all = parts.chain([self.to.as_str()]).chain(self.secret.as_deref());
         all.map(str::to_owned).collect()
     }
 }
@@ -138,9 +126,7 @@ pub enum ContactError {
 pub(crate) fn mailbox(typed: &str) -> Result<String, ContactError> {
     let wrong = || ContactError::Form("an email address such as name@example.org");
     let lower = typed.to_lowercase();
-    let bracketed = lower
-        .strip_suffix('>')
-        .and_then(|rest| rest.split_once('<'));
+    let bracketed = lower.strip_suffix('>').and_then(|rest| rest.split_once('<'));
     let bare = bracketed.map_or(lower.trim_start_matches("mailto:"), |(_, bare)| bare);
     let (name, domain) = bare.split_once('@').ok_or_else(wrong)?;
     let Ok(Host::Domain(domain)) = Host::parse(domain) else {
@@ -188,10 +174,7 @@ fn parse_phone(international: &str) -> Option<PhoneNumber> {
 
 pub(crate) fn chat(typed: &str) -> Result<String, ContactError> {
     let wrong = ContactError::Form("a chat ID, which the pool's bot sends in reply to /start");
-    typed
-        .parse()
-        .map(|id: i64| id.to_string())
-        .map_err(|_| wrong)
+    typed.parse().map(|id: i64| id.to_string()).map_err(|_| wrong)
 }
 
 /// Refuses what can be seen without asking anybody; a name is judged each time it is used.
@@ -203,11 +186,7 @@ pub(crate) fn url(way: Way, typed: &str, guard: &Guard) -> Result<String, Contac
             _ => "an https:// URL without a username or password",
         })
     };
-    let scheme = if typed.contains("://") {
-        ""
-    } else {
-        "https://"
-    };
+    let scheme = if typed.contains("://") { "" } else { "https://" };
     let mut url = Url::parse(&format!("{scheme}{typed}")).map_err(|_| wrong())?;
     url.set_fragment(None);
     let path = url.path().trim_end_matches('/').to_owned();
@@ -240,8 +219,5 @@ pub(crate) fn is_number(text: &str) -> bool {
 
 /// Whether it has something, and nothing but ASCII letters, digits and these signs.
 pub(crate) fn is_made_of(text: &str, signs: &str) -> bool {
-    !text.is_empty()
-        && text
-            .chars()
-            .all(|one| one.is_ascii_alphanumeric() || signs.contains(one))
+    !text.is_empty() && text.chars().all(|one| one.is_ascii_alphanumeric() || signs.contains(one))
 }

@@ -50,11 +50,8 @@ pub(crate) fn turn(
         let kept = all_contacts(&settings).find(|contact| contact.id == notice.contact_id);
         (view.user(notice.user_id)?, kept.map(|kept| &kept.sealed))
     } else {
-        let deleted = User {
-            id: notice.user_id,
-            name: notice.deleted_name.clone(),
-            ..User::default()
-        };
+        let deleted =
+            User { id: notice.user_id, name: notice.deleted_name.clone(), ..User::default() };
         (Some(deleted), Some(&notice.sealed_contact))
     };
     let (Some(user), Some(sealed), Some(way)) = (user, sealed, way_of(notice.channel())) else {
@@ -63,25 +60,16 @@ pub(crate) fn turn(
     let Some(coin) = view.in_coin(CoinId::new(notice.coin), |view| view.coin())? else {
         return Ok(Turn::Never);
     };
-    let is_urgent = matches!(
-        notice.kind(),
-        NoticeKind::NewLogIn | NoticeKind::Security | NoticeKind::Alarm
-    );
+    let is_urgent =
+        matches!(notice.kind(), NoticeKind::NewLogIn | NoticeKind::Security | NoticeKind::Alarm);
     if let Some(hours) = settings.quiet_hours.filter(|_| !is_urgent)
         && let Some(end_ms) = Zone::named(&user.time_zone).quiet_until_ms(hours, now_ms)
     {
         return Ok(Turn::Later(postponed(notice, end_ms, "quiet hours")));
     }
-    let Ok(plain) = service
-        .keys
-        .open(Purpose::CONTACT, &user.id.to_be_bytes(), sealed)
-    else {
+    let Ok(plain) = service.keys.open(Purpose::CONTACT, &user.id.to_be_bytes(), sealed) else {
         let why = "the leader does not have the key to decrypt this contact";
-        return Ok(Turn::Later(postponed(
-            notice,
-            now_ms + NO_KEY_PAUSE_MS,
-            why,
-        )));
+        return Ok(Turn::Later(postponed(notice, now_ms + NO_KEY_PAUSE_MS, why)));
     };
     let contact = Contact::of_plain(way, &plain);
     if let Err(until_ms) = service.ways.throttle.admit(&contact, now_ms) {
@@ -114,21 +102,13 @@ pub(crate) async fn deliver(service: Arc<Service>, notice: Notice, to: Addressee
             tracing::info!(notice = notice.id, way = way.name(), %failure, "notification delivery \
                 failed");
             let now_ms = service.clock.now_ms().max(notice.changed_at_ms);
-            service
-                .ways
-                .throttle
-                .pause(&to.contact, now_ms, failure.pause_s);
+            service.ways.throttle.pause(&to.contact, now_ms, failure.pause_s);
             after(&failure, way, &notice, now_ms)
         }
     };
     service.metrics.tries(way, result.delivery()).inc();
     let results = vec![result];
-    log(
-        "noting",
-        service
-            .propose(Body::NoteNotices(NoteNotices { results }))
-            .await,
-    );
+    log("noting", service.propose(Body::NoteNotices(NoteNotices { results })).await);
 }
 
 fn after(failure: &Failure, way: Way, notice: &Notice, now_ms: u64) -> NoticeResult {
@@ -149,12 +129,7 @@ fn after(failure: &Failure, way: Way, notice: &Notice, now_ms: u64) -> NoticeRes
     let doubled_ms =
         PAUSE_FIRST_MS.saturating_mul(2u64.saturating_pow(notice.tries.saturating_sub(1)));
     let pause_ms = doubled_ms.max(failure.pause_s.saturating_mul(1_000));
-    result(
-        notice,
-        delivery,
-        now_ms + pause_ms.min(PAUSE_MAX_MS),
-        &failure.words,
-    )
+    result(notice, delivery, now_ms + pause_ms.min(PAUSE_MAX_MS), &failure.words)
 }
 
 fn result(notice: &Notice, delivery: Delivery, retry_at_ms: u64, detail: &str) -> NoticeResult {

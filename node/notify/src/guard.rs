@@ -27,12 +27,8 @@ const NOT_PUBLIC_V4: [([u8; 4], u8); 15] = [
 ];
 const GLOBAL_V6: Ipv6Net = v6(0x2000, 0, 3);
 /// Documentation, and tunnels (Teredo, 6to4), which end at any IPv4 address.
-const NOT_PUBLIC_V6: [Ipv6Net; 4] = [
-    v6(0x2001, 0, 23),
-    v6(0x2001, 0xdb8, 32),
-    v6(0x2002, 0, 16),
-    v6(0x3fff, 0, 20),
-];
+const NOT_PUBLIC_V6: [Ipv6Net; 4] =
+    [v6(0x2001, 0, 23), v6(0x2001, 0xdb8, 32), v6(0x2002, 0, 16), v6(0x3fff, 0, 20)];
 const NAT64: Ipv6Net = v6(0x64, 0xff9b, 96);
 
 /// The rule, with the operator's exceptions.

@@ -147,16 +147,9 @@ impl Client {
         let host = uri.host().ok_or(HttpError::Url)?.trim_matches(['[', ']']);
         let addresses = match host.parse() {
             Ok(address) => vec![address],
-            Err(_) => self
-                .network
-                .resolve(host)
-                .await
-                .map_err(HttpError::Resolve)?,
+            Err(_) => self.network.resolve(host).await.map_err(HttpError::Resolve)?,
         };
-        let targets: Vec<_> = addresses
-            .into_iter()
-            .map(|ip| SocketAddr::new(ip, port))
-            .collect();
+        let targets: Vec<_> = addresses.into_iter().map(|ip| SocketAddr::new(ip, port)).collect();
         if guard.is_some_and(|guard| !targets.iter().all(|target| guard.lets_through(*target))) {
             return Err(HttpError::NotPublic);
         }
@@ -232,15 +225,9 @@ where
     headers.insert(HOST, host.ok_or(HttpError::Url)?);
     let agent = HeaderValue::from_static(concat!("raftpool/", env!("CARGO_PKG_VERSION")));
     headers.entry(USER_AGENT).or_insert(agent);
-    *request.uri_mut() = uri
-        .path_and_query()
-        .cloned()
-        .map(Uri::from)
-        .unwrap_or_default();
+    *request.uri_mut() = uri.path_and_query().cloned().map(Uri::from).unwrap_or_default();
     let broken = |error: hyper::Error| HttpError::Exchange(error.into());
-    let (mut sender, connection) = http1::handshake(TokioIo::new(stream))
-        .await
-        .map_err(broken)?;
+    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(broken)?;
     // It ends with the answer, or when nobody waits for that any more.
     tokio::spawn(connection);
     sender.send_request(request).await.map_err(broken)

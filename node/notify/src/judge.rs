@@ -33,12 +33,7 @@ impl Tally {
     /// Of one worker: accepted shares, their work in expected hashes, and refused shares.
     pub fn new(shares: u64, work: u128, refused: u64) -> Self {
         let (shares, work) = (shares as f64, work as f64);
-        Self {
-            shares,
-            refused: refused as f64,
-            work,
-            squares: work * work / shares.max(1.0),
-        }
+        Self { shares, refused: refused as f64, work, squares: work * work / shares.max(1.0) }
     }
 
     /// The difficulty at which equal shares would scatter as these do.
@@ -118,11 +113,7 @@ impl History {
         let unit = before.difficulty().max(recent.difficulty());
         let part = spans as f64 / known as f64;
         match observed < usual * limit && is_no_luck(recent.work / unit, all.work / unit, part) {
-            true => Verdict::Bad {
-                spans,
-                observed: observed as u64,
-                of: usual as u64,
-            },
+            true => Verdict::Bad { spans, observed: observed as u64, of: usual as u64 },
             false => Verdict::Unclear,
         }
     }
@@ -136,17 +127,11 @@ impl History {
             if spans > fair_spans {
                 break;
             }
-            let Tally {
-                shares, refused, ..
-            } = self.newest(spans);
+            let Tally { shares, refused, .. } = self.newest(spans);
             let all = shares + refused;
             goes_on &= refused > all * limit;
             if goes_on && is_no_luck(refused, all, limit / 2.0) {
-                return Verdict::Bad {
-                    spans,
-                    observed: refused as u64,
-                    of: all as u64,
-                };
+                return Verdict::Bad { spans, observed: refused as u64, of: all as u64 };
             }
             let is_enough = all * limit >= REFUSALS_TO_CLEAR || spans == WINDOW_MAX;
             if is_enough && refused <= all * limit / 2.0 {
@@ -168,11 +153,7 @@ fn is_no_luck(some: f64, all: f64, part: f64) -> bool {
 }
 
 fn deviance(seen: f64, expected: f64) -> f64 {
-    if seen > 0.0 {
-        seen * (seen / expected).ln()
-    } else {
-        0.0
-    }
+    if seen > 0.0 { seen * (seen / expected).ln() } else { 0.0 }
 }
 
 impl Add for Tally {

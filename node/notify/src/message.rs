@@ -109,11 +109,7 @@ pub enum FailureKind {
 
 impl FailureKind {
     pub(crate) fn saying(self, words: impl Into<String>) -> Failure {
-        Failure {
-            kind: self,
-            words: words.into(),
-            pause_s: 0,
-        }
+        Failure { kind: self, words: words.into(), pause_s: 0 }
     }
 }
 

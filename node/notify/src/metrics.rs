@@ -29,10 +29,8 @@ impl Metrics {
             let metric = IntGauge::new(format!("raftpool_notices_{name}"), help)?;
             registry.register(Box::new(metric.clone())).map(|()| metric)
         };
-        let opts = Opts::new(
-            "raftpool_notices_total",
-            "Notification delivery attempts by this node",
-        );
+        let opts =
+            Opts::new("raftpool_notices_total", "Notification delivery attempts by this node");
         let tries = IntCounterVec::new(opts, &["way", "result"])?;
         registry.register(Box::new(tries.clone()))?;
         let metrics = Self {

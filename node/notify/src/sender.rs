@@ -43,12 +43,7 @@ struct Place {
 impl Sender {
     /// One that has nothing on its way.
     pub fn new(service: Arc<Service>) -> Self {
-        Self {
-            service,
-            tasks: JoinSet::new(),
-            places: HashMap::new(),
-            claims: 0,
-        }
+        Self { service, tasks: JoinSet::new(), places: HashMap::new(), claims: 0 }
     }
 
     /// Starts what is due now, if this node leads, and waits at most `patience` for free places.
@@ -96,13 +91,8 @@ impl Sender {
             .service
             .read(|view, now_ms| Ok((view.due_notices(now_ms, LINE_MAX)?, view.outbox()?, now_ms)));
         let (line, outbox, now_ms) = reading.await?;
-        let due_ms = line
-            .first()
-            .map_or(0, |first| now_ms.saturating_sub(first.due_at_ms));
-        self.service
-            .metrics
-            .oldest_due_s
-            .set((due_ms / 1_000) as i64);
+        let due_ms = line.first().map_or(0, |first| now_ms.saturating_sub(first.due_at_ms));
+        self.service.metrics.oldest_due_s.set((due_ms / 1_000) as i64);
         self.service.metrics.waiting.set(outbox.waiting as i64);
         Ok((line, now_ms))
     }
@@ -162,20 +152,13 @@ impl Sender {
         self.claims += 1;
         // A leader may start again within its term, and then counts anew.
         let occasion = (term, self.service.clock.now_ms(), self.claims);
-        let claim_id = BuildHasherDefault::<DefaultHasher>::new()
-            .hash_one(occasion)
-            .max(1);
+        let claim_id = BuildHasherDefault::<DefaultHasher>::new().hash_one(occasion).max(1);
         let claim = ClaimNotices {
             term,
             claim_id,
             notice_ids: ready.iter().map(|(id, _)| *id).collect(),
             lease_ms: LEASE_MS,
-            sms_per_day_max: self
-                .service
-                .ways
-                .sms
-                .as_ref()
-                .map_or(0, |sms| sms.daily_max.into()),
+            sms_per_day_max: self.service.ways.sms.as_ref().map_or(0, |sms| sms.daily_max.into()),
         };
         self.service.propose(Body::ClaimNotices(claim)).await?;
         let reading = self.service.read(move |view, _| {
@@ -192,9 +175,7 @@ impl Sender {
     async fn note(&self, results: &[NoticeResult]) -> Result<(), Obstacle> {
         for results in results.chunks(BATCH_MAX) {
             let results = results.to_vec();
-            self.service
-                .propose(Body::NoteNotices(NoteNotices { results }))
-                .await?;
+            self.service.propose(Body::NoteNotices(NoteNotices { results })).await?;
         }
         Ok(())
     }
@@ -213,10 +194,6 @@ impl Sender {
 
 impl Place {
     fn of(notice: &Notice) -> Self {
-        Self {
-            channel: notice.channel(),
-            user_id: notice.user_id,
-            contact_id: notice.contact_id,
-        }
+        Self { channel: notice.channel(), user_id: notice.user_id, contact_id: notice.contact_id }
     }
 }

@@ -133,10 +133,7 @@ impl Service {
 
     /// The same service, whose reads and commands concern another coin.
     pub(crate) fn for_coin(&self, coin: CoinId) -> Self {
-        Self {
-            cluster: CoinCluster::of(self.cluster.clone(), coin),
-            ..self.clone()
-        }
+        Self { cluster: CoinCluster::of(self.cluster.clone(), coin), ..self.clone() }
     }
 
     /// Reads off the runtime's threads, with the time that the next command would have.
@@ -160,12 +157,7 @@ impl Service {
         let command = compose(author, self.clock.now_ms(), body);
         let mut tries = 1;
         loop {
-            match self
-                .cluster
-                .propose(command.clone())
-                .await
-                .map(|done| done.outcome)
-            {
+            match self.cluster.propose(command.clone()).await.map(|done| done.outcome) {
                 Ok(Outcome::Rejected(rejection)) => return Err(Obstacle::Rejected(rejection)),
                 Ok(_) => return Ok(()),
                 Err(ProposeError::Unknown(_) | ProposeError::NotAccepted(_))
@@ -180,8 +172,7 @@ impl Service {
     pub(crate) async fn raise(&self, term: u64, findings: &[Finding]) -> Result<(), Obstacle> {
         for findings in findings.chunks(FINDINGS_MAX) {
             let findings = findings.to_vec();
-            self.propose(Body::RaiseNotices(RaiseNotices { term, findings }))
-                .await?;
+            self.propose(Body::RaiseNotices(RaiseNotices { term, findings })).await?;
         }
         Ok(())
     }

@@ -118,13 +118,7 @@ impl Writer<'_> {
             Some(_) => format!("Worker {} ({address})", name(fact)),
             None => format!("Group {}", name(fact)),
         };
-        let Fact {
-            number,
-            observed,
-            expected,
-            text,
-            ..
-        } = fact;
+        let Fact { number, observed, expected, text, .. } = fact;
         match fact.kind() {
             _ if is_sale(fact) => self.sale(fact),
             NoticeKind::PayoutSent if text.is_empty() => {
@@ -304,9 +298,7 @@ impl Writer<'_> {
     }
 
     fn open(&self, purpose: Purpose, sealed: &[u8]) -> Option<Vec<u8>> {
-        self.keys
-            .open(purpose, &self.user.id.to_be_bytes(), sealed)
-            .ok()
+        self.keys.open(purpose, &self.user.id.to_be_bytes(), sealed).ok()
     }
 }
 
@@ -348,11 +340,7 @@ fn without_links(name: &str) -> String {
     let mut parts = name.split('.');
     let mut plain = parts.next().unwrap_or_default().to_owned();
     for part in parts {
-        plain += if part.starts_with(char::is_alphabetic) {
-            "[.]"
-        } else {
-            "."
-        };
+        plain += if part.starts_with(char::is_alphabetic) { "[.]" } else { "." };
         plain += part;
     }
     plain
@@ -362,10 +350,7 @@ fn hashrate(per_second: u64) -> String {
     let power = per_second.max(1).ilog(1_000);
     match ["", "k", "M", "G", "T", "P", "E"][power as usize] {
         "" => format!("{per_second} H/s"),
-        prefix => format!(
-            "{:.1} {prefix}H/s",
-            per_second as f64 / 1_000u64.pow(power) as f64
-        ),
+        prefix => format!("{:.1} {prefix}H/s", per_second as f64 / 1_000u64.pow(power) as f64),
     }
 }
 

@@ -64,10 +64,7 @@ struct Look {
 impl Watcher {
     /// One that knows nothing of the time before its first look.
     pub fn new(service: Arc<Service>) -> Self {
-        Self {
-            service,
-            coins: BTreeMap::new(),
-        }
+        Self { service, coins: BTreeMap::new() }
     }
 
     /// Checks every coin once, if this node leads. Proposes only what is news.
@@ -114,10 +111,7 @@ impl CoinWatcher {
         let look = self.begin(term).await?;
         let (mut after, mut counts, mut findings) = (None, Counts::default(), Vec::new());
         loop {
-            let page = self
-                .service
-                .read(move |view, _| view.subscribers(after, PAGE))
-                .await?;
+            let page = self.service.read(move |view, _| view.subscribers(after, PAGE)).await?;
             if page.is_empty() {
                 break;
             }
@@ -143,9 +137,7 @@ impl CoinWatcher {
     async fn begin(&mut self, term: u64) -> Result<Look, Obstacle> {
         let calm = self.calm.take();
         self.service.cluster.linearize().await?;
-        let reading = self
-            .service
-            .read(|view, now_ms| Ok((pool::examine(view, now_ms)?, now_ms)));
+        let reading = self.service.read(|view, now_ms| Ok((pool::examine(view, now_ms)?, now_ms)));
         let (pool, now_ms) = reading.await?;
         let since_ms = match calm {
             Some((of, since_ms)) if of == term && !pool.is_in_slump => since_ms,

@@ -61,23 +61,15 @@ impl Ways {
         let pem = config.authorities_pem.as_deref();
         let roots = http::roots(pem.map_or(Authorities::System, Authorities::Also))?;
         let client = Client::on(network, roots)?;
-        let bot = config
-            .telegram
-            .map(|bot| telegram::Bot::new(bot, client.clone()));
+        let bot = config.telegram.map(|bot| telegram::Bot::new(bot, client.clone()));
         Ok(Self {
             pool_name: shown(&config.pool_name).into_owned(),
             clock,
             client,
-            guard: Guard {
-                allowed: config.allowed_networks,
-                refused: config.refused_networks,
-            },
+            guard: Guard { allowed: config.allowed_networks, refused: config.refused_networks },
             has_webhooks: config.has_webhooks,
             throttle: Throttle::default(),
-            mail: config
-                .mail
-                .map(|mail| mail::Relay::new(mail, pem))
-                .transpose()?,
+            mail: config.mail.map(|mail| mail::Relay::new(mail, pem)).transpose()?,
             sms: config.sms.map(sms::checked).transpose()?,
             telegram: bot.transpose()?,
         })
@@ -127,9 +119,7 @@ impl Ways {
             Way::Telegram => contact::chat(typed),
             Way::Webhook | Way::Discord | Way::Ntfy => contact::url(way, typed, &self.guard),
         }?;
-        (to.len() <= CONTACT_BYTES_MAX)
-            .then_some(to)
-            .ok_or(too_much)
+        (to.len() <= CONTACT_BYTES_MAX).then_some(to).ok_or(too_much)
     }
 
     /// Tries once, for at most 20 seconds.

@@ -166,16 +166,9 @@ pub struct Alarms {
 impl Alarms {
     pub(crate) fn new(control_loop: &'static str, gauge: IntGaugeVec) -> Self {
         for kind in AlarmKind::ALL {
-            gauge
-                .with_label_values(&[control_loop, kind.as_str()])
-                .set(0);
+            gauge.with_label_values(&[control_loop, kind.as_str()]).set(0);
         }
-        Self {
-            standing: Arc::default(),
-            scope: 0,
-            control_loop,
-            gauge,
-        }
+        Self { standing: Arc::default(), scope: 0, control_loop, gauge }
     }
 
     /// The same alarms in another scope.
@@ -191,16 +184,13 @@ impl Alarms {
     /// Raises an alarm, or brings the particulars of a standing one up to date.
     pub(crate) fn raise(&self, kind: AlarmKind, detail: String, now_ms: u64) {
         let mut standing = self.standing.lock();
-        let (old, _) = standing
-            .entry((kind, self.scope))
-            .or_insert_with(|| (String::new(), now_ms));
+        let (old, _) =
+            standing.entry((kind, self.scope)).or_insert_with(|| (String::new(), now_ms));
         if *old != detail {
             tracing::error!(reconciler = self.control_loop, alarm = %kind, detail, "payout alarm");
             *old = detail;
         }
-        self.gauge
-            .with_label_values(&[self.control_loop, kind.as_str()])
-            .set(1);
+        self.gauge.with_label_values(&[self.control_loop, kind.as_str()]).set(1);
     }
 
     pub(crate) fn clear(&self, kind: AlarmKind) {
@@ -219,18 +209,12 @@ impl Alarms {
 
     fn clear_where(&self, is_over: impl Fn((AlarmKind, u64)) -> bool) {
         let mut standing = self.standing.lock();
-        let over: Vec<_> = standing
-            .keys()
-            .copied()
-            .filter(|key| is_over(*key))
-            .collect();
+        let over: Vec<_> = standing.keys().copied().filter(|key| is_over(*key)).collect();
         for key @ (kind, _) in over {
             standing.remove(&key);
             if standing.keys().all(|(other, _)| *other != kind) {
                 tracing::info!(reconciler = self.control_loop, alarm = %kind, "payout alarm cleared");
-                self.gauge
-                    .with_label_values(&[self.control_loop, kind.as_str()])
-                    .set(0);
+                self.gauge.with_label_values(&[self.control_loop, kind.as_str()]).set(0);
             }
         }
     }
@@ -246,11 +230,9 @@ impl Alarms {
                     }
                     last.since_ms = last.since_ms.min(*since_ms);
                 }
-                None => alarms.push(Alarm {
-                    kind: *kind,
-                    detail: detail.clone(),
-                    since_ms: *since_ms,
-                }),
+                None => {
+                    alarms.push(Alarm { kind: *kind, detail: detail.clone(), since_ms: *since_ms })
+                }
             }
         }
         alarms

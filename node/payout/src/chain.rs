@@ -94,8 +94,7 @@ impl Chain {
     /// When no daemon answers, in words.
     pub(crate) async fn stable_topoheight(&self) -> Result<u64, String> {
         let info = self.daemons.info().await;
-        info.map(|info| info.tip.stable_topoheight)
-            .map_err(|error| with_causes(&error))
+        info.map(|info| info.tip.stable_topoheight).map_err(|error| with_causes(&error))
     }
 
     /// A block by its hash; none when the daemon does not know it, which is not "orphaned".

@@ -102,10 +102,7 @@ impl PayoutConfig {
         ];
         for (field, value) in counts {
             if value == 0 {
-                return Err(StartError::Config {
-                    field,
-                    problem: "must be at least 1",
-                });
+                return Err(StartError::Config { field, problem: "must be at least 1" });
             }
         }
         for (field, percent) in [
@@ -119,10 +116,7 @@ impl PayoutConfig {
         }
         if self.fee_share_max_percent > 100 {
             let problem = "must be at most 100";
-            return Err(StartError::Config {
-                field: "fee_share_max_percent",
-                problem,
-            });
+            return Err(StartError::Config { field: "fee_share_max_percent", problem });
         }
         if !(1..=SAMPLE_BLOCKS_MAX).contains(&self.sample_blocks) {
             return Err(StartError::Config {
@@ -131,10 +125,7 @@ impl PayoutConfig {
             });
         }
         if self.step_interval.is_zero() {
-            return Err(StartError::Config {
-                field: "step_interval",
-                problem: "must not be zero",
-            });
+            return Err(StartError::Config { field: "step_interval", problem: "must not be zero" });
         }
         Ok(())
     }

@@ -57,9 +57,7 @@ impl Context {
         &self,
         query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
     ) -> Result<T, Obstacle> {
-        let answer = read(self.cluster.as_ref(), |state| {
-            query(&LedgerView::new(state))
-        });
+        let answer = read(self.cluster.as_ref(), |state| query(&LedgerView::new(state)));
         answer.map_err(|error| self.unreadable(&error))
     }
 
@@ -77,12 +75,7 @@ impl Context {
 
     /// Proposes a command. An unknown fate is no success: the next step reads what became of it.
     pub(crate) async fn propose(&self, proposal: Proposal) -> Result<Committed, Obstacle> {
-        let Proposal {
-            step,
-            before,
-            after,
-            body,
-        } = proposal;
+        let Proposal { step, before, after, body } = proposal;
         self.at(before);
         let committed = self.commit(step, body).await;
         self.at(after);
@@ -98,20 +91,14 @@ impl Context {
         let author = format!("node {}", self.cluster.leadership().node_id);
         let command = compose(author, self.now_ms(), body);
         match self.cluster.propose(command).await {
-            Ok(Committed {
-                outcome: Outcome::Rejected(rejection),
-                ..
-            }) => {
+            Ok(Committed { outcome: Outcome::Rejected(rejection), .. }) => {
                 self.metrics.failed(step);
                 Err(Obstacle::Rejected { step, rejection })
             }
             Ok(committed) => Ok(committed),
             Err(error) => {
                 self.metrics.failed(step);
-                Err(Obstacle::NotCommitted {
-                    step,
-                    error: with_causes(&error),
-                })
+                Err(Obstacle::NotCommitted { step, error: with_causes(&error) })
             }
         }
     }
@@ -142,19 +129,11 @@ impl Context {
     fn identity_mismatch(&self, network: &str, pool_address: &str) -> Option<Obstacle> {
         let ours = self.chain.coin.network();
         if network != ours {
-            Some(Obstacle::SettingsDiffer {
-                field: "network",
-                ledger: network.into(),
-                ours,
-            })
+            Some(Obstacle::SettingsDiffer { field: "network", ledger: network.into(), ours })
         } else if pool_address != self.chain.pool() {
             let ours = self.chain.pool().to_owned();
             let ledger = pool_address.to_owned();
-            Some(Obstacle::SettingsDiffer {
-                field: "pool address",
-                ledger,
-                ours,
-            })
+            Some(Obstacle::SettingsDiffer { field: "pool address", ledger, ours })
         } else {
             None
         }
@@ -169,11 +148,7 @@ impl Context {
     ) -> Result<(), Obstacle> {
         match self.identity_mismatch(network, pool_address) {
             Some(obstacle) => {
-                alarms.raise(
-                    AlarmKind::SettingsDiffer,
-                    obstacle.to_string(),
-                    self.now_ms(),
-                );
+                alarms.raise(AlarmKind::SettingsDiffer, obstacle.to_string(), self.now_ms());
                 Err(obstacle)
             }
             None => {

@@ -98,22 +98,12 @@ struct Steps<S> {
 
 impl<S: Step> StepLog<S> {
     fn new(name: &'static str, clock: Arc<dyn Clock>) -> Self {
-        Self {
-            name,
-            clock,
-            steps: Mutex::new(Steps {
-                newest: None,
-                acted: None,
-            }),
-        }
+        Self { name, clock, steps: Mutex::new(Steps { newest: None, acted: None }) }
     }
 
     /// Notes a step; one that only waits is logged when the reason is a new one.
     fn note(&self, step: &S) {
-        let last = Last {
-            step: step.clone(),
-            at_ms: self.clock.now_ms(),
-        };
+        let last = Last { step: step.clone(), at_ms: self.clock.now_ms() };
         let mut steps = self.steps.lock();
         let is_news = steps.newest.as_ref().is_none_or(|last| last.step != *step);
         if is_news && !step.has_acted() {
@@ -156,11 +146,7 @@ struct Pace {
 
 impl Pace {
     fn new(ctx: &Arc<Context>) -> Self {
-        Self {
-            events: ctx.cluster.watch(),
-            has_events: true,
-            ctx: ctx.clone(),
-        }
+        Self { events: ctx.cluster.watch(), has_events: true, ctx: ctx.clone() }
     }
 
     /// Waits for the timer or a poke. A busy ledger changes many times a second, so that an

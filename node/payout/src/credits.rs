@@ -59,8 +59,7 @@ impl ControlLoop for CreditRunner {
         }
         if self.due_since.is_some_and(|due| due.elapsed() >= OVERDUE) {
             let detail = format!("the daily incentive run is more than an hour overdue; {step}");
-            self.alarms
-                .raise(AlarmKind::CreditsOverdue, detail, self.ctx.now_ms());
+            self.alarms.raise(AlarmKind::CreditsOverdue, detail, self.ctx.now_ms());
         }
         step
     }
@@ -68,11 +67,7 @@ impl ControlLoop for CreditRunner {
 
 impl CreditRunner {
     pub(crate) fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
-        Self {
-            ctx,
-            alarms,
-            due_since: None,
-        }
+        Self { ctx, alarms, due_since: None }
     }
 
     async fn advance(&mut self) -> Result<CreditStep, Obstacle> {

@@ -69,10 +69,7 @@ pub(crate) struct Sent {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Decision {
     /// Final.
-    Confirm {
-        variant: usize,
-        execution: Execution,
-    },
+    Confirm { variant: usize, execution: Execution },
     /// Executed, but a reorder may undo it.
     AwaitStability { variant: usize, topoheight: u64 },
     /// It waits in a mempool.
@@ -106,10 +103,7 @@ pub(crate) fn decide(facts: &Facts, sent: &[Sent], bounds: Bounds) -> Decision {
     if let Some((variant, execution)) = executed(facts) {
         let topoheight = execution.topoheight;
         if topoheight > facts.stable_topoheight {
-            return Decision::AwaitStability {
-                variant,
-                topoheight,
-            };
+            return Decision::AwaitStability { variant, topoheight };
         }
         if slot.stable != Slot::Used {
             return Decision::Inconsistent(
@@ -147,9 +141,7 @@ fn executed(facts: &Facts) -> Option<(usize, Execution)> {
 
 /// The slot is free and nothing is pending: something has to be sent.
 fn send(slot: SlotState, sent: &[Sent], bounds: Bounds) -> Decision {
-    let usable = sent
-        .iter()
-        .rposition(|sent| sent.refusals < bounds.refusals_max);
+    let usable = sent.iter().rposition(|sent| sent.refusals < bounds.refusals_max);
     let (variant, exhausted) = match usable {
         Some(newest) => (newest, false),
         None if slot.is_free() && sent.len() < bounds.variants_max => {
@@ -172,24 +164,14 @@ fn send(slot: SlotState, sent: &[Sent], bounds: Bounds) -> Decision {
 mod tests {
     use super::*;
 
-    const BOUNDS: Bounds = Bounds {
-        refusals_max: 3,
-        variants_max: 2,
-    };
+    const BOUNDS: Bounds = Bounds { refusals_max: 3, variants_max: 2 };
 
     fn slot(top: Slot, stable: Slot) -> SlotState {
-        SlotState {
-            top,
-            stable,
-            is_consistent: true,
-        }
+        SlotState { top, stable, is_consistent: true }
     }
 
     fn execution(topoheight: u64) -> Option<Execution> {
-        Some(Execution {
-            block_hash: [9; 32],
-            topoheight,
-        })
+        Some(Execution { block_hash: [9; 32], topoheight })
     }
 
     /// One unsent variant with a free slot, unknown to the daemon.
@@ -203,11 +185,7 @@ mod tests {
     }
 
     fn sent(refusals: u32, order: u64, is_due: bool) -> Sent {
-        Sent {
-            refusals,
-            order,
-            is_due,
-        }
+        Sent { refusals, order, is_due }
     }
 
     fn decided(facts: &Facts, sent: &[Sent]) -> Decision {
@@ -221,10 +199,7 @@ mod tests {
             slot: slot(Slot::Used, Slot::Used),
             ..facts()
         };
-        let expected = Decision::Confirm {
-            variant: 0,
-            execution: execution(100).unwrap(),
-        };
+        let expected = Decision::Confirm { variant: 0, execution: execution(100).unwrap() };
         assert_eq!(decided(&facts, &[sent(0, 1, true)]), expected);
     }
 
@@ -235,23 +210,14 @@ mod tests {
             slot: slot(Slot::Used, Slot::Free),
             ..facts()
         };
-        let expected = Decision::AwaitStability {
-            variant: 0,
-            topoheight: 101,
-        };
+        let expected = Decision::AwaitStability { variant: 0, topoheight: 101 };
         assert_eq!(decided(&facts, &[sent(0, 1, true)]), expected);
     }
 
     #[test]
     fn a_final_execution_whose_slot_is_still_free_is_not_believed() {
-        let facts = Facts {
-            executions: vec![execution(100)],
-            ..facts()
-        };
-        assert!(matches!(
-            decided(&facts, &[sent(0, 1, true)]),
-            Decision::Inconsistent(_)
-        ));
+        let facts = Facts { executions: vec![execution(100)], ..facts() };
+        assert!(matches!(decided(&facts, &[sent(0, 1, true)]), Decision::Inconsistent(_)));
     }
 
     #[test]
@@ -263,147 +229,76 @@ mod tests {
             ..facts()
         };
         let decision = decided(&facts, &[sent(0, 1, true), sent(0, 2, true)]);
-        assert!(
-            matches!(decision, Decision::Confirm { variant: 1, .. }),
-            "{decision:?}"
-        );
+        assert!(matches!(decision, Decision::Confirm { variant: 1, .. }), "{decision:?}");
     }
 
     #[test]
     fn pending_waits_and_sends_nothing() {
-        let facts = Facts {
-            pending: vec![true],
-            ..facts()
-        };
+        let facts = Facts { pending: vec![true], ..facts() };
         let expected = Decision::AwaitExecution { variant: 0 };
         assert_eq!(decided(&facts, &[sent(0, 1, true)]), expected);
     }
 
     #[test]
     fn neither_pending_nor_executed_sends_the_same_bytes_again_when_due() {
-        let due = Decision::Send {
-            variant: 0,
-            exhausted: false,
-        };
+        let due = Decision::Send { variant: 0, exhausted: false };
         assert_eq!(decided(&facts(), &[sent(0, 0, true)]), due);
         assert_eq!(decided(&facts(), &[sent(2, 7, true)]), due);
-        let early = Decision::AwaitResend {
-            variant: 0,
-            exhausted: false,
-        };
+        let early = Decision::AwaitResend { variant: 0, exhausted: false };
         assert_eq!(decided(&facts(), &[sent(0, 1, false)]), early);
     }
 
     #[test]
     fn a_variant_refused_for_good_is_followed_by_another_with_the_same_slot() {
-        assert_eq!(
-            decided(&facts(), &[sent(3, 3, true)]),
-            Decision::BuildVariant
-        );
+        assert_eq!(decided(&facts(), &[sent(3, 3, true)]), Decision::BuildVariant);
         // Not while the free slot is not stable: an execution may just have been undone.
-        let undone = Facts {
-            slot: slot(Slot::Free, Slot::NotReached),
-            ..facts()
-        };
-        assert!(matches!(
-            decided(&undone, &[sent(3, 3, true)]),
-            Decision::Send { .. }
-        ));
+        let undone = Facts { slot: slot(Slot::Free, Slot::NotReached), ..facts() };
+        assert!(matches!(decided(&undone, &[sent(3, 3, true)]), Decision::Send { .. }));
         // Not while any variant is pending.
-        let pending = Facts {
-            pending: vec![true],
-            ..facts()
-        };
-        assert!(matches!(
-            decided(&pending, &[sent(3, 3, true)]),
-            Decision::AwaitExecution { .. }
-        ));
+        let pending = Facts { pending: vec![true], ..facts() };
+        assert!(matches!(decided(&pending, &[sent(3, 3, true)]), Decision::AwaitExecution { .. }));
     }
 
     #[test]
     fn the_newest_variant_that_is_not_refused_is_sent() {
-        let facts = Facts {
-            executions: vec![None; 2],
-            pending: vec![false; 2],
-            ..facts()
-        };
+        let facts = Facts { executions: vec![None; 2], pending: vec![false; 2], ..facts() };
         let decision = decided(&facts, &[sent(3, 3, true), sent(0, 0, true)]);
-        assert_eq!(
-            decision,
-            Decision::Send {
-                variant: 1,
-                exhausted: false
-            }
-        );
+        assert_eq!(decision, Decision::Send { variant: 1, exhausted: false });
     }
 
     #[test]
     fn when_all_variants_are_refused_they_are_tried_in_turn() {
-        let facts = Facts {
-            executions: vec![None; 2],
-            pending: vec![false; 2],
-            ..facts()
-        };
+        let facts = Facts { executions: vec![None; 2], pending: vec![false; 2], ..facts() };
         let decision = decided(&facts, &[sent(3, 8, true), sent(3, 9, true)]);
-        assert_eq!(
-            decision,
-            Decision::Send {
-                variant: 0,
-                exhausted: true
-            }
-        );
+        assert_eq!(decision, Decision::Send { variant: 0, exhausted: true });
         let decision = decided(&facts, &[sent(4, 10, true), sent(3, 9, true)]);
-        assert_eq!(
-            decision,
-            Decision::Send {
-                variant: 1,
-                exhausted: true
-            }
-        );
+        assert_eq!(decision, Decision::Send { variant: 1, exhausted: true });
     }
 
     #[test]
     fn a_slot_used_for_good_by_nothing_of_ours_is_a_foreign_spend() {
-        let facts = Facts {
-            slot: slot(Slot::Used, Slot::Used),
-            ..facts()
-        };
+        let facts = Facts { slot: slot(Slot::Used, Slot::Used), ..facts() };
         assert_eq!(decided(&facts, &[sent(0, 1, true)]), Decision::ForeignSpend);
     }
 
     #[test]
     fn a_slot_used_only_at_the_top_is_no_foreign_spend_yet() {
-        let facts = Facts {
-            slot: slot(Slot::Used, Slot::Free),
-            ..facts()
-        };
-        assert_eq!(
-            decided(&facts, &[sent(0, 1, true)]),
-            Decision::SlotTakenUnstable
-        );
+        let facts = Facts { slot: slot(Slot::Used, Slot::Free), ..facts() };
+        assert_eq!(decided(&facts, &[sent(0, 1, true)]), Decision::SlotTakenUnstable);
     }
 
     #[test]
     fn a_daemon_that_is_behind_moves_nothing() {
-        let facts = Facts {
-            slot: slot(Slot::NotReached, Slot::NotReached),
-            ..facts()
-        };
+        let facts = Facts { slot: slot(Slot::NotReached, Slot::NotReached), ..facts() };
         assert_eq!(decided(&facts, &[sent(3, 3, true)]), Decision::SlotBehind);
     }
 
     #[test]
     fn answers_that_cannot_both_be_true_are_not_believed() {
         let facts = Facts {
-            slot: SlotState {
-                is_consistent: false,
-                ..slot(Slot::Free, Slot::Used)
-            },
+            slot: SlotState { is_consistent: false, ..slot(Slot::Free, Slot::Used) },
             ..facts()
         };
-        assert!(matches!(
-            decided(&facts, &[sent(0, 1, true)]),
-            Decision::Inconsistent(_)
-        ));
+        assert!(matches!(decided(&facts, &[sent(0, 1, true)]), Decision::Inconsistent(_)));
     }
 }

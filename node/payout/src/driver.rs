@@ -98,13 +98,7 @@ impl PayoutDriver {
     /// A driver that remembers nothing.
     pub fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
         let memory = Memory::new(&ctx);
-        Self {
-            lane: Lane::new(&ctx),
-            ctx,
-            alarms,
-            memory,
-            insight: Arc::default(),
-        }
+        Self { lane: Lane::new(&ctx), ctx, alarms, memory, insight: Arc::default() }
     }
 
     /// What others may see of its memory, as of the newest step.
@@ -167,8 +161,7 @@ impl PayoutDriver {
         self.ctx.linearize().await?;
         let snapshot = self.read_ledger()?;
         let settings = snapshot.settings.as_ref().ok_or(Obstacle::NoSettings)?;
-        self.ctx
-            .check_identity(&settings.network, &settings.pool_address, &self.alarms)?;
+        self.ctx.check_identity(&settings.network, &settings.pool_address, &self.alarms)?;
         match turn.payout(&snapshot) {
             None => match turn {
                 Turn::Payout(id) => Err(Obstacle::Ended(id)),
@@ -187,9 +180,7 @@ impl PayoutDriver {
         let metrics = &self.ctx.metrics;
         metrics.paused.set(i64::from(snapshot.paused.is_some()));
         let in_flight = snapshot.accounts.in_flight_atomic;
-        metrics
-            .in_flight_atomic
-            .set(i64::try_from(in_flight).unwrap_or(i64::MAX));
+        metrics.in_flight_atomic.set(i64::try_from(in_flight).unwrap_or(i64::MAX));
         let owed = i64::try_from(snapshot.owed_atomic()).unwrap_or(i64::MAX);
         metrics.owed_atomic.set(owed);
         let taken = i64::try_from(snapshot.taken_today_atomic).unwrap_or(i64::MAX);
@@ -225,8 +216,7 @@ impl PayoutDriver {
             total(|payee| payee.transfer_atomic),
             counted(payout.payees.len(), "recipient")
         );
-        self.alarms
-            .raise(AlarmKind::ApprovalWanted, detail, self.ctx.now_ms());
+        self.alarms.raise(AlarmKind::ApprovalWanted, detail, self.ctx.now_ms());
     }
 
     /// Counts failures and turns the obstacles into alarms that a human must clear.
@@ -234,14 +224,12 @@ impl PayoutDriver {
         let now_ms = self.ctx.now_ms();
         match obstacle {
             Obstacle::Rejected { rejection, .. } if !is_overtaken(rejection) => {
-                self.alarms
-                    .raise(AlarmKind::CommandRefused, obstacle.to_string(), now_ms);
+                self.alarms.raise(AlarmKind::CommandRefused, obstacle.to_string(), now_ms);
             }
             Obstacle::NoWallet => {
                 let detail = "payouts are due, but the leader has no wallet and no other node has \
                     a working one: configure or start a wallet on any node";
-                self.alarms
-                    .raise(AlarmKind::NoWallet, detail.to_owned(), now_ms);
+                self.alarms.raise(AlarmKind::NoWallet, detail.to_owned(), now_ms);
             }
             Obstacle::Daemon { .. } => self.ctx.metrics.failed("daemon"),
             Obstacle::Wallet { .. } => self.ctx.metrics.failed("wallet"),
@@ -352,13 +340,7 @@ impl PayoutDriver {
             term,
         });
         let (before, after) = (PayoutPoint::BeforeRelease, PayoutPoint::AfterRelease);
-        self.propose(Proposal {
-            step: "release_payout",
-            before,
-            after,
-            body,
-        })
-        .await?;
+        self.propose(Proposal { step: "release_payout", before, after, body }).await?;
         tracing::warn!(
             step = "release",
             payout_id = payout.id,
@@ -366,10 +348,7 @@ impl PayoutDriver {
             reason,
             "payout step"
         );
-        Ok(PayoutStep::Released {
-            payout_id: payout.id,
-            reason,
-        })
+        Ok(PayoutStep::Released { payout_id: payout.id, reason })
     }
 
     fn retry_later(&mut self, reason: String) {

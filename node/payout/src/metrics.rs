@@ -65,22 +65,11 @@ impl Metrics {
         let credit_step_seconds = Histogram::with_opts(credit_steps)?;
         registry.register(Box::new(credit_step_seconds.clone()))?;
         Ok(Self {
-            leading: gauge(
-                "leading",
-                "1 while this node settles blocks and sends payouts",
-            )?,
+            leading: gauge("leading", "1 while this node settles blocks and sends payouts")?,
             steps: counters("steps_total", "Control loop steps", &["reconciler"])?,
             failures: counters("failures_total", "Failed steps", &["step"])?,
-            alarm: gauges(
-                "alarm",
-                "1 while an alarm is active",
-                &["reconciler", "kind"],
-            )?,
-            state: gauges(
-                "state",
-                "1 for the current state of the open payout",
-                &["state"],
-            )?,
+            alarm: gauges("alarm", "1 while an alarm is active", &["reconciler", "kind"])?,
+            state: gauges("state", "1 for the current state of the open payout", &["state"])?,
             paused: gauge("paused", "1 while payouts are paused")?,
             in_flight_atomic: gauge(
                 "in_flight_atomic",

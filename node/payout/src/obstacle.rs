@@ -15,11 +15,7 @@ pub(crate) enum Obstacle {
     #[error("the ledger has no settings yet")]
     NoSettings,
     #[error("the ledger's {field} is {ledger}, but this node's is {ours}")]
-    SettingsDiffer {
-        field: &'static str,
-        ledger: String,
-        ours: String,
-    },
+    SettingsDiffer { field: &'static str, ledger: String, ours: String },
     #[error("the next payout is due in {}", duration(u64::saturating_add(*.0, 999)))]
     NotDue(u64),
     #[error("retrying shortly; last error: {0}")]
@@ -33,22 +29,14 @@ pub(crate) enum Obstacle {
         "only {} of the daily payout limit of {} remains, which is too little for a payout: the \
          limit resets at midnight UTC", .currency.amount(*.left_atomic), .currency.amount(*.limit_atomic)
     )]
-    DailyLimit {
-        left_atomic: u64,
-        limit_atomic: u64,
-        currency: Currency,
-    },
+    DailyLimit { left_atomic: u64, limit_atomic: u64, currency: Currency },
     #[error(
         "the pool pays the network fee, but its fee balance of {} does not cover {}: wait for more \
          blocks, or let miners pay the fee (network_fee_payer)",
         .currency.amount(*.pool_fees_atomic),
         .currency.amount(*.budget_atomic)
     )]
-    PoolFeesTooLow {
-        budget_atomic: u64,
-        pool_fees_atomic: u128,
-        currency: Currency,
-    },
+    PoolFeesTooLow { budget_atomic: u64, pool_fees_atomic: u128, currency: Currency },
     #[error("{0} payouts are open, which is the limit")]
     OpenLimit(usize),
     #[error("payout {0} has ended")]
@@ -82,12 +70,7 @@ pub(crate) enum Obstacle {
         "the daemon reports a reward of {} for block {block}, but the maximum block reward is \
          {}", .currency.amount(*.reward_atomic), .currency.amount(*.max_atomic)
     )]
-    ImplausibleReward {
-        block: String,
-        reward_atomic: u64,
-        max_atomic: u64,
-        currency: Currency,
-    },
+    ImplausibleReward { block: String, reward_atomic: u64, max_atomic: u64, currency: Currency },
     #[error("the daemon has pruned all blocks below topoheight {pruned}: {detail}")]
     Pruned { pruned: u64, detail: String },
     #[error("inconsistent daemon responses: {0}")]
@@ -97,11 +80,7 @@ pub(crate) enum Obstacle {
     #[error("the wallet is not connected to a daemon that it can follow")]
     WalletOffline,
     #[error("the wallet is at {position} {wallet}, but the daemon is at {daemon}")]
-    WalletBehind {
-        position: &'static str,
-        wallet: u64,
-        daemon: u64,
-    },
+    WalletBehind { position: &'static str, wallet: u64, daemon: u64 },
     #[error("the wallet's address is {found}, but the pool's address is {wanted}")]
     WalletAddress { found: String, wanted: String },
     #[error("{0}")]
@@ -116,12 +95,7 @@ pub(crate) enum Obstacle {
         .currency.amount(*.unsettled_atomic),
         .currency.amount(*.owed_atomic)
     )]
-    Insolvent {
-        balance_atomic: u64,
-        unsettled_atomic: u64,
-        owed_atomic: u128,
-        currency: Currency,
-    },
+    Insolvent { balance_atomic: u64, unsettled_atomic: u64, owed_atomic: u128, currency: Currency },
     #[error(
         "the nonce is not stable yet: {top} at the chain tip, {stable} at the stable topoheight"
     )]
@@ -143,12 +117,7 @@ pub(crate) enum Obstacle {
     )]
     UnknownSpend { seen: u32 },
     #[error("{tx} was executed at {position} {topoheight}; the stable {position} is {stable}")]
-    Unstable {
-        tx: String,
-        position: &'static str,
-        topoheight: u64,
-        stable: u64,
-    },
+    Unstable { tx: String, position: &'static str, topoheight: u64, stable: u64 },
     #[error("{0} is waiting for a block")]
     Pending(String),
     #[error("blocks leave out {tx}, which a reorganization may have made invalid: {problem}")]
@@ -157,21 +126,13 @@ pub(crate) enum Obstacle {
         "{tx} pays a fee of {}, but the base fee has risen and blocks now require {}; daemons do \
          not replace a pending transaction", .currency.amount(*.fee_atomic), .currency.amount(*.required_atomic)
     )]
-    Underpriced {
-        tx: String,
-        fee_atomic: u64,
-        required_atomic: u64,
-        currency: Currency,
-    },
+    Underpriced { tx: String, fee_atomic: u64, required_atomic: u64, currency: Currency },
     #[error("{tx} was sent; response: {answer}")]
     AwaitResend { tx: String, answer: String },
     #[error("{step} was not committed: {error}")]
     NotCommitted { step: &'static str, error: String },
     #[error("the ledger rejected {step}: {rejection}")]
-    Rejected {
-        step: &'static str,
-        rejection: Rejection,
-    },
+    Rejected { step: &'static str, rejection: Rejection },
     #[error("{0}")]
     PaymentUnknown(String),
     #[error("the wallet did not build the transaction: {0}")]
@@ -199,18 +160,12 @@ impl Obstacle {
 
     /// A daemon's call failed, which says nothing about the chain.
     pub(crate) fn daemon<E: Error>(what: &'static str) -> impl FnOnce(E) -> Self {
-        move |error| Self::Daemon {
-            what,
-            error: with_causes(&error),
-        }
+        move |error| Self::Daemon { what, error: with_causes(&error) }
     }
 
     /// A wallet's call failed.
     pub(crate) fn wallet<E: Error>(what: &'static str) -> impl FnOnce(E) -> Self {
-        move |error| Self::Wallet {
-            what,
-            error: with_causes(&error),
-        }
+        move |error| Self::Wallet { what, error: with_causes(&error) }
     }
 }
 

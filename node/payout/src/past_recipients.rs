@@ -53,19 +53,13 @@ pub(crate) async fn past_recipients(ctx: &Context) -> Result<PastPayments, Obsta
         unexplained_transactions +=
             u64::from(spend.transfers.is_empty() && spend.amount_atomic > 0);
         for transfer in spend.transfers {
-            let recipient = recipients
-                .entry((transfer.address, transfer.data))
-                .or_default();
+            let recipient = recipients.entry((transfer.address, transfer.data)).or_default();
             recipient.total_atomic += u128::from(transfer.amount_atomic);
             recipient.last_atomic = transfer.amount_atomic;
             recipient.last_tx_hash = spend.hash;
         }
     }
-    let named = |((address, data), recipient)| PastRecipient {
-        address,
-        data,
-        ..recipient
-    };
+    let named = |((address, data), recipient)| PastRecipient { address, data, ..recipient };
     Ok(PastPayments {
         recipients: recipients.into_iter().map(named).collect(),
         unexplained_transactions,

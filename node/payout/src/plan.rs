@@ -90,9 +90,7 @@ impl Planner<'_> {
     /// When nobody may be paid now, with the reason.
     pub(crate) fn candidates(&mut self, rules: &Rules) -> Result<Vec<(String, u64)>, Obstacle> {
         let chosen = self.choose(rules, &Claims::default());
-        Ok(chosen
-            .inspect_err(|_| self.suspicion.note_nothing_planned())?
-            .0)
+        Ok(chosen.inspect_err(|_| self.suspicion.note_nothing_planned())?.0)
     }
 
     /// The candidates, whether others were left out for lack of room, and whether one of those has a
@@ -196,10 +194,7 @@ impl Planner<'_> {
         let mut planned = Err(Obstacle::NothingPayable);
         for claims in attempts {
             planned = self.plan_affordable(rules, wallet, claims).await;
-            if !matches!(
-                planned,
-                Err(Obstacle::FundsLocked | Obstacle::NothingPayable)
-            ) {
+            if !matches!(planned, Err(Obstacle::FundsLocked | Obstacle::NothingPayable)) {
                 break;
             }
         }
@@ -260,28 +255,18 @@ impl Planner<'_> {
             let budget_atomic = planned.pool_fee_budget_atomic;
             let debits = candidates.iter().map(|(_, amount)| *amount);
             let amount_atomic = debits.fold(budget_atomic, u64::saturating_add);
-            let request = InputRequest {
-                amount_atomic,
-                anchor: claims.anchor,
-                taken: &claims.inputs,
-            };
+            let request =
+                InputRequest { amount_atomic, anchor: claims.anchor, taken: &claims.inputs };
             match wallet.select_inputs(request).await? {
                 Selection::Inputs(more) if more.len() > inputs.len() => inputs = more,
                 Selection::Inputs(inputs) => {
-                    return Ok(Planned {
-                        inputs,
-                        continues_round: has_more,
-                        ..planned
-                    });
+                    return Ok(Planned { inputs, continues_round: has_more, ..planned });
                 }
                 Selection::Short { spendable_atomic } => {
                     let left_atomic = spendable_atomic.saturating_sub(budget_atomic);
                     candidates = self.ctx.read(|view| {
                         fit_into_day(candidates, left_atomic, |address| {
-                            Ok(view
-                                .terms(address)?
-                                .threshold_atomic
-                                .max(rules.threshold_atomic))
+                            Ok(view.terms(address)?.threshold_atomic.max(rules.threshold_atomic))
                         })
                     })?;
                     if candidates.is_empty() || spendable_atomic >= amount_atomic {
@@ -318,10 +303,7 @@ impl Planner<'_> {
                 FeeShares::Fewer(keep) => candidates.truncate(keep),
             }
         }
-        Err(Obstacle::FeesTooHigh {
-            fee_atomic,
-            currency: rules.currency,
-        })
+        Err(Obstacle::FeesTooHigh { fee_atomic, currency: rules.currency })
     }
 
     /// The wallet's estimate. After repeated failures the candidates are probed, so that the next plan
@@ -334,11 +316,7 @@ impl Planner<'_> {
     ) -> Result<u64, Obstacle> {
         let failed = Obstacle::wallet("estimate fee");
         if let Some(error) = self.suspicion.estimates.due() {
-            let probe = Probe {
-                ctx: self.ctx,
-                wallet,
-                payout: None,
-            };
+            let probe = Probe { ctx: self.ctx, wallet, payout: None };
             let mut search = take(&mut self.suspicion.estimates);
             let finding = search.run(probe, candidates, self.suspicion).await?;
             tracing::info!(?finding, "probed the payees");
@@ -401,10 +379,7 @@ fn fit_into_day(
 /// too little: they were promised their whole balance.
 fn bear(rules: &Rules, mut payees: Vec<Payee>) -> Result<Planned, Obstacle> {
     if !rules.is_fee_borne_by_pool {
-        return Ok(Planned {
-            payees,
-            ..Planned::default()
-        });
+        return Ok(Planned { payees, ..Planned::default() });
     }
     let budget_atomic = fee_budget_atomic(&payees);
     if u128::from(budget_atomic) > rules.pool_fees_atomic {
@@ -417,11 +392,7 @@ fn bear(rules: &Rules, mut payees: Vec<Payee>) -> Result<Planned, Obstacle> {
     for payee in &mut payees {
         payee.transfer_atomic = payee.debit_atomic;
     }
-    Ok(Planned {
-        payees,
-        pool_fee_budget_atomic: budget_atomic,
-        ..Planned::default()
-    })
+    Ok(Planned { payees, pool_fee_budget_atomic: budget_atomic, ..Planned::default() })
 }
 
 #[cfg(test)]
@@ -430,9 +401,7 @@ mod tests {
 
     fn candidates(balances: &[u64]) -> Vec<(String, u64)> {
         let named = balances.iter().enumerate();
-        named
-            .map(|(number, balance)| (format!("miner-{number}"), *balance))
-            .collect()
+        named.map(|(number, balance)| (format!("miner-{number}"), *balance)).collect()
     }
 
     fn amounts(fitting: Vec<(String, u64)>) -> Vec<u64> {
@@ -469,11 +438,7 @@ mod tests {
 
     #[test]
     fn the_pool_bears_the_fee_only_when_it_can() {
-        let payees = vec![Payee {
-            address: "a".into(),
-            debit_atomic: 500,
-            transfer_atomic: 460,
-        }];
+        let payees = vec![Payee { address: "a".into(), debit_atomic: 500, transfer_atomic: 460 }];
         let rules = |pool_fees_atomic| Rules {
             threshold_atomic: 1,
             payees_max: 1,
@@ -487,12 +452,6 @@ mod tests {
         assert_eq!(planned.pool_fee_budget_atomic, 40);
         assert_eq!(planned.payees[0].transfer_atomic, 500);
         let too_low = bear(&rules(39), payees).unwrap_err();
-        assert!(matches!(
-            too_low,
-            Obstacle::PoolFeesTooLow {
-                budget_atomic: 40,
-                ..
-            }
-        ));
+        assert!(matches!(too_low, Obstacle::PoolFeesTooLow { budget_atomic: 40, .. }));
     }
 }

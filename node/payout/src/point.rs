@@ -97,11 +97,7 @@ points! {
 
 impl PayoutPoint {
     fn names() -> String {
-        Self::ALL
-            .iter()
-            .map(|point| point.as_str())
-            .collect::<Vec<_>>()
-            .join(", ")
+        Self::ALL.iter().map(|point| point.as_str()).collect::<Vec<_>>().join(", ")
     }
 }
 
@@ -129,13 +125,7 @@ mod tests {
         for &point in PayoutPoint::ALL {
             assert_eq!(point.to_string().parse(), Ok(point));
         }
-        let error = "before-lunch"
-            .parse::<PayoutPoint>()
-            .unwrap_err()
-            .to_string();
-        assert!(
-            error.contains("before-lunch") && error.contains("after-send"),
-            "{error}"
-        );
+        let error = "before-lunch".parse::<PayoutPoint>().unwrap_err().to_string();
+        assert!(error.contains("before-lunch") && error.contains("after-send"), "{error}");
     }
 }

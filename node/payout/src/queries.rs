@@ -35,11 +35,7 @@ impl PayoutQueries {
     /// The same for any open payout.
     pub fn nonce_of(&self, payout_id: u64) -> Option<NonceFacts> {
         let insight = self.insight.lock();
-        insight
-            .slots
-            .iter()
-            .find(|it| it.payout_id == payout_id)
-            .cloned()
+        insight.slots.iter().find(|it| it.payout_id == payout_id).cloned()
     }
 
     /// What a payout run would do now. Nothing is proposed; the wallet is asked for an estimate.

@@ -91,10 +91,7 @@ pub(crate) async fn find(
     let info = chain.daemons.info().await;
     let tip = info.map_err(Obstacle::daemon("info"))?.tip;
     let wallet = chain.wallet.clone().ok_or(Obstacle::NoWallet)?;
-    let found = wallet
-        .address()
-        .await
-        .map_err(Obstacle::wallet("address"))?;
+    let found = wallet.address().await.map_err(Obstacle::wallet("address"))?;
     if found != chain.pool() {
         let wanted = chain.pool().to_owned();
         return Err(Obstacle::WalletAddress { found, wanted });
@@ -132,11 +129,7 @@ pub(crate) async fn find(
         .map(|it| (it.hash.to_vec(), it.transfers.clone()));
     let transfers = transfers.collect();
     match chain.has_outputs() {
-        true => {
-            finding
-                .explain_outputs(ctx, from, &pending, history)
-                .await?
-        }
+        true => finding.explain_outputs(ctx, from, &pending, history).await?,
         false => finding.explain(ctx, &tip, history).await?,
     }
     ctx.read(|view| finding.assign_payees(view, &*chain.coin, &transfers, statements))?;
@@ -170,10 +163,7 @@ async fn wallet_problems(
 impl Reconciliation {
     fn name_what_waits(&mut self, known: &Known) {
         let stable_height = self.stable_height;
-        let waiting = known
-            .waiting
-            .iter()
-            .filter(|height| **height <= stable_height);
+        let waiting = known.waiting.iter().filter(|height| **height <= stable_height);
         let waiting = waiting.count();
         if waiting > 0 {
             self.problems.push(format!(

@@ -70,14 +70,7 @@ impl Scanner {
     /// A scanner that continues from the ledger.
     pub fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
         let unreadable = Sightings::new(ctx.config.sighting_gap);
-        Self {
-            ctx,
-            alarms,
-            unreadable,
-            looked_at: None,
-            ahead: None,
-            refreshed_at: None,
-        }
+        Self { ctx, alarms, unreadable, looked_at: None, ahead: None, refreshed_at: None }
     }
 
     async fn advance(&mut self) -> Result<ScanStep, Obstacle> {
@@ -88,8 +81,7 @@ impl Scanner {
         self.show_strays(strays.unacknowledged);
         let settings = settings.ok_or(Obstacle::NoSettings)?;
         crate::pps_reserve::show(&self.alarms, &settings, reserve, self.ctx.now_ms());
-        self.ctx
-            .check_identity(&settings.network, &settings.pool_address, &self.alarms)?;
+        self.ctx.check_identity(&settings.network, &settings.pool_address, &self.alarms)?;
         let before = self.ctx.synced_tip(&self.alarms).await?;
         self.refresh_wallet_history(&before).await;
         if let Some(step) = self.look_at_orphaned(&before, fees).await? {
@@ -155,9 +147,7 @@ impl Scanner {
                 Err(Unreadable::Failed(obstacle)) => return Err(obstacle),
                 // The next sample waits for them, and says so.
                 Err(Unreadable::Pruned(_)) => {
-                    return Ok(ScanStep::UpToDate {
-                        topoheight: sampled,
-                    });
+                    return Ok(ScanStep::UpToDate { topoheight: sampled });
                 }
             };
             self.check_still_stable(stretch).await?;
@@ -208,14 +198,10 @@ impl Scanner {
         };
         // Another daemon may only be away for the moment, and what is skipped is skipped for good.
         let sightings = self.unreadable.add(&stretch.first);
-        let detail = format!(
-            "blocks from topoheight {} onwards are unavailable",
-            stretch.first
-        );
+        let detail = format!("blocks from topoheight {} onwards are unavailable", stretch.first);
         let obstacle = Obstacle::Pruned { pruned, detail };
         let now_ms = self.ctx.now_ms();
-        self.alarms
-            .raise(AlarmKind::HistoryPruned, obstacle.to_string(), now_ms);
+        self.alarms.raise(AlarmKind::HistoryPruned, obstacle.to_string(), now_ms);
         if sightings < self.ctx.config.orphan_sightings {
             return Err(obstacle);
         }
@@ -244,8 +230,7 @@ impl Scanner {
             }
             Err(obstacle) => {
                 let (detail, now_ms) = (obstacle.to_string(), self.ctx.now_ms());
-                self.alarms
-                    .raise(AlarmKind::ImplausibleReward, detail, now_ms);
+                self.alarms.raise(AlarmKind::ImplausibleReward, detail, now_ms);
                 Err(obstacle)
             }
         }
@@ -265,8 +250,7 @@ impl Scanner {
             let daemon = daemon.name();
             let obstacle = Obstacle::DaemonsDisagree { daemon, detail };
             let now_ms = self.ctx.now_ms();
-            self.alarms
-                .raise(AlarmKind::DaemonsDisagree, obstacle.to_string(), now_ms);
+            self.alarms.raise(AlarmKind::DaemonsDisagree, obstacle.to_string(), now_ms);
             return Err(obstacle);
         }
         self.alarms.clear(AlarmKind::DaemonsDisagree);
@@ -284,13 +268,7 @@ impl Scanner {
             unreadable_blocks: stretch.unreadable,
         });
         let (before, after) = (PayoutPoint::BeforeSample, PayoutPoint::AfterSample);
-        self.propose(Proposal {
-            step: "publish_network_sample",
-            before,
-            after,
-            body,
-        })
-        .await?;
+        self.propose(Proposal { step: "publish_network_sample", before, after, body }).await?;
         Ok(ScanStep::Published {
             first_topoheight: stretch.first,
             last_topoheight: stretch.last,

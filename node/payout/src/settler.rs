@@ -62,27 +62,17 @@ impl BlockSettler {
     /// A settler that remembers nothing.
     pub fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
         let missing = Sightings::new(ctx.config.sighting_gap);
-        Self {
-            ctx,
-            alarms,
-            missing,
-            after: 0,
-        }
+        Self { ctx, alarms, missing, after: 0 }
     }
 
     async fn advance(&mut self) -> Result<BlockStep, Obstacle> {
         if let Some(step) = self.distribute().await? {
             return Ok(step);
         }
-        let (settings, mut blocks) = self
-            .ctx
-            .read(|view| Ok((view.settings()?, view.blocks_maturing()?)))?;
-        self.ctx
-            .metrics
-            .blocks_maturing
-            .set(i64::try_from(blocks.len()).unwrap_or(i64::MAX));
-        self.missing
-            .retain(|hash| blocks.iter().any(|block| block.hash == *hash));
+        let (settings, mut blocks) =
+            self.ctx.read(|view| Ok((view.settings()?, view.blocks_maturing()?)))?;
+        self.ctx.metrics.blocks_maturing.set(i64::try_from(blocks.len()).unwrap_or(i64::MAX));
+        self.missing.retain(|hash| blocks.iter().any(|block| block.hash == *hash));
         if blocks.is_empty() {
             Look::default().show(&self.alarms, self.ctx.now_ms());
             self.alarms.clear(AlarmKind::CommandRefused);
@@ -90,25 +80,17 @@ impl BlockSettler {
             return Ok(BlockStep::NothingMaturing);
         }
         let settings = settings.ok_or(Obstacle::NoSettings)?;
-        self.ctx
-            .check_identity(&settings.network, &settings.pool_address, &self.alarms)?;
+        self.ctx.check_identity(&settings.network, &settings.pool_address, &self.alarms)?;
         let before = self.ctx.synced_tip(&self.alarms).await?;
         let maturing = blocks.len();
         blocks.retain(|block| block.height <= before.stable_height);
         self.check_wallet(&blocks).await?;
-        let second_half = blocks
-            .iter()
-            .position(|block| block.number > self.after)
-            .unwrap_or(0);
+        let second_half = blocks.iter().position(|block| block.number > self.after).unwrap_or(0);
         blocks.rotate_left(second_half);
         let mut look = Look::default();
         for block in &blocks {
             match self.fate_of(block, &before).await {
-                Ok(BlockFate::Settle {
-                    amount_atomic,
-                    topoheight,
-                    ..
-                }) => {
+                Ok(BlockFate::Settle { amount_atomic, topoheight, .. }) => {
                     return self.settle(block, amount_atomic, topoheight).await;
                 }
                 Ok(BlockFate::Orphan { reason }) => return self.orphan(block, reason).await,
@@ -117,8 +99,7 @@ impl BlockSettler {
             }
         }
         look.show(&self.alarms, self.ctx.now_ms());
-        look.problem
-            .map_or(Ok(BlockStep::Maturing { blocks: maturing }), Err)
+        look.problem.map_or(Ok(BlockStep::Maturing { blocks: maturing }), Err)
     }
 
     /// Fails with an alarm while blocks are due and the coin cannot recognize them without a wallet.
@@ -129,8 +110,7 @@ impl BlockSettler {
             let detail = format!(
                 "blocks cannot be settled: {error}; configure or start a wallet on any node"
             );
-            self.alarms
-                .raise(AlarmKind::NoWallet, detail.clone(), self.ctx.now_ms());
+            self.alarms.raise(AlarmKind::NoWallet, detail.clone(), self.ctx.now_ms());
             return Err(Obstacle::PaymentUnknown(detail));
         }
         self.alarms.clear(AlarmKind::NoWallet);
@@ -181,16 +161,7 @@ impl BlockSettler {
             reason: String::new(),
         });
         let (before, after) = (PayoutPoint::BeforeSettle, PayoutPoint::AfterSettle);
-        self.propose(
-            block,
-            Proposal {
-                step: "settle_block",
-                before,
-                after,
-                body,
-            },
-        )
-        .await?;
+        self.propose(block, Proposal { step: "settle_block", before, after, body }).await?;
         self.ctx.metrics.blocks_settled.inc();
         tracing::info!(
             block = hash,
@@ -201,11 +172,7 @@ impl BlockSettler {
             heights_late = block.heights_late,
             "block settled"
         );
-        Ok(BlockStep::Settled {
-            hash,
-            amount_atomic,
-            currency: self.ctx.chain.currency,
-        })
+        Ok(BlockStep::Settled { hash, amount_atomic, currency: self.ctx.chain.currency })
     }
 
     async fn orphan(&mut self, block: &Block, reason: String) -> Result<BlockStep, Obstacle> {
@@ -217,16 +184,7 @@ impl BlockSettler {
             is_manual: false,
         });
         let (before, after) = (PayoutPoint::BeforeOrphan, PayoutPoint::AfterOrphan);
-        self.propose(
-            block,
-            Proposal {
-                step: "orphan_block",
-                before,
-                after,
-                body,
-            },
-        )
-        .await?;
+        self.propose(block, Proposal { step: "orphan_block", before, after, body }).await?;
         self.ctx.metrics.blocks_orphaned.inc();
         tracing::info!(
             block = hash,
@@ -250,15 +208,11 @@ impl BlockSettler {
                 // Another node, or an earlier try whose answer was lost, was first.
                 let done = matches!(
                     obstacle,
-                    Obstacle::Rejected {
-                        rejection: Rejection::BlockFinal(_),
-                        ..
-                    }
+                    Obstacle::Rejected { rejection: Rejection::BlockFinal(_), .. }
                 );
                 if matches!(obstacle, Obstacle::Rejected { .. }) && !done {
                     let detail = format!("block {}: {obstacle}", hex::encode(block.hash));
-                    self.alarms
-                        .raise(AlarmKind::CommandRefused, detail, self.ctx.now_ms());
+                    self.alarms.raise(AlarmKind::CommandRefused, detail, self.ctx.now_ms());
                 }
                 Err(obstacle)
             }

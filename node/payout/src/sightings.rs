@@ -17,10 +17,7 @@ pub(crate) struct Sightings<K> {
 
 impl<K: Eq + Hash + Clone> Sightings<K> {
     pub(crate) fn new(gap: Duration) -> Self {
-        Self {
-            seen: HashMap::new(),
-            gap,
-        }
+        Self { seen: HashMap::new(), gap }
     }
 
     /// Notes one more sighting and returns how many there are in a row.

@@ -47,10 +47,7 @@ pub enum BlockStep {
 impl BlockStep {
     /// Whether anything was changed, so that another look is worth while at once.
     pub fn acted(&self) -> bool {
-        matches!(
-            self,
-            Self::Settled { .. } | Self::Distributed { .. } | Self::Orphaned { .. }
-        )
+        matches!(self, Self::Settled { .. } | Self::Distributed { .. } | Self::Orphaned { .. })
     }
 }
 
@@ -61,11 +58,9 @@ impl fmt::Display for BlockStep {
             Self::NothingMaturing => write!(f, "all found blocks are final"),
             Self::Maturing { blocks } => write!(f, "{blocks} blocks are waiting to become stable"),
             Self::Waiting(reason) => write!(f, "waiting: {reason}"),
-            Self::Settled {
-                hash,
-                amount_atomic,
-                currency,
-            } => write!(f, "settled {hash}: {}", currency.amount(*amount_atomic)),
+            Self::Settled { hash, amount_atomic, currency } => {
+                write!(f, "settled {hash}: {}", currency.amount(*amount_atomic))
+            }
             Self::Distributed { hash } => write!(f, "distributed part of {hash}"),
             Self::Orphaned { hash, reason } => write!(f, "orphaned {hash}: {reason}"),
         }
@@ -147,11 +142,7 @@ impl fmt::Display for PayoutStep {
             Self::Signed { payout_id, tx_hash } => {
                 write!(f, "stored {tx_hash} for payout {payout_id}")
             }
-            Self::Sent {
-                payout_id,
-                tx_hash,
-                answer,
-            } => {
+            Self::Sent { payout_id, tx_hash, answer } => {
                 write!(f, "sent {tx_hash} of payout {payout_id}: {answer}")
             }
             Self::Confirmed { payout_id, tx_hash } => {
@@ -217,10 +208,7 @@ pub enum ScanStep {
 impl ScanStep {
     /// Whether anything was changed, so that another look is worth while at once.
     pub fn acted(&self) -> bool {
-        matches!(
-            self,
-            Self::Reported { .. } | Self::Reopened { .. } | Self::Published { .. }
-        )
+        matches!(self, Self::Reported { .. } | Self::Reopened { .. } | Self::Published { .. })
     }
 }
 
@@ -239,26 +227,15 @@ impl fmt::Display for ScanStep {
         match self {
             Self::NotLeading => write!(f, "another node is the leader"),
             Self::UpToDate { topoheight: None } => write!(f, "no blocks scanned yet"),
-            Self::UpToDate {
-                topoheight: Some(topoheight),
-            } => write!(f, "scanned all blocks up to topoheight {topoheight}"),
+            Self::UpToDate { topoheight: Some(topoheight) } => {
+                write!(f, "scanned all blocks up to topoheight {topoheight}")
+            }
             Self::Waiting(reason) => write!(f, "waiting: {reason}"),
-            Self::Reported {
-                hash,
-                amount_atomic,
-                currency,
-            } => write!(
-                f,
-                "reported stray block {hash}: {}",
-                currency.amount(*amount_atomic)
-            ),
+            Self::Reported { hash, amount_atomic, currency } => {
+                write!(f, "reported stray block {hash}: {}", currency.amount(*amount_atomic))
+            }
             Self::Reopened { hash } => write!(f, "reopened orphaned block {hash}"),
-            Self::Published {
-                first_topoheight,
-                last_topoheight,
-                fees_atomic,
-                currency,
-            } => write!(
+            Self::Published { first_topoheight, last_topoheight, fees_atomic, currency } => write!(
                 f,
                 "published {} in fees for topoheights {first_topoheight} to {last_topoheight}",
                 currency.amount(*fees_atomic)

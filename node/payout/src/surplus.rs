@@ -37,10 +37,7 @@ async fn compare(ctx: &Context) -> Result<i128, Obstacle> {
     let held = wallet.holdings(&maturing).await?;
     let mut surplus = i128::from(held.balance_atomic) - i128::from(held.unsettled_atomic);
     surplus -= accounts.expected_in_wallet_atomic();
-    for stray in strays
-        .iter()
-        .filter(|stray| stray.acknowledgement.is_none())
-    {
+    for stray in strays.iter().filter(|stray| stray.acknowledgement.is_none()) {
         surplus -= i128::from(stray.amount_atomic);
     }
     // An execution leaves the wallet before the ledger confirms it.

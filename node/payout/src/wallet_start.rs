@@ -133,10 +133,7 @@ async fn new_funding(
     {
         return Ok(None);
     }
-    Ok(Some(WalletFunding {
-        tx_hash: tx_hash.to_vec(),
-        topoheight,
-    }))
+    Ok(Some(WalletFunding { tx_hash: tx_hash.to_vec(), topoheight }))
 }
 
 async fn present(chain: &Chain, tip: &Tip) -> Result<WalletStart, Obstacle> {

@@ -84,10 +84,7 @@ async fn check_history(ctx: &Context, wallet: &dyn Wallet) -> Result<(), Obstacl
         let Some(topoheight) = position_of(ctx, entry).await? else {
             continue;
         };
-        let moved = HistoryEntry {
-            topoheight,
-            ..entry
-        };
+        let moved = HistoryEntry { topoheight, ..entry };
         if moved != entry
             && (topoheight > scanned || call(ctx, "history", wallet.knows(moved)).await?)
         {
@@ -147,11 +144,7 @@ fn expected_entries(view: &LedgerView<'_>) -> Result<Vec<HistoryEntry>, StateErr
 }
 
 fn reward(hash: [u8; 32], topoheight: u64) -> HistoryEntry {
-    HistoryEntry {
-        kind: EntryKind::Reward,
-        hash,
-        topoheight,
-    }
+    HistoryEntry { kind: EntryKind::Reward, hash, topoheight }
 }
 
 fn first_confirmed(
@@ -159,17 +152,10 @@ fn first_confirmed(
     ids: impl Iterator<Item = u64>,
 ) -> Result<Option<HistoryEntry>, StateError> {
     for id in ids.take(SEARCHED) {
-        if let Some(PayoutStatus::Confirmed {
-            tx_hash,
-            topoheight,
-            ..
-        }) = view.stored_payout(id)?.map(|payout| payout.status)
+        if let Some(PayoutStatus::Confirmed { tx_hash, topoheight, .. }) =
+            view.stored_payout(id)?.map(|payout| payout.status)
         {
-            return Ok(Some(HistoryEntry {
-                kind: EntryKind::Spend,
-                hash: tx_hash,
-                topoheight,
-            }));
+            return Ok(Some(HistoryEntry { kind: EntryKind::Spend, hash: tx_hash, topoheight }));
         }
     }
     Ok(None)
@@ -254,16 +240,12 @@ impl Rescans {
         };
         let may_retry = last.requested_at.elapsed() >= RESCAN_RETRY;
         let is_retried = |sign: &Sign| may_retry && matches!(sign, Sign::Nonce(_));
-        last.signs
-            .retain(|sign| signs.contains(sign) && !is_retried(sign));
+        last.signs.retain(|sign| signs.contains(sign) && !is_retried(sign));
         signs.iter().any(|sign| !last.signs.contains(sign))
     }
 
     fn note(&self, wallet: String, signs: Vec<Sign>) {
-        let rescan = Rescan {
-            signs,
-            requested_at: Instant::now(),
-        };
+        let rescan = Rescan { signs, requested_at: Instant::now() };
         self.0.lock().insert(wallet, rescan);
     }
 

@@ -120,10 +120,7 @@ impl Keyring {
             keys.push(key);
         }
         let mut keys = keys.into_iter();
-        Ok(Self {
-            first: keys.next().ok_or(KeyringError::Empty)?,
-            others: keys.collect(),
-        })
+        Ok(Self { first: keys.next().ok_or(KeyringError::Empty)?, others: keys.collect() })
     }
 
     /// The line of a key file for this key, without a line break.
@@ -212,19 +209,11 @@ impl Key {
     fn new(id: u32, bytes: &[u8; 32]) -> Self {
         let master = hmac::Key::new(hmac::HMAC_SHA256, bytes);
         let derived = |name| hmac::Key::new(hmac::HMAC_SHA256, &mac(&master, Purpose(name), &[]));
-        Self {
-            id,
-            sealing: derived("sealing"),
-            hashing: derived("hashing"),
-        }
+        Self { id, sealing: derived("sealing"), hashing: derived("hashing") }
     }
 
     fn checksum(&self) -> String {
-        let hash = mac(
-            &self.hashing,
-            Purpose("checksum"),
-            &[&self.id.to_be_bytes()],
-        );
+        let hash = mac(&self.hashing, Purpose("checksum"), &[&self.id.to_be_bytes()]);
         hex::encode(&hash[..4])
     }
 

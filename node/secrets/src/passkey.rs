@@ -130,10 +130,7 @@ pub fn register(
         id: id.to_vec(),
         algorithm,
         public_key: [data.site_hash, key].concat(),
-        answered: Answered {
-            challenge,
-            sign_count: data.sign_count,
-        },
+        answered: Answered { challenge, sign_count: data.sign_count },
     })
 }
 
@@ -156,10 +153,7 @@ pub fn verify(
     if !key.has_signed(&signed, assertion.signature) {
         return Err(PasskeyError::Signature);
     }
-    Ok(Answered {
-        challenge,
-        sign_count: data.sign_count,
-    })
+    Ok(Answered { challenge, sign_count: data.sign_count })
 }
 
 fn challenge_of(site: &RelyingParty, json: &[u8], ceremony: &str) -> Result<Vec<u8>, PasskeyError> {
@@ -194,12 +188,7 @@ impl<'a> AuthenticatorData<'a> {
         let (site_hash, rest) = bytes.split_at_checked(SHA256.output_len())?;
         let (flags, rest) = rest.split_first()?;
         let (sign_count, rest) = rest.split_first_chunk()?;
-        Some(Self {
-            site_hash,
-            flags: *flags,
-            sign_count: u32::from_be_bytes(*sign_count),
-            rest,
-        })
+        Some(Self { site_hash, flags: *flags, sign_count: u32::from_be_bytes(*sign_count), rest })
     }
 
     fn has(&self, flags: u8) -> bool {

@@ -17,15 +17,9 @@ pub const CHARS_MIN: usize = 15;
 pub const CHARS_MAX: usize = 256;
 
 /// One of the settings that OWASP recommends.
-const COST: Cost = Cost {
-    memory_kib: 19_456,
-    passes: 2,
-};
+const COST: Cost = Cost { memory_kib: 19_456, passes: 2 };
 /// What a stored hash may ask for.
-const COST_MAX: Cost = Cost {
-    memory_kib: 65_536,
-    passes: 8,
-};
+const COST_MAX: Cost = Cost { memory_kib: 65_536, passes: 8 };
 /// Fewest characters that do not follow from those before them.
 const SURPRISES_MIN: usize = 8;
 /// What people type to make a password long.
@@ -108,9 +102,7 @@ impl Hasher {
         let decomposed = DecomposingNormalizerBorrowed::new_nfd().normalize(password);
         let forms = [canonical(password), password.into(), composed, decomposed];
         let mut tried = BTreeSet::new();
-        forms
-            .iter()
-            .any(|form| tried.insert(form) && self.matches_exactly(form, stored))
+        forms.iter().any(|form| tried.insert(form) && self.matches_exactly(form, stored))
     }
 
     fn matches_exactly(&mut self, password: &str, stored: &[u8]) -> bool {
@@ -174,10 +166,8 @@ fn surprises(password: &str, name: &str) -> usize {
 mod tests {
     use super::*;
 
-    const FORMS: [&str; 2] = [
-        "Gr\u{fc}\u{df}e aus dem Caf\u{e9}",
-        "Gru\u{308}\u{df}e aus dem Cafe\u{301}",
-    ];
+    const FORMS: [&str; 2] =
+        ["Gr\u{fc}\u{df}e aus dem Caf\u{e9}", "Gru\u{308}\u{df}e aus dem Cafe\u{301}"];
 
     #[test]
     fn a_password_matches_in_any_normalization_also_when_it_was_stored_as_typed() {

@@ -31,12 +31,7 @@ pub fn step_of(secret: &[u8], typed: &str, now_ms: u64) -> Option<u64> {
     let typed = without_separators(typed);
     let now = step_at(now_ms);
     let steps = now.saturating_sub(1)..=now + 1;
-    let is_typed = |step: &u64| {
-        code(secret, *step)
-            .as_bytes()
-            .ct_eq(typed.as_bytes())
-            .into()
-    };
+    let is_typed = |step: &u64| code(secret, *step).as_bytes().ct_eq(typed.as_bytes()).into();
     steps.filter(is_typed).max()
 }
 

@@ -40,9 +40,7 @@ pub(crate) async fn download(
 ) -> anyhow::Result<Downloaded> {
     let index = backup.index(storage).await??;
     let stored = storage.list(&backup.files_prefix()).await?;
-    let checked = stored
-        .iter()
-        .filter(|object| checks.contains(&subject_of(storage, object)));
+    let checked = stored.iter().filter(|object| checks.contains(&subject_of(storage, object)));
     let checked: BTreeSet<&String> = checked.map(|object| &object.key).collect();
     let progress = Progress::bytes("downloading", index.info.size_bytes);
     let mut downloaded = Downloaded::default();
@@ -81,6 +79,5 @@ async fn fetch(
     let name = format!("`{}` of {}", file.name, backup.name);
     let fetched = storage.get_to_file(&key, path).await;
     fetched.with_context(|| format!("cannot download {name}"))?;
-    file.verify(path)
-        .with_context(|| format!("{storage}/{key}, which is {name}, is damaged"))
+    file.verify(path).with_context(|| format!("{storage}/{key}, which is {name}, is damaged"))
 }

@@ -39,10 +39,7 @@ impl Scene {
         fs::rename(&self.recorded, &path)?;
         let upload = Upload {
             storage: self.storage.clone(),
-            identity: Identity {
-                cluster_id: [0; 16],
-                node_id,
-            },
+            identity: Identity { cluster_id: [0; 16], node_id },
             path: path.clone(),
             keep: 2,
             now_ms,
@@ -163,10 +160,7 @@ async fn a_remote_archive_file_outlives_the_local_copies_and_never_blocks_a_down
     index.info.missing = vec![file("kept"), file("gone")];
     index.files.extend([file("damaged"), file("deleted")]);
     let index = serde_json::to_vec(&index).unwrap();
-    storage
-        .put(&backup.index_key(), index.into())
-        .await
-        .unwrap();
+    storage.put(&backup.index_key(), index.into()).await.unwrap();
     for name in ["kept", "damaged"] {
         let key = backup.file_key(&file(name));
         storage.put(&key, "kept".into()).await.unwrap();

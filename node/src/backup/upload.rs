@@ -46,11 +46,7 @@ impl Upload {
         let stored = self.store_files(&backup, &files, &mut checks).await;
         spawn_blocking(move || checks.save()).await?;
         let stored = stored?;
-        let index = Index {
-            version: INDEX_VERSION,
-            info,
-            files,
-        };
+        let index = Index { version: INDEX_VERSION, info, files };
         let index = serde_json::to_vec_pretty(&index)?;
         self.storage.put(&backup.index_key(), index.into()).await?;
         let pruned = self.prune(&backup, &stored).await;

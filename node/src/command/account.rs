@@ -191,10 +191,7 @@ async fn confirm_payee(PayeeArgs { account, address }: &PayeeArgs) -> anyhow::Re
         payee: address.clone(),
     };
     let index = client.post(paths::CONFIRM_PAYEE, &request).await?.index;
-    println!(
-        "confirmed the commission address of {} at log index {index}",
-        account.name
-    );
+    println!("confirmed the commission address of {} at log index {index}", account.name);
     Ok(())
 }
 
@@ -207,20 +204,13 @@ async fn set_role(RoleArgs { account, role }: &RoleArgs) -> anyhow::Result<()> {
         role: Some(role.clone()),
     };
     let index = client.post(paths::SET_ROLE, &request).await?.index;
-    println!(
-        "set the role of {} to {role} at log index {index}",
-        account.name
-    );
+    println!("set the role of {} to {role} at log index {index}", account.name);
     Ok(())
 }
 
 async fn suspend(args: &AccountArgs, is_suspended: bool) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
-    let state = if is_suspended {
-        "account suspended"
-    } else {
-        "account activated"
-    };
+    let state = if is_suspended { "account suspended" } else { "account activated" };
     let request = SuspendRequest {
         author: user_name(),
         reason: reason(args.reason.as_deref(), state),
@@ -228,11 +218,7 @@ async fn suspend(args: &AccountArgs, is_suspended: bool) -> anyhow::Result<()> {
         is_suspended,
     };
     let index = client.post(paths::SUSPEND_USER, &request).await?.index;
-    let done = if is_suspended {
-        "suspended"
-    } else {
-        "activated"
-    };
+    let done = if is_suspended { "suspended" } else { "activated" };
     println!("{done} account {} at log index {index}", args.name);
     Ok(())
 }

@@ -116,13 +116,7 @@ async fn create(config_file: &Path) -> anyhow::Result<()> {
     let made = client.post(paths::BACK_UP, &()).await;
     drop(progress);
     match made {
-        Ok(BackupMade {
-            name,
-            index,
-            size_bytes,
-            missing,
-            ..
-        }) => {
+        Ok(BackupMade { name, index, size_bytes, missing, .. }) => {
             println!("{name}: log index {index}, {size_bytes} bytes");
             missing.iter().for_each(|name| report_missing(name));
         }
@@ -139,10 +133,7 @@ async fn create_stopped(config: &Config) -> anyhow::Result<()> {
     write_as_owner(directory)?;
     let identity = identity_of(directory)?;
     let store = Store::open(&options(directory, identity)).with_context(|| {
-        format!(
-            "cannot open {} (the node must be stopped)",
-            directory.display()
-        )
+        format!("cannot open {} (the node must be stopped)", directory.display())
     })?;
     let request = BackupRequest {
         directory: section.directory.clone(),
@@ -159,10 +150,7 @@ async fn create_stopped(config: &Config) -> anyhow::Result<()> {
     let made = made?;
     let name = made.name();
     let info = made.info?;
-    println!(
-        "{name}: log index {}, {} bytes",
-        info.index, info.size_bytes
-    );
+    println!("{name}: log index {}, {} bytes", info.index, info.size_bytes);
     println!("the node is stopped, so the backup may not include its latest log entries");
     info.missing.iter().for_each(|it| report_missing(&it.name));
     Ok(())
@@ -279,10 +267,7 @@ async fn restore(args: &OneBackupArgs) -> anyhow::Result<()> {
     let (info, (mismatch, violations)) =
         verify_backup_ledger(path, &mut checks, &report, |state| {
             let view = LedgerView::new(state);
-            Ok((
-                other_pool(config, &view)?,
-                Verified::read(&view)?.violations,
-            ))
+            Ok((other_pool(config, &view)?, Verified::read(&view)?.violations))
         })?;
     drop(progress);
     ensure!(
@@ -296,16 +281,10 @@ async fn restore(args: &OneBackupArgs) -> anyhow::Result<()> {
     }
     let identity = new_identity(config, &info.cluster)?;
     let directory = &config.raw.node.data_directory;
-    let founding = founding(
-        config,
-        &format!("restored from the backup at log index {}", info.index),
-    );
+    let founding =
+        founding(config, &format!("restored from the backup at log index {}", info.index));
     copy_back(config, path, &options(directory, identity), &founding)?;
-    println!(
-        "restored the ledger into {} up to log index {}",
-        directory.display(),
-        info.index
-    );
+    println!("restored the ledger into {} up to log index {}", directory.display(), info.index);
     tell_what_comes_next(config, identity);
     Ok(())
 }

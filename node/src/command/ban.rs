@@ -104,10 +104,9 @@ async fn list(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
 async fn all_bans(client: &AdminClient) -> anyhow::Result<At<Bans>> {
     let mut answer = client.get(paths::BANS).await?;
     let mut bans = std::mem::take(&mut answer.value.bans);
-    while let (Some(miner), Some(worker)) = (
-        &answer.value.next_after_miner,
-        &answer.value.next_after_worker,
-    ) {
+    while let (Some(miner), Some(worker)) =
+        (&answer.value.next_after_miner, &answer.value.next_after_worker)
+    {
         let question = paths::BANS.with("after_miner", miner);
         answer = client.get(question.with("after_worker", worker)).await?;
         bans.append(&mut answer.value.bans);
@@ -232,10 +231,7 @@ fn lifts_of_miner(all: &Bans, args: &LiftArgs, blank: &LiftRequest) -> Vec<Lift>
 fn spelling(all: &Bans, typed: &str) -> String {
     let workers = all.bans.iter().map(|ban| ban.miner.as_str());
     let broad = all.broad.iter().filter_map(|ban| ban.miner.as_deref());
-    let local = all
-        .of_this_node
-        .iter()
-        .filter_map(|ban| ban.miner.as_deref());
+    let local = all.of_this_node.iter().filter_map(|ban| ban.miner.as_deref());
     let mut banned = workers.chain(broad).chain(local);
     let found = banned.find(|miner| miner.eq_ignore_ascii_case(typed));
     found.unwrap_or(typed).to_owned()
@@ -248,15 +244,10 @@ fn ip_of(text: &str) -> Option<IpAddr> {
 
 /// Names of the banned workers of a miner.
 fn banned_workers(all: &Bans, miner: &str) -> Vec<String> {
-    let everywhere = all
-        .bans
-        .iter()
-        .map(|ban| (Some(&ban.miner), Some(&ban.worker)));
+    let everywhere = all.bans.iter().map(|ban| (Some(&ban.miner), Some(&ban.worker)));
     let here = all.of_this_node.iter();
     let here = here.map(|ban| (ban.miner.as_ref(), ban.worker.as_ref()));
-    let own = everywhere
-        .chain(here)
-        .filter(|(of, _)| of.is_some_and(|of| of == miner));
+    let own = everywhere.chain(here).filter(|(of, _)| of.is_some_and(|of| of == miner));
     own.filter_map(|(_, worker)| worker.cloned()).collect()
 }
 
@@ -265,11 +256,7 @@ fn ban_listing(answer: &Bans, now_ms: u64) -> String {
     let (bans, of_node) = (&answer.bans, &answer.of_this_node);
     let mut text = String::new();
     // Writing to a string cannot fail.
-    let _ = writeln!(
-        text,
-        "{} banned on all nodes",
-        counted(bans.len(), "worker")
-    );
+    let _ = writeln!(text, "{} banned on all nodes", counted(bans.len(), "worker"));
     for ban in bans {
         let _ = writeln!(
             text,
@@ -294,11 +281,7 @@ fn ban_listing(answer: &Bans, now_ms: u64) -> String {
         );
     }
     let node = answer.source.node_id;
-    let _ = writeln!(
-        text,
-        "{} on node {node} only",
-        counted(of_node.len(), "ban")
-    );
+    let _ = writeln!(text, "{} on node {node} only", counted(of_node.len(), "ban"));
     for ban in of_node {
         let name = |name: &Option<String>| harmless(name.as_deref().unwrap_or("?"));
         let who = match ban.ip {

@@ -145,9 +145,7 @@ impl AcknowledgeArgs {
 async fn acknowledge(args: &AcknowledgeArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
-    client
-        .post(paths::ACKNOWLEDGE_BLOCK, &args.request())
-        .await?;
+    client.post(paths::ACKNOWLEDGE_BLOCK, &args.request()).await?;
     println!("acknowledged block {}; no funds were credited", args.hash);
     Ok(())
 }
@@ -156,10 +154,7 @@ async fn discard(args: &AcknowledgeArgs, option: &CoinOption) -> anyhow::Result<
     let client = AdminClient::of(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
     client.post(paths::DISCARD_BLOCK, &args.request()).await?;
-    println!(
-        "marked block {} as orphaned; no miner is credited for it",
-        args.hash
-    );
+    println!("marked block {} as orphaned; no miner is credited for it", args.hash);
     Ok(())
 }
 
@@ -274,10 +269,7 @@ fn block_simulation(answer: &BlockProof, coin: &PoolCoin) -> String {
     }
     if answer.parts.next_after.is_some() {
         let path = coin.path("/api/v1/window/shares");
-        let _ = writeln!(
-            lines,
-            "more miners are not shown; {path} lists all that are not hidden"
-        );
+        let _ = writeln!(lines, "more miners are not shown; {path} lists all that are not hidden");
     }
     lines
 }

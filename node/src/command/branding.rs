@@ -69,13 +69,7 @@ pub(crate) struct SetArgs {
     #[arg(long, value_name = "FILE", group = "change")]
     terms: Option<PathBuf>,
     /// Restore the default of a field; repeatable
-    #[arg(
-        long,
-        value_name = "FIELD",
-        value_enum,
-        value_delimiter = ',',
-        group = "change"
-    )]
+    #[arg(long, value_name = "FIELD", value_enum, value_delimiter = ',', group = "change")]
     clear: Vec<Field>,
     /// Reason for the change: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
@@ -120,10 +114,7 @@ pub(super) async fn execute(
 
 fn request_of(args: &SetArgs) -> anyhow::Result<BrandingRequest> {
     let logo = args.logo.as_deref().map(|file| read(file, LOGO_BYTES_MAX));
-    let terms = args
-        .terms
-        .as_deref()
-        .map(|file| read(file, TERMS_BYTES_MAX));
+    let terms = args.terms.as_deref().map(|file| read(file, TERMS_BYTES_MAX));
     let terms = terms.transpose()?.map(String::from_utf8).transpose();
     let terms = terms.context("invalid --terms: expected a UTF-8 text file")?;
     let logo = logo.transpose()?.map(|image| encode_logo(&image));
@@ -158,20 +149,13 @@ fn read(file: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
         .and_then(|open| open.take(bytes_max as u64 + 1).read_to_end(&mut bytes))
         .with_context(|| format!("cannot read {name}"))?;
     ensure!(!bytes.is_empty(), "{name} is empty");
-    ensure!(
-        bytes.len() <= bytes_max,
-        "{name} is larger than {} KiB",
-        bytes_max / 1024
-    );
+    ensure!(bytes.len() <= bytes_max, "{name} is larger than {} KiB", bytes_max / 1024);
     Ok(bytes)
 }
 
 fn parse_link(typed: &str) -> Result<BrandLink, String> {
     let (label, url) = typed.split_once('=').ok_or("expected LABEL=URL")?;
-    Ok(BrandLink {
-        label: label.to_owned(),
-        url: url.to_owned(),
-    })
+    Ok(BrandLink { label: label.to_owned(), url: url.to_owned() })
 }
 
 fn listing(branding: &BrandingSettings) -> String {

@@ -116,10 +116,7 @@ fn check(file: &Path) -> anyhow::Result<()> {
     }
     for coin in config.coins().iter().skip(1) {
         let (name, pool) = (&coin.kind.coin().name, &coin.sections.pool);
-        println!(
-            "it also mines {name} on {}, paying to {}",
-            pool.network, pool.address
-        );
+        println!("it also mines {name} on {}, paying to {}", pool.network, pool.address);
     }
     for doubt in config.doubts() {
         println!("warning: {doubt}");
@@ -132,11 +129,7 @@ fn check(file: &Path) -> anyhow::Result<()> {
 }
 
 fn init(arguments: &InitArgs) -> anyhow::Result<()> {
-    match (
-        arguments.kind,
-        &arguments.cluster_address,
-        &arguments.wallet,
-    ) {
+    match (arguments.kind, &arguments.cluster_address, &arguments.wallet) {
         (NodeKind::Single, Some(_), _) => {
             bail!("cannot use --cluster-address with `single`: use `member` for a cluster node")
         }
@@ -157,10 +150,7 @@ fn init(arguments: &InitArgs) -> anyhow::Result<()> {
         membership: arguments
             .cluster_address
             .as_ref()
-            .map(|address| Membership {
-                address: address.clone(),
-                peers: arguments.peer.clone(),
-            }),
+            .map(|address| Membership { address: address.clone(), peers: arguments.peer.clone() }),
         wallet: arguments.wallet.as_ref().map(|url| NewWallet {
             url: url.clone(),
             username: arguments.wallet_user.clone(),

@@ -213,11 +213,7 @@ async fn switch_wallet(args: &WalletArgs, is_on: bool) -> anyhow::Result<()> {
         .build()?
         .post(format!("{}/control/wallet", network.control))
         .json(&serde_json::json!({"wallet": args.node - 1, "on": is_on}));
-    request
-        .send()
-        .await
-        .with_context(no_demo)?
-        .error_for_status()?;
+    request.send().await.with_context(no_demo)?.error_for_status()?;
     let state = if is_on { "running" } else { "stopped" };
     println!("the wallet of node {} is {state}", args.node);
     Ok(())
@@ -252,10 +248,7 @@ async fn show(args: &DemoRunArgs, pool: &mut DemoPool, access: Access) -> anyhow
             return Ok(());
         }
         drawn?;
-        if args
-            .until_payouts
-            .is_some_and(|wanted| story.has_payouts(wanted, coins))
-        {
+        if args.until_payouts.is_some_and(|wanted| story.has_payouts(wanted, coins)) {
             return Ok(());
         }
     }

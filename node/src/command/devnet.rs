@@ -87,9 +87,8 @@ pub(crate) struct DevnetArgs {
 
 pub(super) async fn execute(args: &DevnetArgs) -> anyhow::Result<ExitCode> {
     crate::system::log_to_stderr("info");
-    let devnet = Devnet::start(configuration(args)?)
-        .await
-        .context("cannot start the simulated network")?;
+    let devnet =
+        Devnet::start(configuration(args)?).await.context("cannot start the simulated network")?;
     devnet.control().set_traffic(0, args.traffic_bytes);
     let addresses = DevnetAddresses::of(&devnet);
     for (daemon, wallet) in addresses.daemons.iter().zip(&addresses.wallets) {
@@ -104,10 +103,7 @@ pub(super) async fn execute(args: &DevnetArgs) -> anyhow::Result<ExitCode> {
     }
     let reason = stop::requested(args.exit_on_stdin_close).await?;
     tracing::info!(reason, "stopping");
-    devnet
-        .shutdown()
-        .await
-        .context("cannot save the network state")?;
+    devnet.shutdown().await.context("cannot save the network state")?;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -77,32 +77,18 @@ fn run_bench(args: &BenchArgs) -> anyhow::Result<()> {
     }
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     let threads = args.threads.map_or(cores.min(THREADS_MAX), usize::from);
-    let launcher = Launcher {
-        socket: None,
-        ..launcher()
-    };
+    let launcher = Launcher { socket: None, ..launcher() };
     let is_fast = args.mode == BenchMode::Fast;
-    let result = bench::measure(
-        launcher,
-        is_fast,
-        threads,
-        Duration::from_secs(args.seconds),
-    )?;
+    let result = bench::measure(launcher, is_fast, threads, Duration::from_secs(args.seconds))?;
     let status = &result.status;
     let yes_or_no = |is_true| if is_true { "yes" } else { "no" };
-    println!(
-        "mode:            {}",
-        if status.is_fast { "fast" } else { "light" }
-    );
+    println!("mode:            {}", if status.is_fast { "fast" } else { "light" });
     println!("threads:         {threads}");
     println!("JIT compiler:    {}", yes_or_no(status.is_jit));
     println!("huge pages:      {}", yes_or_no(status.has_huge_pages));
     println!("bare library:    {:.1} H/s per thread", result.bare_rate);
     println!("hasher process:  {:.1} H/s per thread", result.process_rate);
-    println!(
-        "ratio:           {:.1} %",
-        100.0 * result.process_rate / result.bare_rate
-    );
+    println!("ratio:           {:.1} %", 100.0 * result.process_rate / result.bare_rate);
     println!("resident memory: {} MiB", status.resident_bytes >> 20);
     Ok(())
 }

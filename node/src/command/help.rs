@@ -58,11 +58,7 @@ fn help(words: &[String], manual: &[ManualPage]) -> Option<String> {
     let mut command = Cli::command();
     command.build();
     if words.is_empty() {
-        return Some(format!(
-            "{}\n{}",
-            command.render_long_help(),
-            topics(manual)
-        ));
+        return Some(format!("{}\n{}", command.render_long_help(), topics(manual)));
     }
     if let Some(found) = find(&mut command, words) {
         return Some(found.render_long_help().to_string());
@@ -76,19 +72,12 @@ fn help(words: &[String], manual: &[ManualPage]) -> Option<String> {
 
 /// The list of pages.
 fn topics(manual: &[ManualPage]) -> String {
-    let lines = manual
-        .iter()
-        .map(|page| format!("  {:<20} {}\n", page.topic, page.summary));
-    format!(
-        "Pages (`raftpool help PAGE`):\n{}",
-        lines.collect::<String>()
-    )
+    let lines = manual.iter().map(|page| format!("  {:<20} {}\n", page.topic, page.summary));
+    format!("Pages (`raftpool help PAGE`):\n{}", lines.collect::<String>())
 }
 
 fn find<'c>(command: &'c mut Command, words: &[String]) -> Option<&'c mut Command> {
-    words
-        .iter()
-        .try_fold(command, |command, word| command.find_subcommand_mut(word))
+    words.iter().try_fold(command, |command, word| command.find_subcommand_mut(word))
 }
 
 #[cfg(test)]
@@ -112,31 +101,19 @@ mod tests {
         });
         let help = |words: &[String]| help(words, &manual);
         let of_command = help(&words("cluster add")).unwrap();
-        assert!(
-            of_command.contains("Usage: raftpool cluster add"),
-            "{of_command}"
-        );
+        assert!(of_command.contains("Usage: raftpool cluster add"), "{of_command}");
         let page = |name| help(&words(name)).unwrap();
         assert_eq!(page("mining"), "mining");
         assert_eq!(page("notices"), page("notifications"));
         assert_eq!(page("notice test"), page("notification test"));
-        assert!(
-            help(&[])
-                .unwrap()
-                .contains("notifications        a summary")
-        );
+        assert!(help(&[]).unwrap().contains("notifications        a summary"));
         assert_eq!(help(&words("nonsense")), None);
         assert_eq!(help(&words("mining twice")), None);
     }
 
     #[test]
     fn help_may_stand_behind_a_command_that_has_others() {
-        let typed = |text| {
-            words(text)
-                .into_iter()
-                .map(OsString::from)
-                .collect::<Vec<_>>()
-        };
+        let typed = |text| words(text).into_iter().map(OsString::from).collect::<Vec<_>>();
         for (line, meant) in [
             ("raftpool cluster help add", "raftpool help cluster add"),
             ("raftpool cluster ca help", "raftpool help cluster ca"),
@@ -177,9 +154,8 @@ mod tests {
             let text = text.replace("\\\n", " ");
             let lines = text.strip_prefix("Examples:\n").unwrap().lines();
             let lines = lines.map(str::trim);
-            let lines: Vec<_> = lines
-                .filter(|line| !line.is_empty() && !line.starts_with('#'))
-                .collect();
+            let lines: Vec<_> =
+                lines.filter(|line| !line.is_empty() && !line.starts_with('#')).collect();
             assert!(lines.iter().any(|line| line.starts_with(name)), "{name}");
             for line in lines {
                 let parsed = Cli::try_parse_from(arguments(line));

@@ -84,9 +84,7 @@ enum Decision {
 pub(super) async fn execute(args: &ImportArgs, option: &CoinOption) -> anyhow::Result<ExitCode> {
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let client = AdminClient::new(&config, &args.config)?;
-    let client = client
-        .select(option, Access::financial_if(!args.dry_run))
-        .await?;
+    let client = client.select(option, Access::financial_if(!args.dry_run)).await?;
     let coin = client.coin();
     let target = Target::new(config.coin(Some(&coin.name))?)?;
     let balances = read(args, coin, &target)
@@ -95,21 +93,15 @@ pub(super) async fn execute(args: &ImportArgs, option: &CoinOption) -> anyhow::R
     let mut plan = Plan::new(args.undo, coin.clone());
     for batch in balances.chunks(IMPORTED_MAX) {
         let miners = batch.iter().map(|it| it.address.clone());
-        let lookup = ImportLookup {
-            miners: miners.collect(),
-        };
-        plan.add(
-            batch,
-            &post(&client, || paths::IMPORT_LOOKUP, &lookup).await?,
-        );
+        let lookup = ImportLookup { miners: miners.collect() };
+        plan.add(batch, &post(&client, || paths::IMPORT_LOOKUP, &lookup).await?);
     }
     if !args.undo && !args.force && !plan.new.is_empty() {
         let wallet = client.get_slowly(paths::IMPORT_WALLET).await?;
         plan.compare_with_wallet(&wallet, args.already_paid);
     }
     print!("{}", plan.preview());
-    plan.check(args.already_paid)
-        .context("nothing was imported")?;
+    plan.check(args.already_paid).context("nothing was imported")?;
     match &args.reason {
         Some(reason) if !args.dry_run => apply(&client, args, reason, &plan).await?,
         _ => println!("Dry run: nothing has changed."),
@@ -129,11 +121,7 @@ fn read(args: &ImportArgs, coin: &PoolCoin, target: &Target) -> anyhow::Result<V
         let is_address = |text: &str| target.canonical(text).is_ok();
         return spreadsheet::read(&bytes, coin.currency, &is_address);
     }
-    ensure!(
-        coin.is_default,
-        "xelis-pool's database has no balances in {}",
-        coin.name
-    );
+    ensure!(coin.is_default, "xelis-pool's database has no balances in {}", coin.name);
     let database = xelis_pool::read(file)?;
     let (blocks, pending_atomic) = (database.pending_blocks, database.pending_atomic());
     if pending_atomic > 0 && !args.undo && args.pending.is_none() {

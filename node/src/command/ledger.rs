@@ -111,16 +111,10 @@ fn read_stopped<T>(
 ) -> anyhow::Result<T> {
     let directory = &config.raw.node.data_directory;
     let books = StillBooks::open(directory).with_context(|| {
-        format!(
-            "cannot open {} (the node must be stopped)",
-            directory.display()
-        )
+        format!("cannot open {} (the node must be stopped)", directory.display())
     })?;
     let Some(books) = books else {
-        bail!(
-            "{} contains no data; check node.data_directory",
-            directory.display()
-        );
+        bail!("{} contains no data; check node.data_directory", directory.display());
     };
     let archive = ArchiveDirectory::new(config.archive_directory());
     Ok(books.read(|state| query(&LedgerView::new(&ArchivedState::new(state, &archive))))?)

@@ -56,12 +56,7 @@ pub(crate) struct LoadgenArgs {
     #[arg(long)]
     tls: bool,
     /// PEM file with the certificates to trust
-    #[arg(
-        long,
-        value_name = "FILE",
-        requires = "tls",
-        conflicts_with = "tls_insecure"
-    )]
+    #[arg(long, value_name = "FILE", requires = "tls", conflicts_with = "tls_insecure")]
     tls_ca: Option<PathBuf>,
     /// Accept any certificate, as many miners do
     #[arg(long, requires = "tls")]
@@ -255,9 +250,7 @@ async fn configuration(args: &LoadgenArgs) -> anyhow::Result<LoadConfig> {
 async fn resolve(pool: &PoolAddress) -> anyhow::Result<SocketAddr> {
     let found = tokio::net::lookup_host((pool.host(), pool.port())).await;
     let mut found = found.with_context(|| format!("cannot resolve {pool}"))?;
-    found
-        .next()
-        .with_context(|| format!("cannot resolve {pool}: no address found"))
+    found.next().with_context(|| format!("cannot resolve {pool}: no address found"))
 }
 
 fn trust(args: &LoadgenArgs) -> anyhow::Result<Trust> {

@@ -72,10 +72,7 @@ async fn drain(args: &DrainArgs) -> anyhow::Result<()> {
     let over_ms = args.over.map(|over| over.as_millis());
     let request = DrainRequest {
         author: user_name(),
-        over_ms: over_ms
-            .map(u64::try_from)
-            .transpose()
-            .context("invalid --over")?,
+        over_ms: over_ms.map(u64::try_from).transpose().context("invalid --over")?,
         is_forced: args.force,
     };
     let mut told = String::new();
@@ -89,10 +86,7 @@ async fn drain(args: &DrainArgs) -> anyhow::Result<()> {
         match &status.drain_phase {
             Some(phase) if *phase == DrainPhase::Drained => return Ok(()),
             Some(_) => {}
-            None => bail!(
-                "the drain was cancelled: node {} was undrained",
-                status.node_id
-            ),
+            None => bail!("the drain was cancelled: node {} was undrained", status.node_id),
         }
         tokio::time::sleep(LOOK_INTERVAL).await;
         status = client.get(paths::NODE).await?;
@@ -101,9 +95,7 @@ async fn drain(args: &DrainArgs) -> anyhow::Result<()> {
 
 async fn undrain(args: &NodeArgs) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
-    let request = UndrainRequest {
-        author: user_name(),
-    };
+    let request = UndrainRequest { author: user_name() };
     let status = client.post(paths::UNDRAIN, &request).await?;
     println!("{}", describe(&status));
     Ok(())
@@ -121,11 +113,7 @@ async fn status(args: &LookArgs) -> anyhow::Result<()> {
 
 fn describe(status: &DrainStatus) -> String {
     let id = status.node_id;
-    let leads = if status.is_leader {
-        "; it is the leader"
-    } else {
-        ""
-    };
+    let leads = if status.is_leader { "; it is the leader" } else { "" };
     let miners = counted(status.connections, "miner connection");
     match &status.drain_phase {
         None if status.serving => format!("node {id} is serving {miners}{leads}"),

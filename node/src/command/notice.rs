@@ -61,22 +61,11 @@ pub(super) async fn execute(NoticeCommand::Test(args): &NoticeCommand) -> anyhow
     let contact = Contact {
         way,
         to: ways.check(way, &args.to).context("invalid --to")?,
-        secret: secret
-            .map(|file| read_secret("--secret-file", file))
-            .transpose()?,
+        secret: secret.map(|file| read_secret("--secret-file", file)).transpose()?,
     };
-    let text = format!(
-        "This is a test notification from node {} of the pool.",
-        config.node.id
-    );
+    let text = format!("This is a test notification from node {} of the pool.", config.node.id);
     let link = config.site_url();
-    let message = Message::new(
-        rand::random(),
-        "test",
-        "Test notification",
-        &text,
-        link.as_deref(),
-    );
+    let message = Message::new(rand::random(), "test", "Test notification", &text, link.as_deref());
     let sent = ways.send(&contact, &message).await;
     sent.map_err(|failure| anyhow!("cannot send by {name}: {}", plain(&failure.to_string())))?;
     println!("sent by {name}: the server accepted the message; check that it arrives");

@@ -43,14 +43,9 @@ pub(super) fn execute(command: &PowCommand) -> anyhow::Result<ExitCode> {
 fn print_hash(algorithm: Algorithm, text: &str) -> anyhow::Result<()> {
     let bytes = hex::decode(text.trim()).context("invalid work: expected hexadecimal digits")?;
     let Ok(work) = <[u8; WORK_SIZE]>::try_from(bytes.as_slice()) else {
-        bail!(
-            "invalid work: expected {WORK_SIZE} bytes, got {}",
-            bytes.len()
-        );
+        bail!("invalid work: expected {WORK_SIZE} bytes, got {}", bytes.len());
     };
-    let hash = Hasher::new()
-        .hash(algorithm, &work)
-        .context("cannot hash the work")?;
+    let hash = Hasher::new().hash(algorithm, &work).context("cannot hash the work")?;
     println!("{}", hex::encode(hash));
     Ok(())
 }
@@ -63,10 +58,7 @@ fn bench(algorithm: Option<AlgorithmName>, seconds: u64) {
     };
     for algorithm in algorithms {
         for threads in [1, cores] {
-            println!(
-                "{}",
-                measure(algorithm, threads, Duration::from_secs(seconds))
-            );
+            println!("{}", measure(algorithm, threads, Duration::from_secs(seconds)));
         }
     }
 }

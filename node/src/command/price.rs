@@ -113,11 +113,7 @@ async fn set(args: &SetArgs, option: &CoinOption) -> anyhow::Result<()> {
 }
 
 async fn send(client: &AdminClient, reason: String, change: PriceChange) -> anyhow::Result<()> {
-    let request = PriceRequest {
-        author: user_name(),
-        reason,
-        change,
-    };
+    let request = PriceRequest { author: user_name(), reason, change };
     client.post(paths::CHANGE_PRICE, &request).await.map(drop)
 }
 

@@ -40,10 +40,8 @@ pub(crate) struct RunArgs {
 
 pub(super) fn execute(args: &RunArgs, interfere: Interfere) -> anyhow::Result<ExitCode> {
     let config = Config::load(&args.config, environment()?)?;
-    log_as_configured(&config.raw.log).map_err(|problem| ConfigError::Value {
-        key: "log.filter".into(),
-        problem,
-    })?;
+    log_as_configured(&config.raw.log)
+        .map_err(|problem| ConfigError::Value { key: "log.filter".into(), problem })?;
     for doubt in config.doubts() {
         tracing::warn!(doubt, "possible configuration mistake");
     }

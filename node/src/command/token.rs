@@ -135,10 +135,7 @@ async fn make(args: &MakeTokenArgs, option: &CoinOption) -> anyhow::Result<()> {
         println!("{:#}", json!(made));
         return Ok(());
     }
-    eprintln!(
-        "created token {} for {}; it cannot be shown again:",
-        made.id, made.address
-    );
+    eprintln!("created token {} for {}; it cannot be shown again:", made.id, made.address);
     println!("{}", made.token);
     Ok(())
 }

@@ -128,10 +128,8 @@ impl RawConfig {
             "requires an [accounts] section, because operators log in with their accounts".into(),
         )?;
         let checked = panel.to_config().check(self.api.tls.is_some());
-        checked.map_err(|error| ConfigError::Value {
-            key: "panel".into(),
-            problem: error.to_string(),
-        })
+        checked
+            .map_err(|error| ConfigError::Value { key: "panel".into(), problem: error.to_string() })
     }
 
     /// What works as it is written, and leaves people without something that it seems to give them.

@@ -80,10 +80,7 @@ impl AcmeSection {
                 Proof::Dns => name.strip_prefix("*.").unwrap_or(name),
             };
             let is_label = |label: &str| {
-                !label.is_empty()
-                    && label
-                        .bytes()
-                        .all(|c| c.is_ascii_alphanumeric() || c == b'-')
+                !label.is_empty() && label.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'-')
             };
             let is_name = bare.len() <= NAME_BYTES_MAX && bare.contains('.');
             require(

@@ -164,9 +164,7 @@ impl ApiSection {
             tls.check(zone)?;
         }
         for origin in &self.cors_origins {
-            let host = origin
-                .strip_prefix("https://")
-                .or_else(|| origin.strip_prefix("http://"));
+            let host = origin.strip_prefix("https://").or_else(|| origin.strip_prefix("http://"));
             let is_origin = host.is_some_and(|host| {
                 let is_plain = |byte: u8| byte.is_ascii_graphic() && byte != b'/';
                 !host.is_empty() && host.bytes().all(is_plain)

@@ -79,10 +79,7 @@ impl ClusterSection {
 
     /// When a lost leader is noticed.
     pub fn timing(&self) -> Timing {
-        Timing {
-            heartbeat_ms: self.heartbeat_ms,
-            election_timeout_ms: self.election_timeout_ms,
-        }
+        Timing { heartbeat_ms: self.heartbeat_ms, election_timeout_ms: self.election_timeout_ms }
     }
 
     pub(super) fn check(&self) -> Result<(), ConfigError> {
@@ -94,11 +91,7 @@ impl ClusterSection {
         for peer in &self.peers {
             is_address("cluster.peers", peer)?;
         }
-        require(
-            self.heartbeat_ms >= 10,
-            "cluster.heartbeat_ms",
-            "must be at least 10".into(),
-        )?;
+        require(self.heartbeat_ms >= 10, "cluster.heartbeat_ms", "must be at least 10".into())?;
         require(
             self.election_timeout_ms >= 2 * self.heartbeat_ms,
             "cluster.election_timeout_ms",

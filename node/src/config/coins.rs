@@ -150,11 +150,7 @@ impl RawConfig {
 
 impl CoinConfig {
     fn new(kind: &'static dyn CoinKind, sections: CoinSections) -> Self {
-        Self {
-            kind,
-            sections,
-            wallet_password: None,
-        }
+        Self { kind, sections, wallet_password: None }
     }
 
     /// The configuration of a node without the coin's section: the coin's defaults, the ledger's network
@@ -264,11 +260,9 @@ pub(super) fn kind_of_section(name: &str) -> Result<&'static dyn CoinKind, Strin
 pub(super) fn in_section(kind: &dyn CoinKind, error: ConfigError) -> ConfigError {
     match error {
         ConfigError::Value { key, problem } => ConfigError::value(&full_key(kind, &key), problem),
-        ConfigError::Secret { key, path, source } => ConfigError::Secret {
-            key: full_key(kind, &key),
-            path,
-            source,
-        },
+        ConfigError::Secret { key, path, source } => {
+            ConfigError::Secret { key: full_key(kind, &key), path, source }
+        }
         other => other,
     }
 }

@@ -22,10 +22,7 @@ const TEXT_BYTES_MAX: usize = 255;
 pub struct DnsSection {
     /// Address to listen on, for both UDP and TCP. Either 0.0.0.0 or \[::\] binds all IPv4 and IPv6
     /// addresses of the host. Each response is sent from the address that received the query.
-    #[serde(
-        default = "DnsSection::default_listen",
-        deserialize_with = "forms::address"
-    )]
+    #[serde(default = "DnsSection::default_listen", deserialize_with = "forms::address")]
     #[schemars(with = "String")]
     pub listen: SocketAddr,
     /// The pool's domain name, for which this node is authoritative. Must be the same on every
@@ -92,9 +89,7 @@ impl DnsSection {
             format!("must be between 1 and {TTL_S_MAX}"),
         )?;
         for id in self.nodes.keys() {
-            let is_id = id
-                .parse()
-                .is_ok_and(|number: u64| number.to_string() == *id);
+            let is_id = id.parse().is_ok_and(|number: u64| number.to_string() == *id);
             let problem = format!("invalid node ID `{id}`: expected a number such as 1");
             require(is_id, "dns.nodes", problem)?;
         }

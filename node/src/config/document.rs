@@ -143,14 +143,9 @@ fn in_file(text: &str, error: &Error) -> Mistake {
         None => reason,
     };
     // The parser may notice only behind it.
-    let before = text
-        .get(..span.start)
-        .and_then(|text| text.char_indices().next_back());
+    let before = text.get(..span.start).and_then(|text| text.char_indices().next_back());
     let places = [Some(span.start), before.map(|(place, _)| place)];
-    let mut strangers = places
-        .into_iter()
-        .flatten()
-        .map(|place| (place, stranger_at(text, place)));
+    let mut strangers = places.into_iter().flatten().map(|place| (place, stranger_at(text, place)));
     let found = strangers.find_map(|(place, stranger)| Some((place, stranger?)));
     let (place, reason) = match found {
         Some((place, stranger)) => (place, format!("{stranger}; {reason}")),
@@ -190,9 +185,9 @@ fn stranger_at(text: &str, byte: usize) -> Option<String> {
     let character = text.get(byte..)?.chars().next()?;
     let code = u32::from(character);
     match character {
-        '“' | '”' | '„' | '«' | '»' | '‘' | '’' | '‚' => Some(format!(
-            "`{character}` is a typographic quotation mark; use a straight one (\")"
-        )),
+        '“' | '”' | '„' | '«' | '»' | '‘' | '’' | '‚' => {
+            Some(format!("`{character}` is a typographic quotation mark; use a straight one (\")"))
+        }
         '\r' | '\n' | '\t' => None,
         _ if is_hidden(character) => Some(format!("unexpected invisible character (U+{code:04X})")),
         _ if character.is_whitespace() && !character.is_ascii() => {

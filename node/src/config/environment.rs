@@ -44,11 +44,7 @@ pub(super) fn overrides(environment: impl IntoIterator<Item = (String, String)>)
         .into_iter()
         .filter_map(|(variable, value)| {
             let path = variable.strip_prefix(PREFIX)?.to_lowercase();
-            Some(Override {
-                names: aliases::current_path(path.split("__")),
-                variable,
-                value,
-            })
+            Some(Override { names: aliases::current_path(path.split("__")), variable, value })
         })
         .collect();
     overrides.sort_by(|a, b| (&a.names, &a.variable).cmp(&(&b.names, &b.variable)));
@@ -98,9 +94,6 @@ impl Override {
 
     /// What is wrong with it.
     pub(super) fn mistake(&self, message: String) -> Mistake {
-        Mistake::InVariable {
-            variable: self.variable.clone(),
-            message,
-        }
+        Mistake::InVariable { variable: self.variable.clone(), message }
     }
 }

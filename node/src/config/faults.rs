@@ -120,10 +120,7 @@ mod tests {
         assert_eq!(found(None, before), "");
         assert!(found(good, after).contains("a.crt has expired"));
         let wrong_name = found(Some("https://other.example"), before);
-        assert!(
-            wrong_name.contains("is not valid for other.example"),
-            "{wrong_name}"
-        );
+        assert!(wrong_name.contains("is not valid for other.example"), "{wrong_name}");
         assert!(
             found(Some("https://[2001:db8::1]:1"), before).contains("not valid for 2001:db8::1")
         );

@@ -63,11 +63,7 @@ impl<'de, T> Visitor<'de> for List<T> {
     type Value = Vec<T>;
 
     fn expecting(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
-        write!(
-            formatter,
-            "an array in which each element is {}",
-            self.of.wanted
-        )
+        write!(formatter, "an array in which each element is {}", self.of.wanted)
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<Vec<T>, E> {
@@ -87,15 +83,11 @@ impl<'de, T> Visitor<'de> for List<T> {
     }
 }
 
-const ADDRESS: Text<SocketAddr> = Text {
-    wanted: "a listen address such as \"127.0.0.1:8000\"",
-    read: listen_address,
-};
+const ADDRESS: Text<SocketAddr> =
+    Text { wanted: "a listen address such as \"127.0.0.1:8000\"", read: listen_address };
 
-const URL: Text<String> = Text {
-    wanted: "a URL such as \"http://127.0.0.1:8080\"",
-    read: |text| Ok(with_scheme(text)),
-};
+const URL: Text<String> =
+    Text { wanted: "a URL such as \"http://127.0.0.1:8080\"", read: |text| Ok(with_scheme(text)) };
 
 const IP: Text<IpAddr> = Text {
     wanted: "an IP address",
@@ -119,15 +111,10 @@ const NETWORK: Text<IpNet> = Text {
     },
 };
 
-const WORDS: Text<String> = Text {
-    wanted: "a string",
-    read: |text| Ok(text.to_owned()),
-};
+const WORDS: Text<String> = Text { wanted: "a string", read: |text| Ok(text.to_owned()) };
 
-const HOST: Text<String> = Text {
-    wanted: "a host name or an IP address",
-    read: |text| Ok(host_of(text).to_owned()),
-};
+const HOST: Text<String> =
+    Text { wanted: "a host name or an IP address", read: |text| Ok(host_of(text).to_owned()) };
 
 /// An address to listen on.
 pub(super) fn address<'de, D: Deserializer<'de>>(value: D) -> Result<SocketAddr, D::Error> {
@@ -175,10 +162,7 @@ pub(super) fn ips_by_name<'de, D: Deserializer<'de>>(
 pub(super) fn texts_by_name<'de, D: Deserializer<'de>>(
     value: D,
 ) -> Result<BTreeMap<String, Vec<String>>, D::Error> {
-    lists_by_name(value, || List {
-        of: WORDS,
-        has_commas: false,
-    })
+    lists_by_name(value, || List { of: WORDS, has_commas: false })
 }
 
 fn lists_by_name<'de, T, D: Deserializer<'de>>(

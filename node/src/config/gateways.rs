@@ -83,12 +83,8 @@ impl GatewaysSection {
 
     pub(super) fn secret_files_mut(&mut self) -> Vec<(&'static str, &mut PathBuf)> {
         let files = [
-            self.paypal
-                .as_mut()
-                .map(|it| (PAYPAL_SECRET, &mut it.secret_file)),
-            self.stripe
-                .as_mut()
-                .map(|it| (STRIPE_SECRET, &mut it.secret_file)),
+            self.paypal.as_mut().map(|it| (PAYPAL_SECRET, &mut it.secret_file)),
+            self.stripe.as_mut().map(|it| (STRIPE_SECRET, &mut it.secret_file)),
         ];
         files.into_iter().flatten().collect()
     }
@@ -144,12 +140,7 @@ impl RawConfig {
         };
         let transport = transport(section.url.as_deref().unwrap_or(official))?;
         let client_id = trimmed(&section.client_id);
-        Ok(Some(PayPal::new(
-            transport,
-            client_id,
-            &secret,
-            Arc::new(SystemClock),
-        )))
+        Ok(Some(PayPal::new(transport, client_id, &secret, Arc::new(SystemClock))))
     }
 
     fn gateway_secret(&self, key: &'static str, file: &Path) -> Result<String, ConfigError> {

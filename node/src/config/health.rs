@@ -24,9 +24,7 @@ pub struct HealthSection {
 
 impl Default for HealthSection {
     fn default() -> Self {
-        Self {
-            listen: Some(SocketAddr::from(([127, 0, 0, 1], 8001))),
-        }
+        Self { listen: Some(SocketAddr::from(([127, 0, 0, 1], 8001))) }
     }
 }
 

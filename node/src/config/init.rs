@@ -95,9 +95,7 @@ struct Example {
 
 impl Example {
     fn new() -> Self {
-        Self {
-            lines: example().lines().map(str::to_owned).collect(),
-        }
+        Self { lines: example().lines().map(str::to_owned).collect() }
     }
 
     /// Gives a key a value, in its place, also where it or its section was commented out.
@@ -157,10 +155,7 @@ mod tests {
             pool_address: "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz".into(),
             id: 2,
             data_directory: "/var/lib/raftpool".into(),
-            daemons: vec![
-                "http://127.0.0.1:8080".into(),
-                "http://10.0.0.9:8080".into(),
-            ],
+            daemons: vec!["http://127.0.0.1:8080".into(), "http://10.0.0.9:8080".into()],
             membership: None,
             wallet: None,
         }
@@ -209,13 +204,7 @@ mod tests {
         let network = "moon".into();
         refused(NewNode { network, ..node() }, "invalid network `moon`");
         let pool_address = "xet:nonsense\"".into();
-        refused(
-            NewNode {
-                pool_address,
-                ..node()
-            },
-            "pool.address",
-        );
+        refused(NewNode { pool_address, ..node() }, "pool.address");
         let id = 0;
         refused(NewNode { id, ..node() }, "node.id: must be at least 1");
         let daemons = Vec::new();

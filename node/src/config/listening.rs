@@ -22,9 +22,7 @@ impl RawConfig {
         listening.extend(cluster.map(|cluster| ("cluster.listen", cluster.listen)));
         let dns = self.dns.as_ref();
         listening.extend(dns.map(|dns| ("dns.listen", dns.listen)));
-        let named = listening
-            .into_iter()
-            .map(|(key, one)| (key.to_owned(), one));
+        let named = listening.into_iter().map(|(key, one)| (key.to_owned(), one));
         let mut listening: Vec<_> = named.collect();
         for (name, coin) in &self.coins {
             let usual = format!("coins.{name}.stratum.listen");

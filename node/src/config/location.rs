@@ -89,10 +89,7 @@ impl LocationSection {
         for (key, is_set, is_required) in of_bucket {
             let (holds, problem) = match self.directory {
                 Some(_) => (!is_set, "cannot be set together with `directory`"),
-                None => (
-                    is_set || !is_required,
-                    "is required unless `directory` is set",
-                ),
+                None => (is_set || !is_required, "is required unless `directory` is set"),
             };
             require(holds, key, problem.into())?;
         }
@@ -159,8 +156,7 @@ impl Config {
             return Ok(Storage::directory(directory));
         }
         let secret_file = section.secret_key_file.clone().unwrap_or_default();
-        self.raw
-            .check_not_own_secret(keys.secret_key_file, &secret_file)?;
+        self.raw.check_not_own_secret(keys.secret_key_file, &secret_file)?;
         let ca_file = section.ca_file.as_deref();
         let ca_pem = ca_file.map(|file| read_text(keys.ca_file, file));
         let region = section.region.as_deref().unwrap_or(DEFAULT_REGION);

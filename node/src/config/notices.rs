@@ -128,12 +128,7 @@ impl RawConfig {
         let trust = trust.map(|file| read_text("notifications.ca_file", file));
         let telegram = notices.telegram.as_ref();
         let config = raftpool_notify::Config {
-            pool_name: self
-                .public
-                .pool_name
-                .as_deref()
-                .unwrap_or("Raftpool")
-                .into(),
+            pool_name: self.public.pool_name.as_deref().unwrap_or("Raftpool").into(),
             mail: notices.mail.as_ref().map(MailSection::read).transpose()?,
             sms: notices.sms.as_ref().map(SmsSection::read).transpose()?,
             telegram: telegram.map(TelegramSection::read).transpose()?,

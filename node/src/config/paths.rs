@@ -110,10 +110,6 @@ fn resolved(config: &Path, key: &str, path: &Path) -> Result<PathBuf, ConfigErro
             "invalid path `{text}`: must not be empty or have leading or trailing whitespace"
         ),
     };
-    require(
-        is_plain || (!text.is_empty() && resolved.exists()),
-        key,
-        problem,
-    )?;
+    require(is_plain || (!text.is_empty() && resolved.exists()), key, problem)?;
     Ok(resolved)
 }

@@ -18,10 +18,7 @@ const DAY_MS: u64 = 86_400_000;
 #[serde(deny_unknown_fields)]
 pub struct PriceSection {
     /// Three-letter code of the currency in which all sources quote the coin.
-    #[serde(
-        default = "PriceSection::default_currency",
-        deserialize_with = "upper_case"
-    )]
+    #[serde(default = "PriceSection::default_currency", deserialize_with = "upper_case")]
     pub currency: String,
     /// Interval between polls of the sources.
     #[serde(default = "PriceSection::default_interval_ms")]
@@ -92,9 +89,7 @@ impl PriceSection {
                 format!("invalid URL in source {number}: expected https://HOST/PATH"),
             )?;
             require(
-                self.source[..index]
-                    .iter()
-                    .all(|other| other.url != source.url),
+                self.source[..index].iter().all(|other| other.url != source.url),
                 "price.source.url",
                 format!("source {number} repeats an earlier URL, so it would confirm itself"),
             )?;

@@ -72,21 +72,9 @@ impl PublicSection {
         let urls = [
             ("public.api_url", &self.api_url, None),
             ("public.contact_url", &self.contact_url, None),
-            (
-                "public.explorer_block_url",
-                &self.explorer_block_url,
-                Some("{hash}"),
-            ),
-            (
-                "public.explorer_transaction_url",
-                &self.explorer_transaction_url,
-                Some("{hash}"),
-            ),
-            (
-                "public.explorer_address_url",
-                &self.explorer_address_url,
-                Some("{address}"),
-            ),
+            ("public.explorer_block_url", &self.explorer_block_url, Some("{hash}")),
+            ("public.explorer_transaction_url", &self.explorer_transaction_url, Some("{hash}")),
+            ("public.explorer_address_url", &self.explorer_address_url, Some("{address}")),
         ];
         for (key, url, placeholder) in urls {
             if let Some(url) = url {
@@ -111,12 +99,9 @@ pub(super) fn check_url(
     url: &str,
     placeholder: Option<&str>,
 ) -> Result<(), ConfigError> {
-    let rest = ["https://", "http://", "mailto:"]
-        .iter()
-        .find_map(|scheme| url.strip_prefix(scheme));
-    let is_plain = url
-        .bytes()
-        .all(|byte| byte.is_ascii_graphic() && !b"\"'<>;,".contains(&byte));
+    let rest =
+        ["https://", "http://", "mailto:"].iter().find_map(|scheme| url.strip_prefix(scheme));
+    let is_plain = url.bytes().all(|byte| byte.is_ascii_graphic() && !b"\"'<>;,".contains(&byte));
     let is_link = rest.is_some_and(|rest| !rest.is_empty()) && is_plain;
     require(
         is_link && url.len() <= TEXT_BYTES_MAX,
@@ -131,11 +116,9 @@ pub(super) fn check_url(
         )?;
     }
     match placeholder {
-        Some(placeholder) => require(
-            url.contains(placeholder),
-            key,
-            format!("`{url}` must contain {placeholder}"),
-        ),
+        Some(placeholder) => {
+            require(url.contains(placeholder), key, format!("`{url}` must contain {placeholder}"))
+        }
         None => Ok(()),
     }
 }

@@ -57,10 +57,7 @@ fn write_coin(text: &mut String, kind: &dyn CoinKind) {
          ```toml\n{defaults}\n```\n"
     );
     if let Some(root) = &kind.options_schema() {
-        let options = Field {
-            schema: root,
-            is_required: false,
-        };
+        let options = Field { schema: root, is_required: false };
         let section = format!("coins.{name}.options");
         Schema { root }.write_section(text, &section, options, false);
     }
@@ -133,13 +130,7 @@ impl<'a> Schema<'a> {
         let properties = table["properties"].as_object();
         let fields = properties.into_iter().flatten().map(|(name, schema)| {
             let is_required = is_required(name);
-            (
-                name.clone(),
-                Field {
-                    schema,
-                    is_required,
-                },
-            )
+            (name.clone(), Field { schema, is_required })
         });
         fields.collect()
     }
@@ -172,14 +163,7 @@ impl<'a> Schema<'a> {
                 let about = meaning(field.schema);
                 let _ = writeln!(text, "| `{key}` | array of tables | | {about} |");
                 let is_required = false;
-                sections.push((
-                    format!("{name}.{key}"),
-                    Field {
-                        schema,
-                        is_required,
-                    },
-                    true,
-                ));
+                sections.push((format!("{name}.{key}"), Field { schema, is_required }, true));
             } else {
                 self.write_key(text, name, &key, &field);
             }
@@ -207,13 +191,7 @@ impl<'a> Schema<'a> {
         let names = schema["oneOf"].as_array().into_iter().flatten();
         let names: Vec<_> = names
             .filter_map(|choice| choice["const"].as_str())
-            .chain(
-                schema["enum"]
-                    .as_array()
-                    .into_iter()
-                    .flatten()
-                    .filter_map(Value::as_str),
-            )
+            .chain(schema["enum"].as_array().into_iter().flatten().filter_map(Value::as_str))
             .map(|name| format!("`\"{name}\"`"))
             .collect();
         if !names.is_empty() {
@@ -224,10 +202,7 @@ impl<'a> Schema<'a> {
             Some("boolean") => "boolean".into(),
             Some("array") => format!("array of {}", self.plural(schema.get("items"))),
             Some("object") => {
-                format!(
-                    "table of {}",
-                    self.plural(schema.get("additionalProperties"))
-                )
+                format!("table of {}", self.plural(schema.get("additionalProperties")))
             }
             _ => "string".into(),
         }
@@ -256,10 +231,7 @@ fn is_table(schema: &Value) -> bool {
 fn type_name(schema: &Value) -> Option<&str> {
     match &schema["type"] {
         Value::String(name) => Some(name),
-        Value::Array(names) => names
-            .iter()
-            .filter_map(Value::as_str)
-            .find(|n| *n != "null"),
+        Value::Array(names) => names.iter().filter_map(Value::as_str).find(|n| *n != "null"),
         _ => None,
     }
 }

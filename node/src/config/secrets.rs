@@ -32,10 +32,7 @@ pub(crate) fn read_secret(key: &'static str, file: &Path) -> Result<String, Conf
     require(
         !secret.is_empty() && !secret.contains(char::is_control),
         key,
-        format!(
-            "{} must contain only the secret, on one line",
-            file.display()
-        ),
+        format!("{} must contain only the secret, on one line", file.display()),
     )?;
     Ok(secret.to_owned())
 }

@@ -202,11 +202,7 @@ impl DaemonSection {
             "daemon.urls",
             "must list at least one daemon, such as \"http://127.0.0.1:8080\"".into(),
         )?;
-        require(
-            self.timeout_ms > 0,
-            "daemon.timeout_ms",
-            "must be greater than 0".into(),
-        )?;
+        require(self.timeout_ms > 0, "daemon.timeout_ms", "must be greater than 0".into())?;
         require(
             self.template_poll_ms >= 50,
             "daemon.template_poll_ms",
@@ -344,10 +340,7 @@ pub struct LogSection {
 
 impl Default for LogSection {
     fn default() -> Self {
-        Self {
-            format: LogFormat::Text,
-            filter: "info,openraft=warn".into(),
-        }
+        Self { format: LogFormat::Text, filter: "info,openraft=warn".into() }
     }
 }
 
@@ -362,8 +355,7 @@ impl RawConfig {
         )?;
         self.coin_configs().iter().try_for_each(CoinConfig::check)?;
         self.check_listening()?;
-        self.api
-            .check(self.dns.as_ref().map(|dns| dns.zone.as_str()))?;
+        self.api.check(self.dns.as_ref().map(|dns| dns.zone.as_str()))?;
         if let Some(dns) = &self.dns {
             dns.check()?;
         }

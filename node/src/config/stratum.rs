@@ -142,11 +142,7 @@ impl BansSection {
             "stratum.bans.invalid_percent",
             format!("{} exceeds the maximum of 100", self.bad_percent),
         )?;
-        require(
-            self.shares_min > 0,
-            "stratum.bans.shares_min",
-            "must be at least 1".into(),
-        )?;
+        require(self.shares_min > 0, "stratum.bans.shares_min", "must be at least 1".into())?;
         let times = [
             ("stratum.bans.window_ms", self.window_ms),
             ("stratum.bans.duration_ms", self.duration_ms),
@@ -258,10 +254,7 @@ impl StratumSection {
     /// When one names an unknown scheme.
     pub fn listeners(&self) -> Result<Vec<Listener>, ConfigError> {
         let usual = self.listen.iter().map(|address| {
-            Ok(Listener {
-                encryption: self.usual_encryption(),
-                ..Listener::plain(*address)
-            })
+            Ok(Listener { encryption: self.usual_encryption(), ..Listener::plain(*address) })
         });
         let special = self.listener.iter().map(|section| {
             Ok(Listener {
@@ -314,25 +307,15 @@ impl StratumSection {
         )?;
         let connections = [
             ("stratum.connections_max", self.connections_max),
-            (
-                "stratum.connections_per_ip_max",
-                self.connections_per_ip_max,
-            ),
-            (
-                "stratum.connections_per_network_max",
-                self.connections_per_network_max,
-            ),
+            ("stratum.connections_per_ip_max", self.connections_per_ip_max),
+            ("stratum.connections_per_network_max", self.connections_per_network_max),
             (
                 "stratum.connects_per_minute_per_ip_max",
                 self.connects_per_minute_per_ip_max as usize,
             ),
         ];
         for (key, value) in connections {
-            require(
-                value > 0,
-                key,
-                "must be at least 1, or no miner can connect".into(),
-            )?;
+            require(value > 0, key, "must be at least 1, or no miner can connect".into())?;
         }
         require(
             self.unverified_shares_per_ip_max > 0,
@@ -398,9 +381,7 @@ impl StratumSection {
         )?;
         let bounds = self.minimum_difficulty..=self.maximum_difficulty;
         require(
-            listener
-                .starting_difficulty
-                .is_none_or(|difficulty| bounds.contains(&difficulty)),
+            listener.starting_difficulty.is_none_or(|difficulty| bounds.contains(&difficulty)),
             "stratum.listener.starting_difficulty",
             format!(
                 "the value for {address} must be between minimum_difficulty ({}) and \

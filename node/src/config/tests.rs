@@ -30,9 +30,7 @@ urls = ["http://127.0.0.1:8080"]
 "#;
 
 fn parse(text: &str, environment: &[(&str, &str)]) -> Result<Config, ConfigError> {
-    let environment = environment
-        .iter()
-        .map(|(k, v)| ((*k).to_owned(), (*v).to_owned()));
+    let environment = environment.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned()));
     Config::parse(Path::new("/etc/raftpool/pool.toml"), text, environment)
 }
 
@@ -43,19 +41,13 @@ fn check_error(text: &str, environment: &[(&str, &str)], expected: &str) {
         Some(source) => format!("{error}: {source}"),
         None => error.to_string(),
     };
-    assert!(
-        message.contains(expected),
-        "`{message}` does not contain `{expected}`"
-    );
+    assert!(message.contains(expected), "`{message}` does not contain `{expected}`");
 }
 
 #[test]
 fn example_is_valid_and_paths_are_relative_to_the_file() {
     let config = parse(EXAMPLE, &[]).unwrap();
-    assert_eq!(
-        config.raw.node.data_directory,
-        Path::new("/etc/raftpool/data")
-    );
+    assert_eq!(config.raw.node.data_directory, Path::new("/etc/raftpool/data"));
     assert_eq!(config.raw.stratum.grace_heights, 3);
 }
 
@@ -66,22 +58,12 @@ fn example_names_every_key_with_its_default() {
     let uncommented: String = example
         .lines()
         .map(|line| match line.strip_prefix("# ") {
-            Some(rest)
-                if rest
-                    .split(" = ")
-                    .next()
-                    .is_some_and(|key| !key.contains(' ')) =>
-            {
-                rest
-            }
+            Some(rest) if rest.split(" = ").next().is_some_and(|key| !key.contains(' ')) => rest,
             _ => line,
         })
         .collect::<Vec<_>>()
         .join("\n");
-    let (plain, spelled) = (
-        parse(&example, &[]).unwrap(),
-        parse(&uncommented, &[]).unwrap(),
-    );
+    let (plain, spelled) = (parse(&example, &[]).unwrap(), parse(&uncommented, &[]).unwrap());
     assert!(uncommented.contains("\ngrace_heights = 3"));
     assert_eq!(format!("{:?}", plain.raw), format!("{:?}", spelled.raw));
 }
@@ -91,42 +73,21 @@ fn a_cluster_section_is_checked_and_its_paths_are_relative_to_the_file() {
     let section = |keys: &str| format!("{MINIMAL}\n[cluster]\n{keys}\n");
     let good = section("address = \"node-1:5078\"\ncertificates = \"certificates\"");
     let cluster = parse(&good, &[]).unwrap().raw.cluster.unwrap();
-    assert_eq!(
-        cluster.certificates,
-        Path::new("/etc/raftpool/certificates")
-    );
+    assert_eq!(cluster.certificates, Path::new("/etc/raftpool/certificates"));
     assert_eq!(cluster.election_timeout_ms, 250);
-    check_error(
-        &section("certificates = \"c\""),
-        &[],
-        "missing field `address`",
-    );
+    check_error(&section("certificates = \"c\""), &[], "missing field `address`");
     for (keys, expected) in [
         (
             "address = \"node-1\"",
             "cluster.address: invalid address `node-1`: expected a host and port",
         ),
-        (
-            "address = \"a:1\"\npeers = [\"b\"]",
-            "cluster.peers: invalid address `b`",
-        ),
-        (
-            "address = \"a:1\"\nheartbeat_ms = 200",
-            "cluster.election_timeout_ms: must be at least",
-        ),
+        ("address = \"a:1\"\npeers = [\"b\"]", "cluster.peers: invalid address `b`"),
+        ("address = \"a:1\"\nheartbeat_ms = 200", "cluster.election_timeout_ms: must be at least"),
     ] {
-        check_error(
-            &section(&format!("certificates = \"c\"\n{keys}")),
-            &[],
-            expected,
-        );
+        check_error(&section(&format!("certificates = \"c\"\n{keys}")), &[], expected);
     }
     let storage = format!("{MINIMAL}\n[storage]\nsync_stall_ms = 1\n");
-    check_error(
-        &storage,
-        &[],
-        "storage.sync_stall_ms: must be at least 1000",
-    );
+    check_error(&storage, &[], "storage.sync_stall_ms: must be at least 1000");
 }
 
 #[test]
@@ -138,10 +99,7 @@ fn listeners_have_their_own_terms_and_a_certificate_lets_all_speak_tls() {
         let config = Config::parse(Path::new("/etc/raftpool/pool.toml"), text, []).unwrap();
         let listeners = config.raw.stratum.listeners().unwrap();
         (
-            listeners
-                .iter()
-                .map(|one| one.encryption)
-                .collect::<Vec<_>>(),
+            listeners.iter().map(|one| one.encryption).collect::<Vec<_>>(),
             config.raw.stratum.tls.map(|tls| tls.key),
         )
     };
@@ -150,10 +108,7 @@ fn listeners_have_their_own_terms_and_a_certificate_lets_all_speak_tls() {
     let tls = "[stratum.tls]\ncertificate = \"pool.crt\"\nkey = \"keys/pool.key\"";
     let text = listener(&format!("{special}\n{tls}"));
     let both = vec![Encryption::Both, Encryption::Both];
-    assert_eq!(
-        encryptions(&text),
-        (both, Some("/etc/raftpool/keys/pool.key".into()))
-    );
+    assert_eq!(encryptions(&text), (both, Some("/etc/raftpool/keys/pool.key".into())));
     let text = listener(&format!("{special}\nencryption = \"tls\"\n{tls}"));
     assert_eq!(encryptions(&text).0, [Encryption::Both, Encryption::Tls]);
 
@@ -171,68 +126,32 @@ fn listeners_have_their_own_terms_and_a_certificate_lets_all_speak_tls() {
 
     for (keys, expected) in [
         ("dialect = \"xatum\"", "which miners support only over TLS"),
-        (
-            "dialect = \"xatun\"",
-            "expected one of `stratum`, `xatum`, `getwork`",
-        ),
+        ("dialect = \"xatun\"", "expected one of `stratum`, `xatum`, `getwork`"),
         ("encryption = \"tls\"", "requires [stratum.tls]"),
-        (
-            "encryption = \"ssl\"",
-            "expected one of `plain`, `tls`, `both`",
-        ),
+        ("encryption = \"ssl\"", "expected one of `plain`, `tls`, `both`"),
         ("default_scheme = \"prop\"", "invalid value \"prop\""),
-        (
-            "starting_difficulty = 1",
-            "must be between minimum_difficulty (1000)",
-        ),
-        (
-            "proxied_from = [\"10.0.0.0/99\"]",
-            "invalid network `10.0.0.0/99`",
-        ),
+        ("starting_difficulty = 1", "must be between minimum_difficulty (1000)"),
+        ("proxied_from = [\"10.0.0.0/99\"]", "invalid network `10.0.0.0/99`"),
     ] {
         let text = listener(&format!("address = \"127.0.0.1:0\"\n{keys}"));
         check_error(&text, &[], expected);
     }
-    check_error(
-        &format!("{MINIMAL}\n[stratum]\nlisten = []"),
-        &[],
-        "at least one address",
-    );
+    check_error(&format!("{MINIMAL}\n[stratum]\nlisten = []"), &[], "at least one address");
 }
 
 #[test]
 fn unknown_key_is_refused_with_the_nearest_name_and_its_place() {
     let text = format!("{MINIMAL}\n[stratum]\nlistn = []\n");
-    check_error(
-        &text,
-        &[],
-        "line 11, column 1: unknown key `listn`; did you mean `listen`?",
-    );
-    check_error(
-        &format!("{MINIMAL}\n[startum]\n"),
-        &[],
-        "did you mean `stratum`?",
-    );
-    check_error(
-        &format!("{MINIMAL}\n[zzz]\n"),
-        &[],
-        "unknown key `zzz`, expected one of",
-    );
+    check_error(&text, &[], "line 11, column 1: unknown key `listn`; did you mean `listen`?");
+    check_error(&format!("{MINIMAL}\n[startum]\n"), &[], "did you mean `stratum`?");
+    check_error(&format!("{MINIMAL}\n[zzz]\n"), &[], "unknown key `zzz`, expected one of");
 }
 
 #[test]
 fn wrong_values_say_what_would_be_right() {
-    check_error(
-        &MINIMAL.replace("mainnet", "mainet"),
-        &[],
-        "expected mainnet, testnet",
-    );
+    check_error(&MINIMAL.replace("mainnet", "mainet"), &[], "expected mainnet, testnet");
     check_error(&MINIMAL.replace("mainnet", "testnet"), &[], "pool.address");
-    check_error(
-        &MINIMAL.replace("[\"http://127.0.0.1:8080\"]", "[]"),
-        &[],
-        "at least one daemon",
-    );
+    check_error(&MINIMAL.replace("[\"http://127.0.0.1:8080\"]", "[]"), &[], "at least one daemon");
     check_error(
         &format!("{MINIMAL}\n[stratum]\ngrace_heights = 9"),
         &[],
@@ -258,11 +177,7 @@ fn wrong_values_say_what_would_be_right() {
         &[],
         "default_scheme: must be one of the offered schemes",
     );
-    check_error(
-        &format!("{MINIMAL}\n[api]\nlisten = \"nowhere\""),
-        &[],
-        "line 11, column 10",
-    );
+    check_error(&format!("{MINIMAL}\n[api]\nlisten = \"nowhere\""), &[], "line 11, column 10");
     check_error("pool = ", &[], "line 1, column 8");
 }
 
@@ -303,10 +218,7 @@ fn a_key_that_the_example_does_not_explain_stands_there_as_in_the_reference() {
     let about = format!("# {}\n", cells.rsplit_once(" | ").unwrap().1);
     let (_, settings) = explained.split_once("\n[settings]\n").unwrap();
     let (settings, _) = settings.split_once("\n\n").unwrap();
-    assert!(
-        format!("{settings}\n").ends_with(&format!("{about}{key}")),
-        "{settings}"
-    );
+    assert!(format!("{settings}\n").ends_with(&format!("{about}{key}")), "{settings}");
 }
 
 #[test]
@@ -390,11 +302,7 @@ fn the_api_has_tls_when_it_has_a_certificate_whose_faults_are_doubts() {
         "api.tls.hsts_seconds: 99999999 exceeds the maximum",
     );
     let twice = "[api]\nlisten = \"0.0.0.0:443\"\nadditional_listen = \"127.0.0.1:443\"";
-    check_error(
-        &with(twice),
-        &[],
-        "api.additional_listen: 127.0.0.1:443 conflicts with",
-    );
+    check_error(&with(twice), &[], "api.additional_listen: 127.0.0.1:443 conflicts with");
 }
 
 #[test]
@@ -410,11 +318,7 @@ fn the_name_server_is_off_unless_it_is_configured_and_its_names_are_checked() {
         ("pool.example", "po ol..example", "dns.zone: "),
         ("[\"node-1.pool.example\"]", "[]", "dns.name_servers: "),
         ("1 = [", "01 = [", "invalid node ID `01`"),
-        (
-            "192.0.2.1",
-            "192.0.2.300",
-            "invalid IP address `192.0.2.300`",
-        ),
+        ("192.0.2.1", "192.0.2.300", "invalid IP address `192.0.2.300`"),
     ];
     for (from, to, expected) in wrong {
         check_error(&section(&good.replacen(from, to, 1)), &[], expected);
@@ -431,31 +335,11 @@ fn the_api_gets_its_certificate_by_itself_when_names_and_terms_are_good() {
     assert_eq!(tls.files(&config.raw.node.data_directory), [own, own]);
     assert_eq!(config.doubts(), [""; 0], "there is none yet");
     for (from, to, expected) in [
-        (
-            "true",
-            "false",
-            "api.tls.acme.agrees_to_terms: must be true",
-        ),
-        (
-            "pool.example",
-            "https://pool.example",
-            "expected a domain name such as",
-        ),
-        (
-            "pool.example",
-            "*.pool.example",
-            "expected a domain name such as",
-        ),
-        (
-            "true",
-            "true\nchallenge = \"dns\"",
-            "to be within this node's dns.zone",
-        ),
-        (
-            "true",
-            "true\ndirectory = \"http://x\"",
-            "must start with https://",
-        ),
+        ("true", "false", "api.tls.acme.agrees_to_terms: must be true"),
+        ("pool.example", "https://pool.example", "expected a domain name such as"),
+        ("pool.example", "*.pool.example", "expected a domain name such as"),
+        ("true", "true\nchallenge = \"dns\"", "to be within this node's dns.zone"),
+        ("true", "true\ndirectory = \"http://x\"", "must start with https://"),
     ] {
         check_error(&section(&good.replacen(from, to, 1)), &[], expected);
     }
@@ -466,9 +350,5 @@ fn the_api_gets_its_certificate_by_itself_when_names_and_terms_are_good() {
     let both = "[api.tls]\ncertificate = \"a\"\nkey = \"b\"\n";
     let both = section(good).replace("[api.tls.acme]", &format!("{both}[api.tls.acme]"));
     check_error(&both, &[], "api.tls.certificate: set either");
-    check_error(
-        &format!("{MINIMAL}[api.tls]\nkey = \"b\"\n"),
-        &[],
-        "must be set together",
-    );
+    check_error(&format!("{MINIMAL}[api.tls]\nkey = \"b\"\n"), &[], "must be set together");
 }

@@ -30,16 +30,10 @@ pub(super) fn decode(bytes: &[u8]) -> Decoded {
                 })
             })
             .collect();
-        return Decoded {
-            text: plain(&text),
-            has_unreadable,
-        };
+        return Decoded { text: plain(&text), has_unreadable };
     }
     let text = String::from_utf8_lossy(bytes);
-    Decoded {
-        has_unreadable: std::str::from_utf8(bytes).is_err(),
-        text: plain(&text),
-    }
+    Decoded { has_unreadable: std::str::from_utf8(bytes).is_err(), text: plain(&text) }
 }
 
 /// The order of its bytes, if this is UTF-16: by its mark, or because half of the bytes of plain
@@ -118,10 +112,7 @@ mod tests {
         ];
         for form in forms {
             let decoded = decode(&form);
-            assert_eq!(
-                (decoded.text.as_str(), decoded.has_unreadable),
-                (text, false)
-            );
+            assert_eq!((decoded.text.as_str(), decoded.has_unreadable), (text, false));
         }
         let cut_off = marked(b"\xff\xfe", b"a\0b");
         assert!(decode(&cut_off).has_unreadable);

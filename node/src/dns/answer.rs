@@ -73,12 +73,7 @@ fn fill(answer: &mut Message, question: &Message, zone: &Zone, roster: &Roster) 
             return;
         }
     };
-    let reply = zone.reply(
-        asked.name(),
-        asked.query_type(),
-        asked.query_class(),
-        roster,
-    );
+    let reply = zone.reply(asked.name(), asked.query_type(), asked.query_class(), roster);
     set_code(answer, reply.code);
     answer.metadata.authoritative = reply.code != ResponseCode::Refused;
     answer.add_answers(reply.answers);

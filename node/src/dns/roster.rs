@@ -76,10 +76,7 @@ impl Roster {
     /// nobody is ready they are those of all: some of them may be wrong about that, and nowhere to
     /// go is no better.
     pub(super) fn addresses(&self, is_family: fn(&IpAddr) -> bool) -> Vec<IpAddr> {
-        let has_ready = self
-            .hosts
-            .iter()
-            .any(|host| host.is_ready && !host.addresses.is_empty());
+        let has_ready = self.hosts.iter().any(|host| host.is_ready && !host.addresses.is_empty());
         let mut drawn: Vec<(f64, &Host)> = self
             .hosts
             .iter()

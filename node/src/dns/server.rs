@@ -82,10 +82,7 @@ impl DnsServer {
         }
         tasks.spawn(forget_idle(shared));
         tracing::info!(%address, "name server started");
-        Ok(Self {
-            address,
-            _tasks: tasks,
-        })
+        Ok(Self { address, _tasks: tasks })
     }
 
     /// Where it listens, for UDP as for TCP.

@@ -74,13 +74,7 @@ impl Doors {
         let tcp = TcpListener::from_std(tcp.into())?;
         let udp = socket(tcp.local_addr()?, Type::DGRAM)?;
         let udp = UdpSocket::from_std(udp.into())?;
-        Ok(Self {
-            udp: UdpDoor {
-                state: UdpSocketState::new((&udp).into())?,
-                socket: udp,
-            },
-            tcp,
-        })
+        Ok(Self { udp: UdpDoor { state: UdpSocketState::new((&udp).into())?, socket: udp }, tcp })
     }
 }
 
@@ -112,8 +106,7 @@ impl UdpDoor {
         let mut from = [RecvMeta::default()];
         let receive = || {
             let mut buffers = [IoSliceMut::new(buffer)];
-            self.state
-                .recv((&self.socket).into(), &mut buffers, &mut from)
+            self.state.recv((&self.socket).into(), &mut buffers, &mut from)
         };
         self.socket.async_io(Interest::READABLE, receive).await?;
         Ok(from[0])

@@ -148,10 +148,9 @@ impl Zone {
             return Reply::failed(ResponseCode::ServFail);
         }
         match self.records(name, kind, roster) {
-            Some(answers) if answers.is_empty() => Reply {
-                authority: Some(self.soa(roster)),
-                ..Reply::failed(ResponseCode::NoError)
-            },
+            Some(answers) if answers.is_empty() => {
+                Reply { authority: Some(self.soa(roster)), ..Reply::failed(ResponseCode::NoError) }
+            }
             Some(answers) => Reply {
                 additionals: match kind {
                     RecordType::NS => self.glue(roster),
@@ -160,10 +159,9 @@ impl Zone {
                 answers,
                 ..Reply::failed(ResponseCode::NoError)
             },
-            None => Reply {
-                authority: Some(self.soa(roster)),
-                ..Reply::failed(ResponseCode::NXDomain)
-            },
+            None => {
+                Reply { authority: Some(self.soa(roster)), ..Reply::failed(ResponseCode::NXDomain) }
+            }
         }
     }
 
@@ -216,9 +214,7 @@ impl Zone {
         is_family: fn(&IpAddr) -> bool,
     ) -> Vec<Record> {
         let addresses = roster.addresses(is_family).into_iter();
-        addresses
-            .map(|address| record(name, self.ttl_s, data_of(address)))
-            .collect()
+        addresses.map(|address| record(name, self.ttl_s, data_of(address))).collect()
     }
 
     /// Addresses of the name servers that are nodes.
@@ -266,28 +262,19 @@ impl Zone {
         let label = self.label_of(name)?;
         let id = label.strip_prefix(NODE_PREFIX)?;
         // One name for one node.
-        id.parse()
-            .ok()
-            .filter(|number: &u64| number.to_string() == id)
+        id.parse().ok().filter(|number: &u64| number.to_string() == id)
     }
 }
 
 impl Reply {
     fn failed(code: ResponseCode) -> Self {
-        Self {
-            code,
-            answers: Vec::new(),
-            authority: None,
-            additionals: Vec::new(),
-        }
+        Self { code, answers: Vec::new(), authority: None, additionals: Vec::new() }
     }
 }
 
 fn stable(name: &Name, addresses: &[IpAddr], is_family: fn(&IpAddr) -> bool) -> Vec<Record> {
     let addresses = addresses.iter().copied().filter(is_family);
-    addresses
-        .map(|address| record(name, STABLE_TTL_S, data_of(address)))
-        .collect()
+    addresses.map(|address| record(name, STABLE_TTL_S, data_of(address))).collect()
 }
 
 fn record(name: &Name, ttl_s: u32, data: RData) -> Record {
@@ -321,15 +308,11 @@ fn mailbox(text: &str) -> Result<Name, ZoneError> {
 
 fn below(apex: &Name, text: &str) -> Result<Name, ZoneError> {
     let name = Name::from_ascii(text).map_err(|error| problem(text, &error))?;
-    name.append_domain(apex)
-        .map_err(|error| problem(text, &error))
+    name.append_domain(apex).map_err(|error| problem(text, &error))
 }
 
 fn problem(text: &str, reason: &dyn std::fmt::Display) -> ZoneError {
-    ZoneError {
-        text: text.to_owned(),
-        reason: reason.to_string(),
-    }
+    ZoneError { text: text.to_owned(), reason: reason.to_string() }
 }
 
 #[cfg(test)]
@@ -364,11 +347,8 @@ mod tests {
     fn ask(text: &str, kind: RecordType) -> (ResponseCode, Vec<String>, bool) {
         let name = Name::from_ascii(text).unwrap();
         let reply = zone().reply(&name, kind, DNSClass::IN, &roster());
-        let mut answers: Vec<_> = reply
-            .answers
-            .iter()
-            .map(|record| record.data.to_string())
-            .collect();
+        let mut answers: Vec<_> =
+            reply.answers.iter().map(|record| record.data.to_string()).collect();
         answers.sort();
         (reply.code, answers, reply.authority.is_some())
     }
@@ -403,19 +383,10 @@ mod tests {
             (NoError, answers, false)
         };
         let none = |code, has_soa| (code, Vec::new(), has_soa);
-        assert_eq!(
-            ask("pool.example.", RecordType::A),
-            found(&["192.0.2.1", "192.0.2.3"])
-        );
-        assert_eq!(
-            ask("POOL.example.", RecordType::AAAA),
-            found(&["2001:db8::1", "2001:db8::3"])
-        );
+        assert_eq!(ask("pool.example.", RecordType::A), found(&["192.0.2.1", "192.0.2.3"]));
+        assert_eq!(ask("POOL.example.", RecordType::AAAA), found(&["2001:db8::1", "2001:db8::3"]));
         // A node's own name stays, so that it can be reached while nobody is sent to it.
-        assert_eq!(
-            ask("Node-2.pool.example.", RecordType::A),
-            found(&["192.0.2.2"])
-        );
+        assert_eq!(ask("Node-2.pool.example.", RecordType::A), found(&["192.0.2.2"]));
         let servers = found(&["node-1.pool.example.", "ns.other.example."]);
         assert_eq!(ask("pool.example.", RecordType::NS), servers);
         assert_eq!(
@@ -425,33 +396,18 @@ mod tests {
         assert_eq!(ask("pool.example.", RecordType::SOA).1.len(), 1);
         assert_eq!(ask("pool.example.", RecordType::MX), none(NoError, true));
         assert_eq!(ask("www.pool.example.", RecordType::A), none(NoError, true));
-        for missing in [
-            "node-4.pool.example.",
-            "node-01.pool.example.",
-            "x.pool.example.",
-        ] {
-            assert_eq!(
-                ask(missing, RecordType::A),
-                none(NXDomain, true),
-                "{missing}"
-            );
+        for missing in ["node-4.pool.example.", "node-01.pool.example.", "x.pool.example."] {
+            assert_eq!(ask(missing, RecordType::A), none(NXDomain, true), "{missing}");
         }
         for foreign in ["example.", "other.example.", "notpool.example.", "."] {
-            assert_eq!(
-                ask(foreign, RecordType::A),
-                none(Refused, false),
-                "{foreign}"
-            );
+            assert_eq!(ask(foreign, RecordType::A), none(Refused, false), "{foreign}");
         }
         assert_eq!(ask("pool.example.", RecordType::AXFR), none(Refused, false));
         let refusal = found(&["RFC8482 "]);
         for name in ["pool.example.", "node-2.pool.example."] {
             assert_eq!(ask(name, RecordType::ANY), refusal, "{name}");
         }
-        assert_eq!(
-            ask("x.pool.example.", RecordType::ANY),
-            none(NXDomain, true)
-        );
+        assert_eq!(ask("x.pool.example.", RecordType::ANY), none(NXDomain, true));
     }
 
     #[test]
@@ -466,10 +422,8 @@ mod tests {
         };
         let nothing = (ResponseCode::NXDomain, Vec::new());
         assert_eq!(ask("_acme-challenge.pool.example."), nothing);
-        let challenge = |name: &str, text: &str| ChallengeText {
-            name: name.into(),
-            text: text.into(),
-        };
+        let challenge =
+            |name: &str, text: &str| ChallengeText { name: name.into(), text: text.into() };
         texts.send_replace(vec![
             challenge("pool.example", "plain"),
             challenge("*.pool.example", "wild"),
@@ -496,14 +450,8 @@ mod tests {
             zone().reply(&name, kind, DNSClass::IN, roster).code
         };
         let nobody = Roster::default();
-        assert_eq!(
-            ask("pool.example.", RecordType::A, &nobody),
-            ResponseCode::ServFail
-        );
-        assert_eq!(
-            ask("pool.example.", RecordType::SOA, &nobody),
-            ResponseCode::NoError
-        );
+        assert_eq!(ask("pool.example.", RecordType::A, &nobody), ResponseCode::ServFail);
+        assert_eq!(ask("pool.example.", RecordType::SOA, &nobody), ResponseCode::NoError);
         let other = ask("x.pool.example.", RecordType::A, &nobody);
         assert_eq!(other, ResponseCode::NXDomain);
         for kind in [RecordType::A, RecordType::TXT, RecordType::ANY] {
@@ -511,13 +459,8 @@ mod tests {
             assert_eq!(code, ResponseCode::ServFail, "{kind}");
         }
         // A member that was not heard of has an address all the same, and no member has none.
-        let silent = Host {
-            id: 2,
-            addresses: Vec::new(),
-            is_known: false,
-            is_ready: false,
-            connections: 0,
-        };
+        let silent =
+            Host { id: 2, addresses: Vec::new(), is_known: false, is_ready: false, connections: 0 };
         let some = Roster::new(vec![silent]);
         let answers = [
             ("node-2.pool.example.", ResponseCode::ServFail),
@@ -543,11 +486,7 @@ mod tests {
     fn name_servers_that_are_nodes_come_with_their_addresses() {
         let apex = Name::from_ascii("pool.example.").unwrap();
         let reply = zone().reply(&apex, RecordType::NS, DNSClass::IN, &roster());
-        let glue: Vec<_> = reply
-            .additionals
-            .iter()
-            .map(|record| record.data.to_string())
-            .collect();
+        let glue: Vec<_> = reply.additionals.iter().map(|record| record.data.to_string()).collect();
         assert_eq!(glue, ["192.0.2.1", "2001:db8::1"]);
         let chaos = zone().reply(&apex, RecordType::A, DNSClass::CH, &roster());
         assert_eq!(chaos.code, ResponseCode::Refused);

@@ -14,10 +14,7 @@ pub(super) fn examine(config: &RawConfig) -> Vec<Finding> {
     findings.push(match section.read_keys() {
         Ok(keys) => {
             let ids: Vec<_> = keys.ids().iter().map(u32::to_string).collect();
-            Finding::fine(
-                "accounts.key_file",
-                format!("contains key {}", ids.join(", ")),
-            )
+            Finding::fine("accounts.key_file", format!("contains key {}", ids.join(", ")))
         }
         Err(error) => Finding::problem(
             "accounts",

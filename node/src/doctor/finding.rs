@@ -57,10 +57,7 @@ impl Finding {
     }
 
     pub(crate) fn problem(subject: &str, seen: impl Into<String>, advice: &str) -> Self {
-        Self {
-            severity: Severity::Problem,
-            ..Self::warning(subject, seen, advice)
-        }
+        Self { severity: Severity::Problem, ..Self::warning(subject, seen, advice) }
     }
 }
 
@@ -85,9 +82,7 @@ pub(crate) fn listing(findings: &[Finding]) -> String {
         }
     }
     let count = |severity| {
-        let alike = findings
-            .iter()
-            .filter(|finding| finding.severity == severity);
+        let alike = findings.iter().filter(|finding| finding.severity == severity);
         alike.count()
     };
     let (problems, warnings) = (count(Severity::Problem), count(Severity::Warning));

@@ -29,10 +29,7 @@ async fn examine_provider(config: &RawConfig, id: ProviderId) -> Option<Finding>
     let is_sandbox = config.is_sandbox(id);
     let environment = if is_sandbox { "sandbox" } else { "live" };
     Some(match provider.check().await {
-        Ok(()) => Finding::fine(
-            &subject,
-            format!("the {environment} API accepts the credentials"),
-        ),
+        Ok(()) => Finding::fine(&subject, format!("the {environment} API accepts the credentials")),
         Err(error @ ProviderError::Denied(_)) => Finding::problem(
             &subject,
             format!("cannot use the {environment} API: {error}"),

@@ -107,10 +107,7 @@ fn speed(directory: &Path) -> Finding {
 
 fn sync_times(directory: &Path) -> std::io::Result<Vec<Duration>> {
     let path = directory.join(format!(".raftpool-doctor-{}", std::process::id()));
-    let file = OpenOptions::new()
-        .write(true)
-        .create_new(true)
-        .open(&path)?;
+    let file = OpenOptions::new().write(true).create_new(true).open(&path)?;
     let times = measure(file);
     std::fs::remove_file(&path)?;
     times

@@ -42,11 +42,7 @@ fn certificate_of_api(config: &Config) -> Vec<Finding> {
     let [chain, key] = tls.files(&config.raw.node.data_directory);
     if tls.acme.is_some() && !chain.exists() {
         let seen = "the ACME certificate has not been issued yet";
-        return vec![Finding::warning(
-            "api.tls",
-            seen,
-            "check the leader's log for the cause",
-        )];
+        return vec![Finding::warning("api.tls", seen, "check the leader's log for the cause")];
     }
     let found = ServerCertificate::open(&chain, &key);
     let expires = found.map(|found| found.expires_at_ms());
@@ -76,15 +72,10 @@ async fn name(key: &str, address: &str) -> Finding {
 fn node_certificate(directory: &Path, data: &Path, node_id: u64) -> Result<u64, String> {
     let read = || -> Result<_, CertificateError> {
         let name = certified_name(directory)?;
-        let identity = Identity {
-            cluster_id: name.cluster_id,
-            node_id,
-        };
+        let identity = Identity { cluster_id: name.cluster_id, node_id };
         // It refuses the certificate of another node by name.
         let store = CertificateStore::open_renewed(directory, data, identity, None)?;
-        Ok(store
-            .node_expires_at_ms()
-            .min(store.authority_expires_at_ms()))
+        Ok(store.node_expires_at_ms().min(store.authority_expires_at_ms()))
     };
     read().map_err(chain_of)
 }

@@ -24,10 +24,7 @@ pub(super) async fn examine(client: &AdminClient) -> Seen {
         Ok(status) => of_cluster(&status),
         Err(error) if is_not_running(&error) => {
             let seen = "not running; checking the host instead";
-            return Seen {
-                is_running: false,
-                findings: vec![Finding::fine("node", seen)],
-            };
+            return Seen { is_running: false, findings: vec![Finding::fine("node", seen)] };
         }
         Err(error) if is_unreadable(&error) => {
             let advice = "use the same raftpool version as the running node";
@@ -56,10 +53,7 @@ pub(super) async fn examine(client: &AdminClient) -> Seen {
             }
         }
     }
-    Seen {
-        is_running: true,
-        findings,
-    }
+    Seen { is_running: true, findings }
 }
 
 fn of_cluster(status: &ClusterStatus) -> Vec<Finding> {
@@ -84,10 +78,7 @@ fn of_cluster(status: &ClusterStatus) -> Vec<Finding> {
     findings.extend(of_disks(status));
     if status.health == Health::Healthy {
         let nodes = status.nodes.len();
-        findings.push(Finding::fine(
-            "cluster",
-            format!("{nodes} nodes, all healthy"),
-        ));
+        findings.push(Finding::fine("cluster", format!("{nodes} nodes, all healthy")));
     }
     findings.extend(of_distances(status));
     findings.extend(of_keys(status));
@@ -112,9 +103,7 @@ fn of_disks(status: &ClusterStatus) -> Vec<Finding> {
     let vitals = own.filter_map(|node| node.vitals.as_ref());
     let forecasts = vitals.flat_map(|vitals| vitals.gauges.disks_full_in_ms());
     let texts = forecasts.map(|(disk, left_ms)| forecast_text(disk, left_ms));
-    texts
-        .map(|text| Finding::fine("disk forecast", text))
-        .collect()
+    texts.map(|text| Finding::fine("disk forecast", text)).collect()
 }
 
 fn of_finding(finding: &HealthFinding) -> Finding {
@@ -143,10 +132,7 @@ fn of_distances(status: &ClusterStatus) -> Option<Finding> {
     let limit_ms = status.round_trip_max_ms?;
     let measured = status.nodes.iter().filter_map(|node| {
         let round_trip_ms = node.round_trip_ms?;
-        Some((
-            round_trip_ms,
-            format!("node {}: {round_trip_ms} ms", node.id),
-        ))
+        Some((round_trip_ms, format!("node {}: {round_trip_ms} ms", node.id)))
     });
     let measured: Vec<_> = measured.collect();
     let farthest_ms = measured.iter().map(|(time, _)| *time).max()?;

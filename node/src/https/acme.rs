@@ -64,13 +64,7 @@ impl Keeper {
         raft: Arc<RaftNode>,
     ) -> anyhow::Result<Self> {
         let transport = Transport::new(section.trust.as_deref()).context("api.tls.acme.ca_file")?;
-        let keeping = Keeping {
-            section,
-            shared,
-            failure,
-            raft,
-            transport,
-        };
+        let keeping = Keeping { section, shared, failure, raft, transport };
         let listening = Arc::new(Notify::new());
         let task = tokio::spawn(keeping.run(listening.clone()));
         Ok(Self { task, listening })
@@ -175,10 +169,7 @@ impl Keeping {
         let (info, _) = account.renewal_info(&id).await?;
         let in_ms = |seconds: i64| u64::try_from(seconds).unwrap_or(0).saturating_mul(1_000);
         let window = info.suggested_window;
-        Ok((
-            in_ms(window.start.unix_timestamp()),
-            in_ms(window.end.unix_timestamp()),
-        ))
+        Ok((in_ms(window.start.unix_timestamp()), in_ms(window.end.unix_timestamp())))
     }
 
     async fn renew(&self) -> anyhow::Result<Issued> {
@@ -209,10 +200,7 @@ impl Keeping {
 
     /// Keeps what is not empty.
     async fn keep(&self, account: String, certificate: String) -> anyhow::Result<()> {
-        let new = SiteCertificate {
-            account,
-            certificate,
-        };
+        let new = SiteCertificate { account, certificate };
         let kept = self.of_shared(move |shared| shared.merge(&new, true)).await;
         kept.context("the node is shutting down")?
     }
@@ -239,9 +227,7 @@ impl Keeping {
         let Some(other) = self.ask(node_id, &held, false, texts).await? else {
             return Ok(());
         };
-        let merged = self
-            .of_shared(move |shared| shared.merge(&other, false))
-            .await;
+        let merged = self.of_shared(move |shared| shared.merge(&other, false)).await;
         merged.context("cannot store the other node's certificate")??;
         let held = self.held().await?;
         self.ask(node_id, &held, true, texts).await.map(drop)
@@ -260,9 +246,7 @@ impl Keeping {
             offered: is_offered.then(|| held.clone()),
             texts: texts.to_vec(),
         };
-        let request = NodeRequest {
-            request: Some(Request::SiteCertificate(request)),
-        };
+        let request = NodeRequest { request: Some(Request::SiteCertificate(request)) };
         let request = Bytes::from(request.encode_to_vec());
         let answer = self.raft.ask(node_id, request, ASK_TIMEOUT).await?;
         match NodeResponse::decode(answer)?.response {
@@ -284,8 +268,6 @@ impl Keeping {
         look: impl FnOnce(&Shared) -> T + Send + 'static,
     ) -> Option<T> {
         let shared = self.shared.clone();
-        tokio::task::spawn_blocking(move || look(&shared))
-            .await
-            .ok()
+        tokio::task::spawn_blocking(move || look(&shared)).await.ok()
     }
 }

@@ -19,10 +19,7 @@ pub(super) struct SiteCertificate {
 impl SiteCertificate {
     /// None yet.
     pub(super) fn new(files: [PathBuf; 2]) -> Self {
-        Self {
-            files,
-            current: RwLock::default(),
-        }
+        Self { files, current: RwLock::default() }
     }
 
     pub(super) fn files(&self) -> &[PathBuf; 2] {

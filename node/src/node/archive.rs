@@ -70,10 +70,7 @@ pub(super) fn open(
         check_interval: Duration::from_millis(config.raw.archive.check_interval_ms),
         scrub_interval: Duration::from_millis(config.raw.archive.scrub_interval_ms),
         reports: Mutex::default(),
-        size_bytes: gauge(
-            "raftpool_archive_bytes",
-            "Size of the archive files of all coins",
-        )?,
+        size_bytes: gauge("raftpool_archive_bytes", "Size of the archive files of all coins")?,
         unusable_files: gauge(
             "raftpool_archive_unusable_files",
             "Archive files that are missing or damaged on this node and cannot be fetched",
@@ -82,17 +79,11 @@ pub(super) fn open(
             "raftpool_archive_under_replicated_segments",
             "Pruned segments that no majority of the voters holds; only the leader counts them",
         )?,
-        stalled: gauge(
-            "raftpool_archive_stalled",
-            "Coins for which archiving keeps failing",
-        )?,
+        stalled: gauge("raftpool_archive_stalled", "Coins for which archiving keeps failing")?,
     };
     seen.archive.get_or_init(|| Arc::new(archive));
     let verifier = NodeVerifier::new(config, directory.clone());
-    Ok((
-        ArchivedCluster::of(raft.clone(), directory),
-        Arc::new(verifier),
-    ))
+    Ok((ArchivedCluster::of(raft.clone(), directory), Arc::new(verifier)))
 }
 
 impl NodeArchive {
@@ -107,11 +98,7 @@ impl NodeArchive {
                     keepers.spawn(self.clone().keep(raft.clone(), coin));
                 }
             }
-            if stop
-                .run_until_cancelled(sleep(self.check_interval))
-                .await
-                .is_none()
-            {
+            if stop.run_until_cancelled(sleep(self.check_interval)).await.is_none() {
                 break;
             }
         }
@@ -123,18 +110,8 @@ impl NodeArchive {
         let (mut files, mut months, mut stalls) = (Vec::new(), Vec::new(), Vec::new());
         for (coin, report) in self.reports.lock().iter() {
             files.extend(report.unusable_files.iter().cloned());
-            months.extend(
-                report
-                    .under_replicated
-                    .iter()
-                    .map(|it| format!("{coin} {it}")),
-            );
-            stalls.extend(
-                report
-                    .stalled
-                    .iter()
-                    .map(|it| format!("cannot archive {coin}: {it}")),
-            );
+            months.extend(report.under_replicated.iter().map(|it| format!("{coin} {it}")));
+            stalls.extend(report.stalled.iter().map(|it| format!("cannot archive {coin}: {it}")));
         }
         let copies = |months| format!("no majority of the voters has the archive of {months}");
         [
@@ -169,29 +146,20 @@ impl NodeArchive {
 
     fn publish(&self, coin: &str, report: Report) {
         let mut reports = self.reports.lock();
-        let before = reports
-            .insert(coin.to_owned(), report.clone())
-            .unwrap_or_default();
+        let before = reports.insert(coin.to_owned(), report.clone()).unwrap_or_default();
         for error in &report.unusable_files {
             if !before.unusable_files.contains(error) {
                 tracing::error!(coin, error, "cannot obtain an intact archive file");
             }
         }
         if let (None, Some(error)) = (&before.stalled, &report.stalled) {
-            tracing::warn!(
-                coin,
-                error,
-                "archiving keeps failing, so pruning is delayed"
-            );
+            tracing::warn!(coin, error, "archiving keeps failing, so pruning is delayed");
         }
         let total = |of: fn(&Report) -> u64| reports.values().map(of).sum::<u64>().cast_signed();
         self.size_bytes.set(total(|it| it.size_bytes));
-        self.unusable_files
-            .set(total(|it| it.unusable_files.len() as u64));
-        self.under_replicated
-            .set(total(|it| it.under_replicated.len() as u64));
-        self.stalled
-            .set(total(|it| u64::from(it.stalled.is_some())));
+        self.unusable_files.set(total(|it| it.unusable_files.len() as u64));
+        self.under_replicated.set(total(|it| it.under_replicated.len() as u64));
+        self.stalled.set(total(|it| u64::from(it.stalled.is_some())));
     }
 }
 
@@ -209,10 +177,7 @@ struct RaftPeers(Arc<RaftNode>);
 impl Peers for RaftPeers {
     fn members(&self) -> Members {
         let status = self.0.status();
-        Members {
-            voters: status.voters,
-            learners: status.learners,
-        }
+        Members { voters: status.voters, learners: status.learners }
     }
 
     fn ask(&self, node_id: u64, request: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>> {

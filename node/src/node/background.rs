@@ -64,9 +64,7 @@ impl Background {
             let section = own.and_then(|own| own.sections.price.clone());
             let feed = PriceFeed::new(section, coin.cluster.clone(), Arc::new(SystemClock))
                 .context("cannot start the price feed")?;
-            let polling = stop
-                .clone()
-                .run_until_cancelled_owned(feed.run(coin.clone()));
+            let polling = stop.clone().run_until_cancelled_owned(feed.run(coin.clone()));
             tasks.spawn(async move {
                 polling.await;
             });

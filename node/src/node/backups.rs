@@ -105,11 +105,7 @@ impl Backups {
                 newest_timestamp.set((info.made_at_ms / 1_000).cast_signed());
                 newest_bytes.set(info.size_bytes.cast_signed());
                 let made_at_ms = info.made_at_ms;
-                newest.send_replace(Some(Load {
-                    path,
-                    name,
-                    made_at_ms,
-                }));
+                newest.send_replace(Some(Load { path, name, made_at_ms }));
             }
         }
         Ok(Self {
@@ -169,7 +165,7 @@ impl Backups {
     async fn make(&self) -> Result<BackupMade, String> {
         let Some(section) = &self.section else {
             return Err(
-                "no backup directory is configured: this node has no [backup] section".to_owned(),
+                "no backup directory is configured: this node has no [backup] section".to_owned()
             );
         };
         let request = BackupRequest {
@@ -183,8 +179,7 @@ impl Backups {
         let made = made.map(|found| (found.name(), found.path, found.info));
         match made {
             Ok((name, path, Ok(info))) => {
-                self.newest_timestamp
-                    .set((info.made_at_ms / 1_000).cast_signed());
+                self.newest_timestamp.set((info.made_at_ms / 1_000).cast_signed());
                 self.newest_bytes.set(info.size_bytes.cast_signed());
                 self.newest.send_replace(Some(Load {
                     path: path.clone(),

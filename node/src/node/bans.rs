@@ -14,28 +14,19 @@ pub(super) struct NodeBans(pub(super) Arc<NodeCoin>);
 
 impl NodeBans {
     fn lift(&self, who: &LocalBanOf) -> bool {
-        let is_lifted = self
-            .0
-            .serving
-            .look_mining(|mining| mining.stratum.lift_local_ban(who));
+        let is_lifted = self.0.serving.look_mining(|mining| mining.stratum.lift_local_ban(who));
         is_lifted.unwrap_or(false)
     }
 }
 
 impl LocalBans for NodeBans {
     fn list(&self) -> Vec<NodeBan> {
-        let bans = self
-            .0
-            .serving
-            .look_mining(|mining| mining.stratum.local_bans());
+        let bans = self.0.serving.look_mining(|mining| mining.stratum.local_bans());
         bans.unwrap_or_default().into_iter().map(shown).collect()
     }
 
     fn lift_worker(&self, miner: &str, worker: &str) -> bool {
-        self.lift(&LocalBanOf::Worker {
-            address: miner.to_owned(),
-            worker: worker.to_owned(),
-        })
+        self.lift(&LocalBanOf::Worker { address: miner.to_owned(), worker: worker.to_owned() })
     }
 
     fn lift_ip(&self, ip: IpAddr) -> bool {
@@ -44,11 +35,7 @@ impl LocalBans for NodeBans {
 }
 
 fn shown(ban: LocalBan) -> NodeBan {
-    let LocalBan {
-        who,
-        reason,
-        until_ms,
-    } = ban;
+    let LocalBan { who, reason, until_ms } = ban;
     match who {
         LocalBanOf::Worker { address, worker } => {
             NodeBan::of_worker(address, worker, reason, until_ms)

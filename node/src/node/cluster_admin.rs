@@ -104,10 +104,7 @@ impl ClusterAdmin {
             }
             Request::Archive(request) => {
                 let archive = self.reporter.seen.archive.get();
-                let holdings = archive
-                    .ok_or("this node is still starting")?
-                    .holdings
-                    .clone();
+                let holdings = archive.ok_or("this node is still starting")?.holdings.clone();
                 Response::Archive(holdings.respond(request).await)
             }
             Request::SiteCertificate(request) => {
@@ -119,9 +116,7 @@ impl ClusterAdmin {
                 }
                 let answering = tokio::task::spawn_blocking(move || shared.answer(request));
                 Response::SiteCertificate(
-                    answering
-                        .await
-                        .map_err(|_| "this node is shutting down")??,
+                    answering.await.map_err(|_| "this node is shutting down")??,
                 )
             }
             request => respond_for(&self.coins[0], from_node, request).await?,
@@ -134,17 +129,16 @@ impl ClusterAdmin {
         if member.node_id == self.raft.leadership().node_id {
             return Ok(self.reporter.report());
         }
-        let request = NodeRequest {
-            request: Some(Request::Report(ReportRequest {})),
-        };
+        let request = NodeRequest { request: Some(Request::Report(ReportRequest {})) };
         let request = Bytes::from(request.encode_to_vec());
         let answer = self.raft.ask(member.node_id, request, REPORT_TIMEOUT).await;
         let answer = answer.map_err(|error| error.to_string())?;
         match NodeResponse::decode(answer).map(|answer| answer.response) {
             Ok(Some(Response::Report(report))) => Ok(report),
-            _ => Err(
-                "cannot decode the node's status report; the versions may be incompatible".into(),
-            ),
+            _ => {
+                Err("cannot decode the node's status report; the versions may be incompatible"
+                    .into())
+            }
         }
     }
 
@@ -164,20 +158,15 @@ impl ClusterAdmin {
                 self.raft.add_learner(node_id, &address).await?;
                 done(format!("node {node_id} is a learner (non-voting member)"))
             }
-            MemberChange::Promote {
-                node_ids,
-                is_forced,
-            } => {
+            MemberChange::Promote { node_ids, is_forced } => {
                 self.wait_for_newcomers(&node_ids).await;
                 self.raft.promote(&node_ids, is_forced).await?;
                 let ids: Vec<_> = node_ids.iter().map(ToString::to_string).collect();
                 done(format!("node {} is a voter", ids.join(", ")))
             }
-            MemberChange::Replace {
-                old_node_id,
-                new_node_id,
-                address,
-            } => self.replace(old_node_id, new_node_id, &address).await,
+            MemberChange::Replace { old_node_id, new_node_id, address } => {
+                self.replace(old_node_id, new_node_id, &address).await
+            }
             MemberChange::Remove { node_id, is_forced } => {
                 self.raft.remove(node_id, is_forced).await?;
                 done(format!("node {node_id} is not a member"))
@@ -236,9 +225,7 @@ impl ClusterAdmin {
         let deadline = Instant::now() + NEWCOMER_PATIENCE;
         while Instant::now() < deadline {
             let members = self.raft.members().await;
-            let mut asked = members
-                .iter()
-                .filter(|member| node_ids.contains(&member.node_id));
+            let mut asked = members.iter().filter(|member| node_ids.contains(&member.node_id));
             if asked.all(|member| member.has_caught_up() && member.is_heard()) {
                 return;
             }
@@ -264,9 +251,7 @@ impl ClusterAdmin {
             Some(member)
                 if find(old).is_some() && !(member.has_caught_up() && member.is_heard()) =>
             {
-                let lag = member
-                    .lag
-                    .map_or("an unknown number of".into(), |lag| lag.to_string());
+                let lag = member.lag.map_or("an unknown number of".into(), |lag| lag.to_string());
                 let text = format!("node {new} is {lag} entries behind");
                 return Ok(MemberChanged::UnderWay(text));
             }

@@ -94,10 +94,7 @@ impl NodeCoin {
         let id = kind.coin().params.id;
         let own = config.coin(Some(kind.coin().name.as_str())).ok();
         let (network, public) = match &own {
-            Some(own) => (
-                own.sections.pool.network.clone(),
-                own.sections.public.clone(),
-            ),
+            Some(own) => (own.sections.pool.network.clone(), own.sections.public.clone()),
             // Until the ledger has the coin, its network is assumed to be that of the default coin.
             None => (
                 config.raw.pool.network.to_string(),

@@ -99,10 +99,8 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let (watch, gauge) = watch(directory.path());
         let is_firing = |period: u64, used_gib: u64, size_gib: u64| {
-            let space = Space {
-                free_bytes: (size_gib - used_gib) << 30,
-                size_bytes: size_gib << 30,
-            };
+            let space =
+                Space { free_bytes: (size_gib - used_gib) << 30, size_bytes: size_gib << 30 };
             watch.sample(period * PERIOD_MS, |_| Ok(space));
             // The condition of DiskFillingUp.
             (1..14 * 86_400).contains(&gauge.get())

@@ -110,13 +110,7 @@ impl Drainer {
         mark: DrainMark,
         times: DrainTimes,
     ) -> Self {
-        Self {
-            raft,
-            cluster_admin,
-            mark,
-            times,
-            task: Arc::default(),
-        }
+        Self { raft, cluster_admin, mark, times, task: Arc::default() }
     }
 
     /// Drains before the process stops, as far as that has not happened yet. A node whose miners
@@ -301,10 +295,7 @@ fn obstacle_in(status: &ClusterStatus) -> Option<String> {
             Word::Known(Phase::Drained) => {
                 format!("node {} is drained: undrain or start it first", node.id)
             }
-            _ => format!(
-                "node {} is being drained: drain one node at a time",
-                node.id
-            ),
+            _ => format!("node {} is being drained: drain one node at a time", node.id),
         })
     });
     let absent = others().find(|node| !node.reachable);

@@ -159,12 +159,8 @@ impl LiveFacts for Facts {
             None => Condition::new("storage", true, "the log accepts writes"),
             Some(reason) => Condition::new("storage", false, reason),
         };
-        let mut conditions = vec![
-            storage,
-            self.lag_condition(),
-            self.drain_condition(),
-            self.serving_condition(),
-        ];
+        let mut conditions =
+            vec![storage, self.lag_condition(), self.drain_condition(), self.serving_condition()];
         self.coin.serving.look(|serving| {
             conditions.extend([
                 Self::daemon_condition(serving),
@@ -188,10 +184,7 @@ impl LiveFacts for Facts {
                 daemons: serving.chain.daemons(),
                 template: serving.chain.template(),
                 stability_heights,
-                payout: PayoutFacts {
-                    alarms: alarms_of(&status),
-                    status: status_of(status),
-                },
+                payout: PayoutFacts { alarms: alarms_of(&status), status: status_of(status) },
             }
         });
         facts.unwrap_or_else(|| NodeFacts {
@@ -201,10 +194,7 @@ impl LiveFacts for Facts {
             daemons: Vec::new(),
             template: None,
             stability_heights,
-            payout: PayoutFacts {
-                status: self.coin.waiting_for(&self.raft),
-                alarms: Vec::new(),
-            },
+            payout: PayoutFacts { status: self.coin.waiting_for(&self.raft), alarms: Vec::new() },
         })
     }
 

@@ -83,10 +83,7 @@ pub(super) fn data_identity(config: &Config) -> anyhow::Result<Identity> {
         }
         (None, None) => rand::random(),
     };
-    Ok(Identity {
-        cluster_id,
-        node_id: config.raw.node.id,
-    })
+    Ok(Identity { cluster_id, node_id: config.raw.node.id })
 }
 
 /// Waits until this node is a member of a cluster that has settings, founding the pool with the
@@ -98,11 +95,7 @@ pub(super) async fn wait_for_settings(
     now_ms: fn() -> u64,
 ) -> anyhow::Result<()> {
     let mut events = raft.watch();
-    let has_settings = || {
-        read(raft, |state| {
-            Ok(LedgerView::new(state).settings()?.is_some())
-        })
-    };
+    let has_settings = || read(raft, |state| Ok(LedgerView::new(state).settings()?.is_some()));
     while !has_settings()? {
         // What a leader has not applied yet may hold the settings.
         if raft.leadership().is_leader() && raft.linearize().await.is_ok() {
@@ -159,10 +152,7 @@ pub(super) fn check_identity(
 ) -> anyhow::Result<Option<FoundingError>> {
     let (stored, former) = read(cluster, |state| {
         let view = LedgerView::new(state);
-        Ok((
-            view.settings()?.unwrap_or_default(),
-            view.former_addresses()?,
-        ))
+        Ok((view.settings()?.unwrap_or_default(), view.former_addresses()?))
     })?;
     let Some((key, configured, stored_value)) = config.identity_mismatch(&stored) else {
         return Ok(None);
@@ -220,11 +210,7 @@ async fn found(cluster: &dyn Cluster, config: &Config, now_ms: u64) -> anyhow::R
         settings: Some(settings),
         reason: "cluster bootstrap".into(),
     };
-    let command = compose(
-        format!("node {node_id}"),
-        now_ms,
-        Body::ChangeSettings(change),
-    );
+    let command = compose(format!("node {node_id}"), now_ms, Body::ChangeSettings(change));
     let proposed = cluster.propose(command).await;
     let outcome = match proposed {
         Ok(committed) => committed.outcome,
@@ -252,9 +238,7 @@ pub(super) fn identity(
     now_ms: u64,
 ) -> anyhow::Result<NodeIdentity> {
     let node_id = node.id;
-    let newest = read(cluster, |state| {
-        LedgerView::new(state).batches_of_node(node_id)
-    })?;
+    let newest = read(cluster, |state| LedgerView::new(state).batches_of_node(node_id))?;
     let above = newest.map_or(1, |(epoch, _)| epoch.saturating_add(1));
     let epoch = epoch::take(&node.data_directory, now_ms.max(above))?;
     Ok(NodeIdentity { node_id, epoch })

@@ -116,11 +116,7 @@ impl CoinHealth {
         }
         registry.register(Box::new(status.clone()))?;
         registry.register(Box::new(findings.clone()))?;
-        Ok(Self {
-            status,
-            findings,
-            logged: BTreeSet::new(),
-        })
+        Ok(Self { status, findings, logged: BTreeSet::new() })
     }
 
     /// Each node exports its own findings, so that an alert names the instance that it is about.
@@ -137,9 +133,7 @@ impl CoinHealth {
         };
         for alert in ALERTS {
             let found = status.findings.iter().filter(|it| !is_of_others(it));
-            let count = found
-                .filter(|it| it.runbook.as_deref() == Some(alert))
-                .count();
+            let count = found.filter(|it| it.runbook.as_deref() == Some(alert)).count();
             let gauge = self.findings.with_label_values(&[alert]);
             gauge.set(i64::try_from(count).unwrap_or(i64::MAX));
         }

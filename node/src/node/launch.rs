@@ -58,13 +58,7 @@ impl Launcher {
         interference: Interference,
         drain: DrainMark,
     ) -> Self {
-        Self {
-            raft,
-            node: config.raw.node.clone(),
-            interference,
-            drain,
-            listening: Arc::default(),
-        }
+        Self { raft, node: config.raw.node.clone(), interference, drain, listening: Arc::default() }
     }
 
     /// Starts the default coin, whose settings the ledger has, and returns those.
@@ -255,10 +249,7 @@ impl Launcher {
         };
         let stratum = chain.start_mining(parts).await;
         let stratum = stratum.context("cannot start the mining server")?;
-        Ok(Mining {
-            endpoints: endpoints::of(config, stratum.local_addresses())?,
-            stratum,
-        })
+        Ok(Mining { endpoints: endpoints::of(config, stratum.local_addresses())?, stratum })
     }
 
     /// A server that starts on a node whose miners have been told to leave begins closed.

@@ -15,24 +15,14 @@ use super::drain::DrainMark;
 type Reading = (&'static str, &'static str, fn(&RaftStatus) -> Option<u64>);
 
 const GAUGES: &[Reading] = &[
-    (
-        "raftpool_raft_is_leader",
-        "1 if this node is the leader",
-        |status| Some(u64::from(status.leadership.is_leader())),
-    ),
-    ("raftpool_raft_term", "Current Raft term", |status| {
-        Some(status.leadership.term)
+    ("raftpool_raft_is_leader", "1 if this node is the leader", |status| {
+        Some(u64::from(status.leadership.is_leader()))
     }),
-    (
-        "raftpool_raft_voters",
-        "Number of voting members",
-        |status| Some(status.voters.len() as u64),
-    ),
-    (
-        "raftpool_raft_learners",
-        "Number of learners (non-voting members)",
-        |status| Some(status.learners.len() as u64),
-    ),
+    ("raftpool_raft_term", "Current Raft term", |status| Some(status.leadership.term)),
+    ("raftpool_raft_voters", "Number of voting members", |status| Some(status.voters.len() as u64)),
+    ("raftpool_raft_learners", "Number of learners (non-voting members)", |status| {
+        Some(status.learners.len() as u64)
+    }),
     (
         "raftpool_peer_certificate_expires_timestamp_seconds",
         "Unix time at which this node's peer certificate expires",
@@ -49,31 +39,19 @@ const GAUGES: &[Reading] = &[
             Some(peer.authority_expires_at_ms / 1_000)
         },
     ),
-    (
-        "raftpool_raft_last_log_index",
-        "Index of the last log entry",
-        |status| status.last_log_index,
-    ),
-    (
-        "raftpool_raft_committed_index",
-        "Index of the last committed entry",
-        |status| status.committed_index,
-    ),
-    (
-        "raftpool_raft_applied_index",
-        "Index of the last applied entry",
-        |status| status.applied_index,
-    ),
-    (
-        "raftpool_raft_snapshot_index",
-        "Index of the last entry included in a snapshot",
-        |status| status.snapshot_index,
-    ),
-    (
-        "raftpool_raft_in_flight",
-        "Proposals waiting to be committed",
-        |status| Some(status.in_flight),
-    ),
+    ("raftpool_raft_last_log_index", "Index of the last log entry", |status| status.last_log_index),
+    ("raftpool_raft_committed_index", "Index of the last committed entry", |status| {
+        status.committed_index
+    }),
+    ("raftpool_raft_applied_index", "Index of the last applied entry", |status| {
+        status.applied_index
+    }),
+    ("raftpool_raft_snapshot_index", "Index of the last entry included in a snapshot", |status| {
+        status.snapshot_index
+    }),
+    ("raftpool_raft_in_flight", "Proposals waiting to be committed", |status| {
+        Some(status.in_flight)
+    }),
     (
         "raftpool_raft_stopped",
         "1 if storage or consensus has stopped after a fatal error",
@@ -89,54 +67,38 @@ const GAUGES: &[Reading] = &[
         "Latest index at which the ledger digests of all responding nodes matched",
         |status| status.compared_index,
     ),
-    (
-        "raftpool_raft_command_version",
-        "Highest command version that this binary supports",
-        |_| Some(COMMAND_VERSION.into()),
-    ),
+    ("raftpool_raft_command_version", "Highest command version that this binary supports", |_| {
+        Some(COMMAND_VERSION.into())
+    }),
     (
         "raftpool_raft_finalized_version",
         "Highest finalized command version known to this node",
         |status| Some(u64::from(status.finalized_version)).filter(|version| *version > 0),
     ),
-    (
-        "raftpool_store_log_entries",
-        "Number of entries in the Raft log",
-        |status| Some(status.log.entries),
-    ),
-    (
-        "raftpool_store_log_bytes",
-        "Size of the log database in bytes",
-        |status| Some(status.log.database_bytes),
-    ),
-    (
-        "raftpool_store_state_bytes",
-        "Size of the state database in bytes",
-        |status| Some(status.state.database_bytes),
-    ),
+    ("raftpool_store_log_entries", "Number of entries in the Raft log", |status| {
+        Some(status.log.entries)
+    }),
+    ("raftpool_store_log_bytes", "Size of the log database in bytes", |status| {
+        Some(status.log.database_bytes)
+    }),
+    ("raftpool_store_state_bytes", "Size of the state database in bytes", |status| {
+        Some(status.state.database_bytes)
+    }),
 ];
 
 const COUNTERS: &[Reading] = &[
-    (
-        "raftpool_raft_proposals_committed_total",
-        "Proposals committed and applied",
-        |status| Some(status.proposals.committed),
-    ),
-    (
-        "raftpool_raft_proposals_not_accepted_total",
-        "Proposals that were not accepted",
-        |status| Some(status.proposals.not_accepted),
-    ),
-    (
-        "raftpool_raft_proposals_unknown_total",
-        "Proposals whose outcome is unknown",
-        |status| Some(status.proposals.unknown),
-    ),
-    (
-        "raftpool_store_log_appended_bytes_total",
-        "Bytes appended to the Raft log",
-        |status| Some(status.log.appended_bytes),
-    ),
+    ("raftpool_raft_proposals_committed_total", "Proposals committed and applied", |status| {
+        Some(status.proposals.committed)
+    }),
+    ("raftpool_raft_proposals_not_accepted_total", "Proposals that were not accepted", |status| {
+        Some(status.proposals.not_accepted)
+    }),
+    ("raftpool_raft_proposals_unknown_total", "Proposals whose outcome is unknown", |status| {
+        Some(status.proposals.unknown)
+    }),
+    ("raftpool_store_log_appended_bytes_total", "Bytes appended to the Raft log", |status| {
+        Some(status.log.appended_bytes)
+    }),
 ];
 
 const SYNC_NAME: &str = "raftpool_store_log_sync_seconds";
@@ -157,11 +119,7 @@ pub(super) fn register(
     drain: DrainMark,
     last_stop_ms: u64,
 ) -> Result<(), prometheus::Error> {
-    registry.register(Box::new(RaftCollector {
-        raft,
-        drain,
-        last_stop_ms,
-    }))
+    registry.register(Box::new(RaftCollector { raft, drain, last_stop_ms }))
 }
 
 impl Collector for RaftCollector {
@@ -187,23 +145,15 @@ impl Collector for RaftCollector {
                 families.extend(counter.collect());
             }
         }
-        if let Ok(gauge) = IntGauge::new(
-            "raftpool_raft_leader_id",
-            "Node ID of the leader, or 0 if unknown",
-        ) {
-            gauge.set(
-                status
-                    .leadership
-                    .leader_id
-                    .and_then(|id| id.try_into().ok())
-                    .unwrap_or(0),
-            );
+        if let Ok(gauge) =
+            IntGauge::new("raftpool_raft_leader_id", "Node ID of the leader, or 0 if unknown")
+        {
+            gauge.set(status.leadership.leader_id.and_then(|id| id.try_into().ok()).unwrap_or(0));
             families.extend(gauge.collect());
         }
-        if let Ok(gauge) = IntGauge::new(
-            "raftpool_node_draining",
-            "1 if this node is draining or drained",
-        ) {
+        if let Ok(gauge) =
+            IntGauge::new("raftpool_node_draining", "1 if this node is draining or drained")
+        {
             gauge.set(self.drain.is_draining().into());
             families.extend(gauge.collect());
         }

@@ -46,10 +46,7 @@ impl Naming {
         let server = DnsServer::start(section.listen, zone, rate, roster, registry).await;
         let server =
             server.with_context(|| format!("cannot listen on {} for DNS", section.listen))?;
-        Ok(Self {
-            server,
-            following: tokio::spawn(follow(section.clone(), cluster_admin, sender)),
-        })
+        Ok(Self { server, following: tokio::spawn(follow(section.clone(), cluster_admin, sender)) })
     }
 }
 
@@ -180,14 +177,9 @@ mod tests {
         ];
         nodes[3]["drain_phase"] = json!("waiting");
         let hosts = hosts_of(&section(), &status("healthy", &nodes), &[]);
-        let seen: Vec<_> = hosts
-            .iter()
-            .map(|host| (host.id, host.addresses.len(), host.is_ready))
-            .collect();
-        assert_eq!(
-            seen,
-            [(1, 1, true), (2, 2, true), (3, 0, true), (4, 1, false)]
-        );
+        let seen: Vec<_> =
+            hosts.iter().map(|host| (host.id, host.addresses.len(), host.is_ready)).collect();
+        assert_eq!(seen, [(1, 1, true), (2, 2, true), (3, 0, true), (4, 1, false)]);
         assert_eq!(hosts[1].addresses[0], IpAddr::from([192, 0, 2, 2]));
         assert_eq!(hosts[0].connections, 5);
 

@@ -82,10 +82,7 @@ impl PayoutInsight for NodePayouts {
         Box::pin(async move {
             let queries = queries.ok_or("this node is not serving yet")?;
             let (mined_at_ms, network_difficulty) = queries.block_origin(hash).await?;
-            Ok(BlockOrigin {
-                mined_at_ms,
-                network_difficulty,
-            })
+            Ok(BlockOrigin { mined_at_ms, network_difficulty })
         })
     }
 
@@ -180,9 +177,7 @@ fn shown(simulation: payout::Simulation) -> Simulation {
         pool_fee_budget_atomic: simulation.pool_fee_budget_atomic.into(),
         needs_approval: simulation.needs_approval,
         left_out: simulation.left_out.into_iter().map(left_out).collect(),
-        left_out_counts: counts
-            .map(|(reason, count)| (reason.into(), count))
-            .collect(),
+        left_out_counts: counts.map(|(reason, count)| (reason.into(), count)).collect(),
         is_complete: simulation.is_complete,
         is_leading: simulation.is_leading,
     }

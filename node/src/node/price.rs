@@ -114,9 +114,8 @@ impl PriceFeed {
 
     fn snapshot(&self) -> Option<Snapshot> {
         let now_ms = self.clock.now_ms();
-        let snapshot = read(&*self.cluster, |state| {
-            Snapshot::read(&LedgerView::new(state), now_ms)
-        });
+        let snapshot =
+            read(&*self.cluster, |state| Snapshot::read(&LedgerView::new(state), now_ms));
         snapshot.ok()
     }
 

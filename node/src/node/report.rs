@@ -114,10 +114,7 @@ impl Reporter {
             version: env!("CARGO_PKG_VERSION").into(),
             revision: crate::embedded::get().revision.map(Into::into),
             started_at_ms: self.started.ms(),
-            api_address: self
-                .api_address
-                .get()
-                .map_or_else(String::new, ToString::to_string),
+            api_address: self.api_address.get().map_or_else(String::new, ToString::to_string),
             database_bytes: status.log.database_bytes + status.state.database_bytes,
             drain_phase: self
                 .drain
@@ -188,10 +185,7 @@ impl Reporter {
         let channels = self.seen.notifications.get();
         let errors = [
             ("clock", self.seen.clock_offset_ms.lock().map(offset_error)),
-            (
-                "ledger_time",
-                clock_error(ledger_time_ms(&self.raft), now_ms),
-            ),
+            ("ledger_time", clock_error(ledger_time_ms(&self.raft), now_ms)),
             ("disk_low", disk(Level::Low)),
             ("disk_full", disk(Level::Full)),
             ("dry_run", status.failed_dry_run),
@@ -203,26 +197,18 @@ impl Reporter {
             ("twin", status.twin),
             ("address", status.address_problem),
             ("distance", distance_error(&status.round_trips, limit)),
-            (
-                "certificate",
-                expiring.and_then(|peer| certificate_error(peer, now_ms)),
-            ),
+            ("certificate", expiring.and_then(|peer| certificate_error(peer, now_ms))),
             (KEY_FAULT, self.seen.fit.borrow().trouble.clone()),
         ];
         let of_archive = self.seen.archive.get().map(|archive| archive.faults());
         let errors = errors.into_iter().chain(of_archive.into_iter().flatten());
-        errors
-            .filter_map(|(kind, error)| Some(fault(kind, &error?)))
-            .collect()
+        errors.filter_map(|(kind, error)| Some(fault(kind, &error?))).collect()
     }
 
     /// What strangers may know: names, and where miners connect once they can.
     fn public_facts(&self, coin: &NodeCoin) -> PublicFacts {
         let endpoints = coin.serving.look_mining(|mining| mining.endpoints.clone());
-        PublicFacts {
-            endpoints: endpoints.unwrap_or_default(),
-            ..self.public.clone()
-        }
+        PublicFacts { endpoints: endpoints.unwrap_or_default(), ..self.public.clone() }
     }
 
     fn sample(&self) {
@@ -346,10 +332,7 @@ fn rates_between(first: Sample, last: Sample) -> (u64, u64) {
 }
 
 fn fault(kind: &str, detail: &str) -> Fault {
-    Fault {
-        kind: kind.into(),
-        detail: detail.into(),
-    }
+    Fault { kind: kind.into(), detail: detail.into() }
 }
 
 /// Adds what a node that serves knows, and gives the same for the panel.
@@ -388,11 +371,7 @@ fn fill(report: &mut NodeReport, serving: &Serving) -> Vitals {
     let alarms = status.alarms.iter();
     faults.extend(alarms.map(|alarm| fault(alarm.kind.as_str(), &alarm.detail)));
     report.payout_status = status_of(status);
-    Vitals {
-        daemons,
-        faults,
-        ..Vitals::default()
-    }
+    Vitals { daemons, faults, ..Vitals::default() }
 }
 
 #[cfg(test)]
@@ -413,10 +392,7 @@ mod tests {
         let round_trips = BTreeMap::from([(2, ms(1)), (3, ms(210))]);
         assert_eq!(distance_error(&round_trips, ms(210)), None);
         let error = distance_error(&round_trips, ms(125)).unwrap();
-        assert!(
-            error.contains("node 3") && error.contains("to 630 or"),
-            "{error}"
-        );
+        assert!(error.contains("node 3") && error.contains("to 630 or"), "{error}");
     }
 
     #[test]
@@ -434,29 +410,18 @@ mod tests {
         let error = certificate_error(&peer(20, 900, Some("no member keeps it")), 0).unwrap();
         assert!(error.contains("20 days: no member keeps it"), "{error}");
         let error = certificate_error(&peer(90, 9, None), 0).unwrap();
-        assert!(
-            error.contains("CA certificate expires in 9 days"),
-            "{error}"
-        );
+        assert!(error.contains("CA certificate expires in 9 days"), "{error}");
     }
 
     #[test]
     fn rates_are_taken_over_the_time_that_passed() {
-        let first = Sample {
-            at: Instant::now(),
-            shares: 10,
-            work: 1_000,
-        };
+        let first = Sample { at: Instant::now(), shares: 10, work: 1_000 };
         let later = |seconds_milli| Sample {
             at: first.at + Duration::from_millis(seconds_milli),
             shares: 25,
             work: 16_000,
         };
         assert_eq!(rates_between(first, later(10_000)), (1_500, 1_500));
-        assert_eq!(
-            rates_between(first, later(100)),
-            (0, 0),
-            "too short to tell"
-        );
+        assert_eq!(rates_between(first, later(100)), (0, 0), "too short to tell");
     }
 }

@@ -82,9 +82,7 @@ pub(super) fn stratum_config(config: &CoinConfig) -> anyhow::Result<StratumConfi
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     Ok(StratumConfig {
         listeners: section.listeners()?,
-        certificate: certificate
-            .transpose()
-            .with_context(|| config.key("stratum.tls"))?,
+        certificate: certificate.transpose().with_context(|| config.key("stratum.tls"))?,
         starting_difficulty: section.starting_difficulty,
         minimum_difficulty: section.minimum_difficulty,
         maximum_difficulty: section.maximum_difficulty,

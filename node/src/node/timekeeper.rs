@@ -58,13 +58,7 @@ impl Timekeeper {
              agree",
         )?;
         registry.register(Box::new(offset.clone()))?;
-        Ok(Self {
-            guard: guard_clock(ledger_time_ms(&raft)),
-            raft,
-            chain,
-            seen,
-            offset,
-        })
+        Ok(Self { guard: guard_clock(ledger_time_ms(&raft)), raft, chain, seen, offset })
     }
 
     /// Never returns.
@@ -115,27 +109,20 @@ impl Timekeeper {
 
     async fn time_of_voters(&self) -> Option<u64> {
         let (voters, own_id) = (self.raft.status().voters, self.raft.identity().node_id);
-        let request = NodeRequest {
-            request: Some(Request::Clock(ClockRequest {})),
-        };
+        let request = NodeRequest { request: Some(Request::Clock(ClockRequest {})) };
         let request = &request;
         let reading = |node_id: u64| async move {
             if node_id == own_id {
                 return Some(wall_ms());
             }
-            let asked = self
-                .raft
-                .ask(node_id, request.encode_to_vec().into(), ASKING_TIMEOUT);
+            let asked = self.raft.ask(node_id, request.encode_to_vec().into(), ASKING_TIMEOUT);
             match NodeResponse::decode(asked.await.ok()?).ok()?.response? {
                 Response::Clock(clock) => Some(clock.wall_ms),
                 _ => None,
             }
         };
         let readings = join_all(voters.iter().copied().map(reading)).await;
-        majority(
-            &Vec::from_iter(readings.into_iter().flatten()),
-            voters.len(),
-        )
+        majority(&Vec::from_iter(readings.into_iter().flatten()), voters.len())
     }
 }
 
@@ -156,25 +143,15 @@ pub(super) async fn set_time(
                 .into(),
         ));
     }
-    let Some(by_ms) = ledger_ms
-        .checked_sub(time_ms)
-        .filter(|by| *by > TOLERANCE_MS)
-    else {
+    let Some(by_ms) = ledger_ms.checked_sub(time_ms).filter(|by| *by > TOLERANCE_MS) else {
         return Ok(
-            "the node is using the system clock, and the ledger's time is not ahead of it".into(),
+            "the node is using the system clock, and the ledger's time is not ahead of it".into()
         );
     };
-    let command = compose(
-        author,
-        time_ms,
-        Body::RewindTime(RewindTime { time_ms, reason }),
-    );
+    let command = compose(author, time_ms, Body::RewindTime(RewindTime { time_ms, reason }));
     match raft.propose(command).await.map(|done| done.outcome) {
         Ok(Outcome::Rejected(rejection)) => Err(ChangeError::Refused(rejection.to_string())),
-        Ok(_) => Ok(format!(
-            "the ledger's time was set back by {}",
-            duration(by_ms)
-        )),
+        Ok(_) => Ok(format!("the ledger's time was set back by {}", duration(by_ms))),
         Err(ProposeError::NotAccepted(reason)) => Err(ChangeError::Refused(reason)),
         Err(error) => Err(ChangeError::Unknown(error.to_string())),
     }

@@ -88,15 +88,7 @@ impl Lookout {
             "Free space in bytes on the file system of the data directory",
         )?;
         registry.register(Box::new(free_bytes.clone()))?;
-        Ok(Self {
-            raft,
-            keys,
-            coins,
-            mismatch,
-            directory,
-            free_bytes,
-            seen,
-        })
+        Ok(Self { raft, keys, coins, mismatch, directory, free_bytes, seen })
     }
 
     /// Until `stop`; when it ends, nothing of it reads the books any more.

@@ -66,10 +66,7 @@ impl BucketClient {
             return Err(invalid(format!("invalid key ID or region for {name}")));
         }
         let transport = Transport::new(&bucket.url, bucket.ca_pem.as_deref()).map_err(invalid)?;
-        let retry = RetryConfig {
-            max_retries: RETRIES_MAX,
-            ..RetryConfig::default()
-        };
+        let retry = RetryConfig { max_retries: RETRIES_MAX, ..RetryConfig::default() };
         // Without both parts of the key, the library would query the instance metadata service.
         let client = AmazonS3Builder::new()
             .with_access_key_id(&bucket.key_id)

@@ -62,9 +62,6 @@ impl StorageError {
     }
 
     pub(crate) fn file(path: &Path) -> impl Fn(io::Error) -> Self + Copy {
-        move |source| Self::File {
-            path: path.to_owned(),
-            source,
-        }
+        move |source| Self::File { path: path.to_owned(), source }
     }
 }

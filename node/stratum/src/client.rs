@@ -193,9 +193,7 @@ impl Client {
     /// Whether a change of its difficulty waits for the next job.
     pub(crate) fn is_difficulty_outdated(&self, shortest: Duration) -> bool {
         let vardiff = self.vardiff.lock();
-        vardiff
-            .as_ref()
-            .is_some_and(|vardiff| vardiff.is_outdated(shortest))
+        vardiff.as_ref().is_some_and(|vardiff| vardiff.is_outdated(shortest))
     }
 
     /// There was no room to verify a share.
@@ -225,10 +223,7 @@ impl Client {
     /// Whether nothing speaks against serving it before strangers.
     pub(crate) fn is_trusted(&self) -> bool {
         self.is_known.load(Ordering::Relaxed)
-            && self
-                .reputation
-                .get()
-                .is_none_or(|reputation| reputation.is_trusted())
+            && self.reputation.get().is_none_or(|reputation| reputation.is_trusted())
     }
 
     pub(crate) fn shares_in_flight(&self) -> usize {

@@ -190,10 +190,7 @@ impl StratumConfig {
     /// Names the first setting that cannot work, and why.
     pub fn check(&self) -> Result<(), StratumError> {
         let invalid = |setting, problem: &str| {
-            Err(StratumError::InvalidConfig {
-                setting,
-                problem: problem.to_owned(),
-            })
+            Err(StratumError::InvalidConfig { setting, problem: problem.to_owned() })
         };
         for (setting, value) in self.must_be_positive() {
             if value == 0 {
@@ -222,9 +219,7 @@ impl StratumConfig {
         if self.line_bytes_max < 1_024 {
             return invalid("line_bytes_max", "must be at least 1024");
         }
-        self.listeners
-            .iter()
-            .try_for_each(|one| self.check_listener(one))
+        self.listeners.iter().try_for_each(|one| self.check_listener(one))
     }
 
     /// Every setting that cannot be 0, with its value.
@@ -241,30 +236,12 @@ impl StratumConfig {
             ("verifier_threads", self.verifier_threads as u64),
             ("connections_max", self.connections_max as u64),
             ("connections_per_ip_max", self.connections_per_ip_max as u64),
-            (
-                "connections_per_network_max",
-                self.connections_per_network_max as u64,
-            ),
-            (
-                "connects_per_minute_per_ip_max",
-                self.connects_per_minute_per_ip_max.into(),
-            ),
-            (
-                "requests_before_authorization_max",
-                self.requests_before_authorization_max.into(),
-            ),
-            (
-                "stranger_requests_per_second",
-                self.stranger_requests_per_second.into(),
-            ),
-            (
-                "shares_in_flight_per_connection",
-                self.shares_in_flight_per_connection as u64,
-            ),
-            (
-                "unverified_shares_per_ip_max",
-                self.unverified_shares_per_ip_max as u64,
-            ),
+            ("connections_per_network_max", self.connections_per_network_max as u64),
+            ("connects_per_minute_per_ip_max", self.connects_per_minute_per_ip_max.into()),
+            ("requests_before_authorization_max", self.requests_before_authorization_max.into()),
+            ("stranger_requests_per_second", self.stranger_requests_per_second.into()),
+            ("shares_in_flight_per_connection", self.shares_in_flight_per_connection as u64),
+            ("unverified_shares_per_ip_max", self.unverified_shares_per_ip_max as u64),
             ("bans.window_ms", self.bans.window_ms),
             ("bans.shares_min", self.bans.shares_min),
             ("bans.duration_ms", self.bans.duration_ms),

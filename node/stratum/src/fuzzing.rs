@@ -71,11 +71,7 @@ pub fn lines(data: &[u8]) -> String {
     let whole = read_lines(VecDeque::from([data.to_vec()]));
     assert_eq!(cut.0, whole.0, "in pieces of {size}");
     let short = |text: &String| text.len().min(3);
-    format!(
-        "{} {:?}",
-        cut.1,
-        cut.0.iter().map(short).take(4).collect::<Vec<_>>()
-    )
+    format!("{} {:?}", cut.1, cut.0.iter().map(short).take(4).collect::<Vec<_>>())
 }
 
 /// The PROXY protocol v2 header and what follows it.

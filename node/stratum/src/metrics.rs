@@ -10,13 +10,11 @@ use prometheus::{
 use raftpool_ledger::view::{LATENESS_CLASSES, lateness_class};
 
 /// Times from a tenth of a millisecond to ten seconds.
-const SECONDS: [f64; 14] = [
-    0.0001, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0,
-];
+const SECONDS: [f64; 14] =
+    [0.0001, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0];
 
-const BATCH_SHARES: [f64; 12] = [
-    0.0, 1.0, 2.0, 5.0, 10.0, 25.0, 50.0, 100.0, 250.0, 500.0, 1000.0, 5000.0,
-];
+const BATCH_SHARES: [f64; 12] =
+    [0.0, 1.0, 2.0, 5.0, 10.0, 25.0, 50.0, 100.0, 250.0, 500.0, 1000.0, 5000.0];
 
 /// All metrics of this crate; clones count into the same ones.
 #[derive(Clone)]

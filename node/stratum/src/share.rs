@@ -130,10 +130,7 @@ mod tests {
                 panic!("made to panic by the test");
             })
         });
-        let bounds = Bounds {
-            queue_max: 10,
-            per_source_max: 10,
-        };
+        let bounds = Bounds { queue_max: 10, per_source_max: 10 };
         let metrics = context.shared.metrics.clone();
         let verifier = Verifier::start(1, bounds, metrics, Arc::default(), verify).unwrap();
         // The first may come again; the second was on its way to be credited.

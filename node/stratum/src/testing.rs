@@ -49,10 +49,7 @@ pub(crate) fn parts(cluster: Arc<dyn Cluster>) -> StratumParts {
         cluster,
         clock: Arc::new(Still),
         registry: prometheus::Registry::new(),
-        identity: NodeIdentity {
-            node_id: 1,
-            epoch: 1,
-        },
+        identity: NodeIdentity { node_id: 1, epoch: 1 },
     }
 }
 
@@ -120,9 +117,5 @@ pub(crate) fn task(
         received_at_ms: 1,
         waiting_since: Instant::now(),
     };
-    Task {
-        share,
-        job,
-        work: nonce,
-    }
+    Task { share, job, work: nonce }
 }

@@ -37,9 +37,7 @@ const COLUMNS: [Column; 7] = [
     ("gap", |one| one.gap.max(1.0 / one.gap)),
     ("deviation", |one| one.deviation),
     ("shares of a start that is too low", |one| one.ramp_shares),
-    ("seconds after a start that is too high", |one| {
-        one.recovery_s
-    }),
+    ("seconds after a start that is too high", |one| one.recovery_s),
     ("seconds until ten times as fast", |one| one.faster_s),
     ("seconds until ten times as slow", |one| one.slower_s),
 ];
@@ -55,14 +53,8 @@ fn no_other_rule_is_better_by_more_than_a_fifth() {
     for target_s in [5.0, 10.0, 30.0] {
         let ours = Figures::measure(Ours::new, target_s, seed, WORKERS);
         let peers = [
-            (
-                "ckpool",
-                Figures::measure(Ckpool::new, target_s, seed, WORKERS),
-            ),
-            (
-                "Miningcore",
-                Figures::measure(Miningcore::new, target_s, seed, WORKERS),
-            ),
+            ("ckpool", Figures::measure(Ckpool::new, target_s, seed, WORKERS)),
+            ("Miningcore", Figures::measure(Miningcore::new, target_s, seed, WORKERS)),
             ("NOMP", Figures::measure(Nomp::new, target_s, seed, WORKERS)),
         ];
         for (name, peer) in &peers {
@@ -73,9 +65,7 @@ fn no_other_rule_is_better_by_more_than_a_fifth() {
                     && column == "changes an hour"
                     && peer.slower_s > CKPOOL_SLOWER_S_MIN.max(BETTER_MAX * ours.slower_s);
                 if mine > BETTER_MAX * its && !is_explained {
-                    beaten.push(format!(
-                        "{target_s} s, {name}, {column}: {mine:.2} > {its:.2}"
-                    ));
+                    beaten.push(format!("{target_s} s, {name}, {column}: {mine:.2} > {its:.2}"));
                 }
             }
         }

@@ -47,14 +47,11 @@ pub async fn fill(directory: &Path, accounts: u64, farms: u64) -> Result<()> {
     let identity = stored_identity(&data)?.context("the node has founded its pool")?;
     let on_fatal = Arc::new(|reason: &str| panic!("the node stopped: {reason}"));
     let node = RaftNode::start(RaftNodeConfig::new(&data, identity, on_fatal)).await?;
-    let workers: Vec<String> = (0..WORKERS_EACH)
-        .map(|worker| format!("rig{worker}"))
-        .collect();
+    let workers: Vec<String> = (0..WORKERS_EACH).map(|worker| format!("rig{worker}")).collect();
     let workers: Vec<&str> = workers.iter().map(String::as_str).collect();
     for (sequence, farms) in (1..).zip(Vec::from_iter(1..=farms).chunks(FARMS_PER_BATCH)) {
-        let shares = farms
-            .iter()
-            .flat_map(|farm| workers.iter().map(|worker| share(*farm, worker)));
+        let shares =
+            farms.iter().flat_map(|farm| workers.iter().map(|worker| share(*farm, worker)));
         propose(&node, vec![credit_shares(sequence, shares.collect())]).await?;
     }
     // One hash for all: making each its own would take an hour, and checking costs the same.
@@ -99,10 +96,7 @@ fn share(farm: u64, worker: &str) -> Share {
 
 async fn propose(node: &RaftNode, bodies: Vec<Body>) -> Result<()> {
     for body in bodies {
-        let outcome = node
-            .propose(compose("bench", now_ms(), body))
-            .await?
-            .outcome;
+        let outcome = node.propose(compose("bench", now_ms(), body)).await?.outcome;
         ensure!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
     }
     Ok(())

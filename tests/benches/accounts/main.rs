@@ -38,11 +38,7 @@ async fn main() -> Result<()> {
 }
 
 async fn measure_pages(accounts: u64, farms: u64) -> Result<()> {
-    let pool = Pool::start(PoolOptions {
-        has_accounts: true,
-        ..PoolOptions::default()
-    })
-    .await?;
+    let pool = Pool::start(PoolOptions { has_accounts: true, ..PoolOptions::default() }).await?;
     ensure!(pool.node.stop().await, "the node did not stop");
     books::fill(pool.directory(), accounts, farms).await?;
     pool.node.start(&[]).await?;
@@ -56,12 +52,7 @@ async fn measure_pages(accounts: u64, farms: u64) -> Result<()> {
         took.push(began.elapsed());
     }
     print("log-in", took);
-    let cookie = visitor
-        .cookie
-        .split_once('=')
-        .context("a cookie")?
-        .0
-        .to_owned();
+    let cookie = visitor.cookie.split_once('=').context("a cookie")?.0.to_owned();
     let pages = [
         "account".into(),
         "account/groups".into(),
@@ -79,26 +70,14 @@ async fn measure_pages(accounts: u64, farms: u64) -> Result<()> {
             visitor.cookie = format!("{cookie}={}", session(farm));
             let path = format!("/api/v1/{}", page.replace("ADDRESS", &address(farm)));
             let began = Instant::now();
-            visitor
-                .ask_once("GET", &path, &Value::Null)
-                .await?
-                .expect(200)?;
+            visitor.ask_once("GET", &path, &Value::Null).await?.expect(200)?;
             took.push(began.elapsed());
         }
     }
     let groups = visitor.get("/groups").await?.expect(200)?;
-    ensure!(
-        groups["items"][0]["figures"]["shares"] == WORKERS_EACH,
-        "{groups}"
-    );
-    pages
-        .iter()
-        .zip(took)
-        .for_each(|(page, took)| print(page, took));
-    println!(
-        "the node has {} MB",
-        pool.node.resident_bytes().await? / 1_000_000
-    );
+    ensure!(groups["items"][0]["figures"]["shares"] == WORKERS_EACH, "{groups}");
+    pages.iter().zip(took).for_each(|(page, took)| print(page, took));
+    println!("the node has {} MB", pool.node.resident_bytes().await? / 1_000_000);
     Ok(())
 }
 

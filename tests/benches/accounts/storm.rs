@@ -34,9 +34,7 @@ pub async fn measure(rounds: u64) -> Result<()> {
     // The default, and what the same storm would take without it.
     for nice in ["19", "0"] {
         ensure!(pool.node.stop().await, "the node did not stop");
-        pool.node
-            .start(&[("RAFTPOOL__ACCOUNTS__HASHING_NICE", nice)])
-            .await?;
+        pool.node.start(&[("RAFTPOOL__ACCOUNTS__HASHING_NICE", nice)]).await?;
         let api = pool.node.addresses().context("its addresses")?.api;
         let (mut ratios, tries) = (Vec::new(), AtomicU64::new(0));
         let mut before = shares_per_second(&pool).await?;
@@ -64,11 +62,7 @@ pub async fn measure(rounds: u64) -> Result<()> {
         for load in [&["--connections=100", &half][..], &SATURATING] {
             let arguments = [load, &["--duration=60"]].concat();
             let _miners = Loadgen::start(&[pool.stratum()], MINERS[0], &arguments)?;
-            println!(
-                "    beside {}: {}",
-                load.join(" "),
-                people_beside_storm(api).await?
-            );
+            println!("    beside {}: {}", load.join(" "), people_beside_storm(api).await?);
         }
     }
     Ok(())

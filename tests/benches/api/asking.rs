@@ -65,10 +65,7 @@ async fn settle(process_id: u32) -> Result<()> {
         let spent = cpu_time(process_id)?.saturating_sub(before);
         quiet = if spent < LOOK / 20 { quiet + 1 } else { 0 };
     }
-    println!(
-        "the node came to rest {:.0} s after its start",
-        started.elapsed().as_secs_f64()
-    );
+    println!("the node came to rest {:.0} s after its start", started.elapsed().as_secs_f64());
     Ok(())
 }
 
@@ -83,9 +80,8 @@ async fn ask(
     path: &(impl Fn(u64) -> String + Sync + ?Sized),
     time: Duration,
 ) -> Result<Asked> {
-    let client = reqwest::Client::builder()
-        .pool_max_idle_per_host(usize::try_from(ASKING)?)
-        .build()?;
+    let client =
+        reqwest::Client::builder().pool_max_idle_per_host(usize::try_from(ASKING)?).build()?;
     let (number, bytes) = (AtomicU64::new(0), Arc::new(AtomicU64::new(0)));
     let started = Instant::now();
     let connections = (0..ASKING).map(|_| async {
@@ -105,11 +101,7 @@ async fn ask(
     let mut took: Vec<Duration> = try_join_all(connections).await?.concat();
     let elapsed = started.elapsed();
     took.sort();
-    Ok(Asked {
-        took,
-        bytes: bytes.load(Ordering::Relaxed),
-        elapsed,
-    })
+    Ok(Asked { took, bytes: bytes.load(Ordering::Relaxed), elapsed })
 }
 
 fn print(name: &str, asked: Asked, spent: Duration) {

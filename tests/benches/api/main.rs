@@ -24,9 +24,7 @@ use year::{MINERS, Year, address};
 const AIM_PER_CORE: u64 = 5_000;
 
 fn main() -> Result<()> {
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .enable_all()
-        .build()?;
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(run())
 }
 
@@ -56,39 +54,18 @@ fn paths() -> Vec<asking::Path> {
     }
     vec![
         ("pool", Box::new(|_| "/api/v1/pool".into())),
-        (
-            "pool/series (a day)",
-            Box::new(|_| "/api/v1/pool/series?step=ten_minutes".into()),
-        ),
-        (
-            "blocks (20)",
-            Box::new(|_| "/api/v1/blocks?limit=20".into()),
-        ),
+        ("pool/series (a day)", Box::new(|_| "/api/v1/pool/series?step=ten_minutes".into())),
+        ("blocks (20)", Box::new(|_| "/api/v1/blocks?limit=20".into())),
         (
             "blocks (20, long ago)",
             Box::new(|number| format!("/api/v1/blocks?limit=20&before={}", 100 + number % 3_000)),
         ),
-        (
-            "miners/top",
-            Box::new(|_| "/api/v1/miners/top?limit=20".into()),
-        ),
+        ("miners/top", Box::new(|_| "/api/v1/miners/top?limit=20".into())),
         ("miners/{address}", Box::new(of)),
-        (
-            "miners/{address}/workers",
-            Box::new(|number| of(number) + "/workers"),
-        ),
-        (
-            "miners/{address}/series",
-            Box::new(|number| of(number) + "/series?step=day"),
-        ),
-        (
-            "miners/{address}/rewards (20)",
-            Box::new(|number| of(number) + "/rewards?limit=20"),
-        ),
-        (
-            "miners/{address}/statement",
-            Box::new(|number| of(number) + "/statement?limit=20"),
-        ),
+        ("miners/{address}/workers", Box::new(|number| of(number) + "/workers")),
+        ("miners/{address}/series", Box::new(|number| of(number) + "/series?step=day")),
+        ("miners/{address}/rewards (20)", Box::new(|number| of(number) + "/rewards?limit=20")),
+        ("miners/{address}/statement", Box::new(|number| of(number) + "/statement?limit=20")),
     ]
 }
 
@@ -107,12 +84,8 @@ fn widen(pool: &Pool, streams: u64) -> Result<()> {
 /// Processor time that a process has used so far.
 fn cpu_time(process_id: u32) -> Result<Duration> {
     let stat = std::fs::read_to_string(format!("/proc/{process_id}/stat"))?;
-    let fields: Vec<&str> = stat
-        .rsplit_once(')')
-        .context("a name in parentheses")?
-        .1
-        .split_whitespace()
-        .collect();
+    let fields: Vec<&str> =
+        stat.rsplit_once(')').context("a name in parentheses")?.1.split_whitespace().collect();
     // The 14th and 15th of all, of which two stand before the parenthesis; in hundredths of a second.
     let ticks: u64 = fields[11].parse::<u64>()? + fields[12].parse::<u64>()?;
     Ok(Duration::from_millis(10 * ticks))

@@ -53,10 +53,7 @@ pub async fn measure(pool: &Pool, count: usize) -> Result<()> {
     );
     println!("  shares come: {:.1} % of a core", load(pool).await?);
     drop(streams);
-    println!(
-        "  the same shares without streams: {:.1} % of a core",
-        load(pool).await?
-    );
+    println!("  the same shares without streams: {:.1} % of a core", load(pool).await?);
     miners.stop().await?;
     Ok(())
 }

@@ -96,12 +96,7 @@ impl Year {
         }
         writer.newest().await?;
         writer.node.shutdown().await;
-        Ok(Self {
-            days,
-            shares: writer.shares,
-            blocks: writer.blocks,
-            took: started.elapsed(),
-        })
+        Ok(Self { days, shares: writer.shares, blocks: writer.blocks, took: started.elapsed() })
     }
 }
 
@@ -110,8 +105,7 @@ impl Writer {
         let workers = MINERS * WORKERS_EACH;
         let commands = workers / SHARES_PER_COMMAND;
         for part in 0..commands {
-            self.work(part * SHARES_PER_COMMAND, SHARE_DIFFICULTY)
-                .await?;
+            self.work(part * SHARES_PER_COMMAND, SHARE_DIFFICULTY).await?;
             for _ in 0..BLOCKS_PER_DAY / commands {
                 self.block().await?;
             }
@@ -136,9 +130,7 @@ impl Writer {
 
     async fn work(&mut self, first_worker: u64, difficulty: u64) -> Result<()> {
         let workers = first_worker..first_worker + SHARES_PER_COMMAND;
-        let shares = workers
-            .map(|worker| self.share(worker, difficulty))
-            .collect();
+        let shares = workers.map(|worker| self.share(worker, difficulty)).collect();
         self.sequence += 1;
         self.shares += SHARES_PER_COMMAND;
         self.propose(credit_shares(self.sequence, shares)).await
@@ -149,11 +141,7 @@ impl Writer {
             worker: format!("rig{}", worker % WORKERS_EACH),
             received_at_ms: self.now_ms,
             expected_reward_atomic: REWARD_ATOMIC,
-            ..sample_share(
-                &address(worker / WORKERS_EACH),
-                difficulty,
-                NETWORK_DIFFICULTY,
-            )
+            ..sample_share(&address(worker / WORKERS_EACH), difficulty, NETWORK_DIFFICULTY)
         }
     }
 
@@ -163,10 +151,8 @@ impl Writer {
         let mut hash = [0; 32];
         hash[..8].copy_from_slice(&number.to_be_bytes());
         let finder = self.share(number * 7 % (MINERS * WORKERS_EACH), SHARE_DIFFICULTY);
-        self.propose(record_block(hash, number * 1_000, finder))
-            .await?;
-        self.propose(settle_block(hash, REWARD_ATOMIC, number * 1_000))
-            .await?;
+        self.propose(record_block(hash, number * 1_000, finder)).await?;
+        self.propose(settle_block(hash, REWARD_ATOMIC, number * 1_000)).await?;
         let is_handed_out = |state: &dyn StateRead| {
             let undistributed = LedgerView::new(state).blocks_undistributed()?;
             Ok(undistributed.is_empty())

@@ -67,8 +67,7 @@ async fn connect(
 fn write_to_all(sockets: &[TcpStream], line: &str) -> Result<()> {
     std::thread::scope(|scope| {
         let write = |half: &[TcpStream]| {
-            half.iter()
-                .try_for_each(|mut socket| socket.write_all(line.as_bytes()))
+            half.iter().try_for_each(|mut socket| socket.write_all(line.as_bytes()))
         };
         let (one, other) = sockets.split_at(sockets.len() / 2);
         let thread = scope.spawn(move || write(one));
@@ -79,11 +78,9 @@ fn write_to_all(sockets: &[TcpStream], line: &str) -> Result<()> {
 
 pub async fn run() -> Result<()> {
     let _ = raftpool::system::allow_open_files(4 * MINER_COUNT as u64);
-    let pool = Pool::start(PoolOptions {
-        connections_max: 2 * MINER_COUNT,
-        ..PoolOptions::default()
-    })
-    .await?;
+    let pool =
+        Pool::start(PoolOptions { connections_max: 2 * MINER_COUNT, ..PoolOptions::default() })
+            .await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let listener = TcpListener::bind("127.0.0.1:0")?;
     let ((to_node, mut of_node), (to_loop, mut of_loop)) = (Readers::new(), Readers::new());
@@ -92,12 +89,7 @@ pub async fn run() -> Result<()> {
         let hello = json!({"id": 1, "method": "mining.subscribe", "params": ["bench", ["xel/v3"]]});
         let login = [MINERS[0], &format!("rig{}", rig % 100), "d=1000"];
         let login = json!({"id": 2, "method": "mining.authorize", "params": login});
-        connect(
-            pool.stratum(),
-            &format!("{hello}\n{login}\n"),
-            to_node.clone(),
-        )
-        .await?;
+        connect(pool.stratum(), &format!("{hello}\n{login}\n"), to_node.clone()).await?;
         connect(listener.local_addr()?, "", to_loop.clone()).await?;
         let socket = listener.accept()?.0;
         socket.set_nodelay(true)?;

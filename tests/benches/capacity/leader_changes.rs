@@ -14,11 +14,9 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 pub async fn run() -> Result<()> {
-    let pool = crate::start_cluster(PoolOptions {
-        share_difficulty: 1_000_000,
-        ..PoolOptions::default()
-    })
-    .await?;
+    let pool =
+        crate::start_cluster(PoolOptions { share_difficulty: 1_000_000, ..PoolOptions::default() })
+            .await?;
     let count = number("RAFTPOOL_BENCH_KILLS", 50)?;
     transfers(&pool, count).await?;
     kills(&pool, count).await
@@ -36,20 +34,13 @@ async fn transfers(pool: &Arc<ClusterPool>, count: u64) -> Result<()> {
     let mut gaps_us = Vec::new();
     for _ in 0..count {
         let leader = pool.leader().await?;
-        let heir = pool
-            .members()
-            .iter()
-            .map(|member| member.id)
-            .find(|id| *id != leader);
+        let heir = pool.members().iter().map(|member| member.id).find(|id| *id != leader);
         let heir = heir.context("another node")?;
         let watchers = watch_all(pool, None).await?;
         pool.insist(&["transfer"], &[&heir.to_string()]).await?;
         gaps_us.extend(longest_gaps(watchers).await?);
     }
-    print(
-        &format!("leadership is transferred, {count} times"),
-        gaps_us,
-    );
+    print(&format!("leadership is transferred, {count} times"), gaps_us);
     Ok(())
 }
 
@@ -65,10 +56,7 @@ async fn kills(pool: &Arc<ClusterPool>, count: u64) -> Result<()> {
         member.process.start(&[]).await?;
         pool.wait_healthy(HEALING_DEADLINE).await?;
     }
-    print(
-        &format!("the leader's process is killed, {count} times"),
-        gaps_us,
-    );
+    print(&format!("the leader's process is killed, {count} times"), gaps_us);
     Ok(())
 }
 

@@ -36,10 +36,7 @@ const COST_ONLY: (&str, &str) = ("RAFTPOOL__STRATUM__VERIFICATION", "cost-only")
 #[tokio::main]
 async fn main() -> Result<()> {
     let workers = usize::try_from(number("RAFTPOOL_BENCH_WORKERS", 19_000)?)?;
-    let chosen: Vec<_> = std::env::args()
-        .skip(1)
-        .filter(|it| !it.starts_with('-'))
-        .collect();
+    let chosen: Vec<_> = std::env::args().skip(1).filter(|it| !it.starts_with('-')).collect();
     let wants = |name: &str| chosen.is_empty() || chosen.iter().any(|it| it == name);
     println!("| measure | result |\n|---|---|");
     if wants("hash") {
@@ -124,11 +121,7 @@ fn start_workers(nodes: &[SocketAddr], count: usize, hashrate: u64) -> Result<Lo
          --source-addresses=200 --duration=3600 --connect-timeout=60 --seed=1",
         MINERS[1]
     );
-    Loadgen::start(
-        nodes,
-        MINERS[0],
-        &Vec::from_iter(arguments.split_whitespace()),
-    )
+    Loadgen::start(nodes, MINERS[0], &Vec::from_iter(arguments.split_whitespace()))
 }
 
 async fn load_of(node: &NodeProcess) -> Result<String> {
@@ -143,9 +136,7 @@ async fn load_of(node: &NodeProcess) -> Result<String> {
 }
 
 fn lost(report: &LoadReport, from_s: usize, length_s: usize) -> Result<f64> {
-    report
-        .lost_percent(from_s..from_s + length_s)
-        .context("no work was sent")
+    report.lost_percent(from_s..from_s + length_s).context("no work was sent")
 }
 
 async fn idle() -> Result<()> {
@@ -157,10 +148,7 @@ async fn idle() -> Result<()> {
 }
 
 async fn cpu_s(node: &NodeProcess) -> Result<f64> {
-    let tasks = std::fs::read_dir(format!(
-        "/proc/{}/task",
-        node.id().await.context("no node")?
-    ))?;
+    let tasks = std::fs::read_dir(format!("/proc/{}/task", node.id().await.context("no node")?))?;
     let nanoseconds = tasks.flatten().filter_map(|task| {
         let text = std::fs::read_to_string(task.path().join("schedstat")).ok()?;
         text.split(' ').next()?.parse::<f64>().ok()
@@ -174,20 +162,12 @@ async fn cost() -> Result<()> {
     let pool = Pool::start(options(1_000, 0)).await?;
     let bare = || raftpool_pow::bench::measure(Algorithm::V3, 1, Duration::from_secs(3));
     let before = bare();
-    let arguments = [
-        "--connections=800",
-        "--shares-per-second=160",
-        "--duration=3600",
-    ];
+    let arguments = ["--connections=800", "--shares-per-second=160", "--duration=3600"];
     let load = Loadgen::start(&[pool.stratum()], MINERS[0], &arguments)?;
     sleep(Duration::from_secs(3)).await;
     let hashes = || pool.node.metric("raftpool_stratum_hash_seconds_count");
     let hashing_s = || pool.node.metric("raftpool_stratum_hash_seconds_sum");
-    let (cpu, hashed, took_s) = (
-        cpu_s(&pool.node).await?,
-        hashes().await?,
-        hashing_s().await?,
-    );
+    let (cpu, hashed, took_s) = (cpu_s(&pool.node).await?, hashes().await?, hashing_s().await?);
     sleep(SPAN).await;
     let hashed = hashes().await? - hashed;
     let share_ms = 1e3 * (cpu_s(&pool.node).await? - cpu) / hashed;
@@ -237,9 +217,7 @@ async fn failover(workers: usize) -> Result<()> {
     for member in pool.members() {
         nodes.push(restart(&member.process, &[COST_ONLY]).await?);
     }
-    pool.network
-        .control("produce_blocks", json!({"count": 1}))
-        .await?;
+    pool.network.control("produce_blocks", json!({"count": 1})).await?;
     pool.wait_healthy(DEADLINE).await?;
     let term = async || {
         let status = pool.health().await?.status;

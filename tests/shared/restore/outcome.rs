@@ -5,10 +5,7 @@ use super::{Network, Pool};
 impl<N: Network> Pool<N> {
     pub(super) fn check_outcome(&self) {
         assert!(self.view(|view| view.verify()).is_empty());
-        let transactions = self
-            .network
-            .transactions()
-            .split_off(self.past_transactions);
+        let transactions = self.network.transactions().split_off(self.past_transactions);
         // A reconciliation divides a fee evenly, which may differ from the lost division.
         let slack_atomic: u64 = transactions.iter().map(|it| it.fee_atomic).sum();
         for address in &self.addresses {

@@ -79,9 +79,7 @@ impl<N: Network> Pool<N> {
             let marked = Vec::from_iter(preview.uncertain.iter().filter(|it| it.tx_hash == hash));
             let is_unknown = spend.payees.is_empty() && marked.is_empty();
             for (address, amount_atomic) in transaction.transfers {
-                let mark = marked
-                    .iter()
-                    .find(|it| it.shown.amount_atomic == amount_atomic);
+                let mark = marked.iter().find(|it| it.shown.amount_atomic == amount_atomic);
                 let situation = match mark.map(|it| it.guess.as_ref()) {
                     None if !is_unknown => continue,
                     None => "unknown payees",
@@ -91,10 +89,7 @@ impl<N: Network> Pool<N> {
                 };
                 self.situations.insert(situation);
                 is_needed |= situation != "a right guess";
-                let paid = PaidTo {
-                    address,
-                    amount_atomic,
-                };
+                let paid = PaidTo { address, amount_atomic };
                 statements.paid.push((hex::encode(hash), paid));
             }
         }
@@ -110,11 +105,7 @@ impl<N: Network> Pool<N> {
         for spend in found.spends.into_iter().map(Some).chain([None]) {
             if let Some(spend) = &spend {
                 self.situations.insert("a lost payout");
-                if spend
-                    .payees
-                    .iter()
-                    .any(|it| it.address == self.addresses[0])
-                {
+                if spend.payees.iter().any(|it| it.address == self.addresses[0]) {
                     self.situations.insert("a lost payment to the operator");
                 }
             }
@@ -188,8 +179,7 @@ impl<N: Network> Pool<N> {
             self.time.0.fetch_add(1_000, Relaxed);
             self.work(12).await;
             if self.view(|view| view.payouts_paused()).is_some() {
-                self.situations
-                    .insert("an execution after the reconciliation");
+                self.situations.insert("an execution after the reconciliation");
                 self.reconcile().await;
                 self.pause(false, false);
             }

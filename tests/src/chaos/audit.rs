@@ -26,8 +26,7 @@ impl Run {
         if self.record(healthy).is_some() {
             payouts = self.record(self.audit_money(&asked[0]).await);
             if let Some(index) = self.record(self.same_digest().await) {
-                self.timeline
-                    .note(format_args!("all nodes have the same digest at {index}"));
+                self.timeline.note(format_args!("all nodes have the same digest at {index}"));
                 asked.truncate(1);
             }
         }
@@ -41,13 +40,8 @@ impl Run {
     /// Every payout was executed exactly once, and nothing else was paid (promise P3).
     async fn audit_money(&self, node: &Member) -> Result<u64> {
         let network = &self.pool.network;
-        network
-            .control("auto_mine", json!({"every_ms": null}))
-            .await?;
-        let through = Through {
-            network,
-            node: &node.process,
-        };
+        network.control("auto_mine", json!({"every_ms": null})).await?;
+        let through = Through { network, node: &node.process };
         mine_until_quiet(through).await?;
         audit_payouts(through).await
     }
@@ -71,9 +65,7 @@ impl Run {
         }
         if has_answer {
             let wrong = tallies.judge(miner, &most);
-            wrong
-                .iter()
-                .for_each(|wrong| self.timeline.violation(wrong));
+            wrong.iter().for_each(|wrong| self.timeline.violation(wrong));
         }
     }
 
@@ -107,8 +99,7 @@ impl Run {
         let stopped = join_all(members.iter().map(|member| member.process.stop())).await;
         for (member, is_clean) in members.iter().zip(stopped) {
             if !is_clean {
-                self.timeline
-                    .violation(format_args!("node {} did not stop cleanly", member.id));
+                self.timeline.violation(format_args!("node {} did not stop cleanly", member.id));
             }
             let verified = member.process.verify_books();
             self.record(verified.with_context(|| format!("node {}", member.id)));

@@ -52,15 +52,11 @@ impl Run {
             .context("liveness")?;
             longest = longest.max(due_at.elapsed());
             let ms = due_at.elapsed().as_millis();
-            self.timeline
-                .note(format_args!("a due payout was confirmed in {ms} ms"));
+            self.timeline.note(format_args!("a due payout was confirmed in {ms} ms"));
         }
         let state = self.newest_state().await?;
         let time_ms = state["ledger_time_ms"].as_u64().context("its time")?;
-        ensure!(
-            time_ms < now_ms() + AHEAD_MAX_MS,
-            "a wrong clock has entered the ledger"
-        );
+        ensure!(time_ms < now_ms() + AHEAD_MAX_MS, "a wrong clock has entered the ledger");
         Ok(longest)
     }
 

@@ -104,12 +104,7 @@ impl Load {
             };
             miners.spawn(site.run());
         }
-        Self {
-            stop,
-            miners,
-            tallies,
-            places,
-        }
+        Self { stop, miners, tallies, places }
     }
 
     /// Waits until `count` further shares are accepted; returns whether they were in time.
@@ -194,12 +189,7 @@ impl Site {
 
     /// A node to connect to.
     async fn choose_node(&mut self) -> Option<SocketAddr> {
-        let Habit::Settled {
-            name_servers,
-            name,
-            port,
-        } = &self.options.habit
-        else {
+        let Habit::Settled { name_servers, name, port } = &self.options.habit else {
             return self.any_node();
         };
         let mut servers = name_servers.clone();
@@ -212,10 +202,8 @@ impl Site {
     /// A node that serves miners at present.
     fn any_node(&mut self) -> Option<SocketAddr> {
         let members = self.pool.members();
-        let serving: Vec<SocketAddr> = members
-            .iter()
-            .filter_map(|member| member.process.stratum())
-            .collect();
+        let serving: Vec<SocketAddr> =
+            members.iter().filter_map(|member| member.process.stratum()).collect();
         serving.choose(&mut self.random).copied()
     }
 
@@ -269,10 +257,7 @@ impl Site {
                 Err(_) => break,
             }
         }
-        let unanswered = Tally {
-            unknown: miner.unanswered(),
-            ..Tally::default()
-        };
+        let unanswered = Tally { unknown: miner.unanswered(), ..Tally::default() };
         self.tallies.add(address, worker, unanswered);
     }
 
@@ -309,10 +294,7 @@ struct Told {
 
 impl Told {
     fn news(&mut self, miner: &ScriptedMiner) -> Tally {
-        let mut tally = Tally {
-            accepted: miner.accepted - self.accepted,
-            ..Tally::default()
-        };
+        let mut tally = Tally { accepted: miner.accepted - self.accepted, ..Tally::default() };
         for message in &miner.refused[self.errors..] {
             tally.count_error(message);
         }

@@ -28,11 +28,7 @@ pub struct Nemesis {
 impl Nemesis {
     /// One whose faults are told to `timeline`; `is_alone` when nothing else disturbs the cluster.
     pub fn new(pool: &Arc<ClusterPool>, timeline: &Timeline, is_alone: bool) -> Self {
-        Self {
-            pool: pool.clone(),
-            timeline: timeline.clone(),
-            is_alone,
-        }
+        Self { pool: pool.clone(), timeline: timeline.clone(), is_alone }
     }
 
     /// Carries out the steps of one lane.
@@ -43,9 +39,7 @@ impl Nemesis {
         for step in steps {
             // When a fault strikes is the point of the test, so this is by the clock.
             tokio::time::sleep(step.pause).await;
-            self.strike(&step.fault, step.hold)
-                .await
-                .with_context(|| step.fault.to_string())?;
+            self.strike(&step.fault, step.hold).await.with_context(|| step.fault.to_string())?;
         }
         Ok(())
     }
@@ -105,8 +99,7 @@ impl Nemesis {
         for member in self.pool.members() {
             if !member.process.is_running().await {
                 let end = crate::processes::tail(&member.process.log(), 12);
-                self.timeline
-                    .violation(format_args!("node {} ended by itself:\n{end}", member.id));
+                self.timeline.violation(format_args!("node {} ended by itself:\n{end}", member.id));
             }
         }
     }
@@ -139,8 +132,7 @@ impl Nemesis {
             }
         };
         let member = found.or(members.first()).context("there is no node")?;
-        self.timeline
-            .note(format_args!("{who} is node {}", member.id));
+        self.timeline.note(format_args!("{who} is node {}", member.id));
         Ok(member.clone())
     }
 }

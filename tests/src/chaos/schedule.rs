@@ -69,11 +69,7 @@ fn link_step(random: &mut StdRng) -> Step {
         4 => Fault::Bridge(any(random)),
         _ => Fault::SlowLinks(slow(random)),
     };
-    Step {
-        pause: between(random, 500, 3_000),
-        fault,
-        hold: between(random, 800, 5_000),
-    }
+    Step { pause: between(random, 500, 3_000), fault, hold: between(random, 800, 5_000) }
 }
 
 fn one_way(random: &mut StdRng) -> Fault {
@@ -116,11 +112,7 @@ fn node_step(random: &mut StdRng) -> Step {
         12 => Fault::ReplaceWiped(who),
         _ => Fault::LongAbsence(who),
     };
-    Step {
-        pause: between(random, 300, 2_000),
-        fault,
-        hold,
-    }
+    Step { pause: between(random, 300, 2_000), fault, hold }
 }
 
 fn partial_fault(random: &mut StdRng) -> PartialFault {

@@ -62,9 +62,7 @@ impl Tallies {
         let workers = self.lock();
         let known = workers.iter().filter(|((owner, _), _)| owner == miner);
         for ((_, worker), tally) in known {
-            let Tally {
-                accepted, unknown, ..
-            } = *tally;
+            let Tally { accepted, unknown, .. } = *tally;
             let credited = credited.get(worker).copied().unwrap_or(0);
             if credited < accepted {
                 wrong.push(format!(
@@ -103,11 +101,7 @@ mod tests {
 
     #[test]
     fn credits_between_accepted_and_accepted_plus_unknown_are_right_and_no_others() {
-        let tally = Tally {
-            accepted: 10,
-            refused: 5,
-            unknown: 2,
-        };
+        let tally = Tally { accepted: 10, refused: 5, unknown: 2 };
         for credited in 10..=12 {
             assert_eq!(judged(tally, credited), Vec::<String>::new());
         }

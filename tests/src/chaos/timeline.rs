@@ -14,10 +14,7 @@ pub struct Timeline {
 impl Timeline {
     /// Begins now.
     pub fn begin() -> Self {
-        Self {
-            started: Instant::now(),
-            violations: Arc::default(),
-        }
+        Self { started: Instant::now(), violations: Arc::default() }
     }
 
     /// Takes note of an event.
@@ -37,8 +34,6 @@ impl Timeline {
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, Vec<String>> {
-        self.violations
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        self.violations.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

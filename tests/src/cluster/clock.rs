@@ -27,11 +27,7 @@ impl ClusterPool {
                 // A node of an earlier release has no clock file.
                 if member.process.api("/api/v1/pool").await?["node"]["now_ms"].as_u64()
                     < Some(time_ms)
-                    && member
-                        .process
-                        .metrics()
-                        .await?
-                        .contains("raftpool_clock_offset_seconds")
+                    && member.process.metrics().await?.contains("raftpool_clock_offset_seconds")
                 {
                     return Ok(None);
                 }

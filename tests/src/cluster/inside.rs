@@ -70,8 +70,7 @@ impl Member {
         let is_current = || async { Ok(Some(node.linearize().await?)) };
         wait::until("the stand-in has caught up", DEADLINE, is_current).await?;
         if is_anew {
-            node.finalize(raftpool_ledger::COMMAND_VERSION, "test", "a new ledger")
-                .await?;
+            node.finalize(raftpool_ledger::COMMAND_VERSION, "test", "a new ledger").await?;
         }
         let done = work(node.clone()).await;
         node.shutdown().await;

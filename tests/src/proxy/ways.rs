@@ -43,13 +43,7 @@ impl Way {
     pub const BROKEN: Self = Self::of(Passage::Broken);
 
     const fn of(passage: Passage) -> Self {
-        Self {
-            passage,
-            delay_ms: 0,
-            jitter_ms: 0,
-            stalls_per_mille: 0,
-            stall_ms: 0,
-        }
+        Self { passage, delay_ms: 0, jitter_ms: 0, stalls_per_mille: 0, stall_ms: 0 }
     }
 
     /// How long the next piece is under way.
@@ -74,10 +68,7 @@ pub struct Ways {
 impl Ways {
     /// All open; `seed` decides the jitter.
     pub fn new(seed: u64) -> Self {
-        Self {
-            seed,
-            senders: Arc::default(),
-        }
+        Self { seed, senders: Arc::default() }
     }
 
     /// Changes the way from one node to another.
@@ -110,9 +101,8 @@ impl Ways {
 
     fn with<T>(&self, from: u64, to: u64, act: impl FnOnce(&watch::Sender<Way>) -> T) -> T {
         let mut senders = self.senders.lock().unwrap_or_else(PoisonError::into_inner);
-        let sender = senders
-            .entry((from, to))
-            .or_insert_with(|| watch::Sender::new(Way::default()));
+        let sender =
+            senders.entry((from, to)).or_insert_with(|| watch::Sender::new(Way::default()));
         act(sender)
     }
 }

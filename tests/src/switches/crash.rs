@@ -37,9 +37,7 @@ pub(super) fn crash_hook(at: Option<&str>, file: Option<&str>) -> anyhow::Result
     }
     tracing::warn!(
         at = at.map(tracing::field::display),
-        file = file
-            .as_deref()
-            .map(|file| tracing::field::display(file.display())),
+        file = file.as_deref().map(|file| tracing::field::display(file.display())),
         "a switch for tests is on: this node ends or stops at a step of a payout"
     );
     Ok(Some(Arc::new(move |point| {
@@ -120,10 +118,7 @@ mod tests {
         let file = directory.path().join("crash");
         let point = PayoutPoint::BeforeSend;
         assert_eq!(take(&file, point), None, "without a file");
-        for (text, order) in [
-            ("before-send", Order::End),
-            ("pause:before-send\n", Order::Pause),
-        ] {
+        for (text, order) in [("before-send", Order::End), ("pause:before-send\n", Order::Pause)] {
             std::fs::write(&file, text).unwrap();
             assert_eq!(take(&file, PayoutPoint::AfterSend), None, "another point");
             assert!(file.is_file(), "{text}");

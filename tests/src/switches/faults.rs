@@ -75,20 +75,14 @@ impl Faults {
         let text = match self.read() {
             Ok(text) => text,
             Err(error) => {
-                tracing::error!(
-                    error = format!("{error:#}"),
-                    "faults for a test are unknown"
-                );
+                tracing::error!(error = format!("{error:#}"), "faults for a test are unknown");
                 return Lines::default();
             }
         };
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         if known.text != text {
             known.lines = Lines::parse(&text).unwrap_or_else(|error| {
-                tracing::error!(
-                    error = format!("{error:#}"),
-                    "faults for a test are unknown"
-                );
+                tracing::error!(error = format!("{error:#}"), "faults for a test are unknown");
                 Lines::default()
             });
             tracing::warn!(faults = ?known.lines, "faults for a test have changed");

@@ -17,10 +17,7 @@ pub(super) struct LostResponse {
 
 impl LostResponse {
     pub(super) fn new(cluster: Arc<dyn Cluster>) -> Self {
-        Self {
-            cluster,
-            is_lost: AtomicBool::new(false),
-        }
+        Self { cluster, is_lost: AtomicBool::new(false) }
     }
 }
 

@@ -54,11 +54,7 @@ pub(super) struct Sabotaged {
 
 impl Sabotaged {
     pub(super) fn new(cluster: Arc<dyn Cluster>, sabotage: Sabotage) -> Self {
-        Self {
-            cluster,
-            sabotage,
-            next_sequence: AtomicU64::new(FIRST_SEQUENCE),
-        }
+        Self { cluster, sabotage, next_sequence: AtomicU64::new(FIRST_SEQUENCE) }
     }
 
     /// Answers as if all shares were credited, while the batch is proposed, and tried only once.
@@ -80,11 +76,7 @@ impl Sabotaged {
             refused: Vec::new(),
         };
         let term = self.cluster.leadership().term;
-        Ok(Committed {
-            index,
-            term,
-            outcome,
-        })
+        Ok(Committed { index, term, outcome })
     }
 }
 
@@ -158,10 +150,7 @@ mod tests {
         let sabotaged = Sabotaged::new(cluster.clone(), Sabotage::AcknowledgeBeforeCommit);
         let committed = sabotaged.propose(batch(1)).await.unwrap();
         assert_eq!((committed.index, committed.term), (1, 1), "the present");
-        let expected = Outcome::SharesCredited {
-            credited: 2,
-            refused: vec![],
-        };
+        let expected = Outcome::SharesCredited { credited: 2, refused: vec![] };
         assert_eq!(committed.outcome, expected);
         assert_eq!(credited(&cluster), 0);
         while credited(&cluster) == 0 {
@@ -178,11 +167,9 @@ mod tests {
 
     #[tokio::test]
     async fn batch_proposed_twice_is_credited_twice_without_the_filter_alone() {
-        for (sabotage, expected) in [
-            (None, 2),
-            (Some(Sabotage::NoFsync), 2),
-            (Some(Sabotage::NoDuplicateFilter), 4),
-        ] {
+        for (sabotage, expected) in
+            [(None, 2), (Some(Sabotage::NoFsync), 2), (Some(Sabotage::NoDuplicateFilter), 4)]
+        {
             let cluster = founded().await;
             let wrapped = super::super::wrap_as(cluster.clone(), sabotage);
             for _ in 0..2 {
@@ -194,11 +181,8 @@ mod tests {
 
     #[tokio::test]
     async fn what_is_no_batch_of_shares_goes_its_way() {
-        let all = [
-            Sabotage::AcknowledgeBeforeCommit,
-            Sabotage::NoFsync,
-            Sabotage::NoDuplicateFilter,
-        ];
+        let all =
+            [Sabotage::AcknowledgeBeforeCommit, Sabotage::NoFsync, Sabotage::NoDuplicateFilter];
         for sabotage in all {
             let cluster = founded().await;
             let sabotaged = Sabotaged::new(cluster.clone(), sabotage);

@@ -20,21 +20,12 @@ async fn what_an_operator_does_to_an_account_decides_whether_it_logs_in() -> Res
     let first = account("create", &[" Boss ", "--role", "Owner"])?;
     at_panel.log_in("boss", first.trim()).await?.expect(201)?;
     let second = account("password", &["boss"])?;
-    at_panel
-        .log_in("boss", first.trim())
-        .await?
-        .is_refused("login_wrong")?;
+    at_panel.log_in("boss", first.trim()).await?.is_refused("login_wrong")?;
     at_panel.log_in("boss", second.trim()).await?.expect(201)?;
-    holds(
-        &node.refusal(&["account", "role"], &["boss", "none"])?,
-        "owner",
-    )?;
+    holds(&node.refusal(&["account", "role"], &["boss", "none"])?, "owner")?;
 
     let mut miner = Visitor::register(api(node)?, "miner").await?;
-    at_panel
-        .log_in("miner", PASSWORD)
-        .await?
-        .is_refused("forbidden")?;
+    at_panel.log_in("miner", PASSWORD).await?.is_refused("forbidden")?;
     ensure!(!account("list", &["--operators"])?.contains("miner"));
     account("role", &["miner", "viewer"])?;
     at_panel.log_in("miner", PASSWORD).await?.expect(201)?;
@@ -42,15 +33,9 @@ async fn what_an_operator_does_to_an_account_decides_whether_it_logs_in() -> Res
     App::set_up(&mut miner).await?;
     account("suspend", &["miner", "--reason", "a rehearsal"])?;
     miner.get("").await?.is_refused("login_required")?;
-    holds(
-        &account("list", &["--search", "MI"])?,
-        "miner  viewer   suspended  yes",
-    )?;
+    holds(&account("list", &["--search", "MI"])?, "miner  viewer   suspended  yes")?;
     account("resume", &["miner"])?;
-    miner
-        .log_in("miner", PASSWORD)
-        .await?
-        .is_refused("second_factor_required")?;
+    miner.log_in("miner", PASSWORD).await?.is_refused("second_factor_required")?;
     account("reset-2fa", &["miner"])?;
     miner.log_in("miner", PASSWORD).await?.expect(201)?;
     holds(
@@ -58,10 +43,7 @@ async fn what_an_operator_does_to_an_account_decides_whether_it_logs_in() -> Res
         "is not the commission address that the account has chosen",
     )?;
     account("delete", &["miner"])?;
-    miner
-        .log_in("miner", PASSWORD)
-        .await?
-        .is_refused("login_wrong")?;
+    miner.log_in("miner", PASSWORD).await?.is_refused("login_wrong")?;
 
     node.apply("registration = \"Approved\"")?;
     let body = json!({"name": "late", "password": PASSWORD});
@@ -78,10 +60,7 @@ async fn a_test_notice_arrives_or_fails_in_the_words_of_the_server() -> Result<(
     let pool = Pool::start(options(server.sections())).await?;
     let (node, test) = (&pool.node, ["notification", "test"]);
     node.kill().await;
-    holds(
-        &node.tell(&test, &["--to", " me@Mail.Example "])?,
-        "sent by mail",
-    )?;
+    holds(&node.tell(&test, &["--to", " me@Mail.Example "])?, "sent by mail")?;
     let mail = server.mail("me@mail.example", "Test notification").await?;
     ensure!(mail["is_logged_in"] == true, "{mail}");
     for (to, words) in [
@@ -102,19 +81,11 @@ async fn a_node_says_that_it_lacks_the_key_and_a_pool_gets_over_a_lost_one() -> 
     Visitor::register(api(node)?, "miner").await?;
     let keys = std::fs::read_to_string(&file)?;
 
-    tell(&[
-        "account",
-        "create-key",
-        "--add",
-        &file.display().to_string(),
-    ])?;
+    tell(&["account", "create-key", "--add", &file.display().to_string()])?;
     let both = std::fs::read_to_string(&file)?;
     std::fs::write(&file, Vec::from_iter(both.lines().rev()).join("\n"))?;
     restart(node).await?;
-    Visitor::new(api(node)?)
-        .log_in("miner", PASSWORD)
-        .await?
-        .expect(201)?;
+    Visitor::new(api(node)?).log_in("miner", PASSWORD).await?.expect(201)?;
 
     let (same_number, _) = keys.rsplit_once(':').context("a key")?;
     std::fs::write(&file, format!("{same_number}:{}", "5a".repeat(32)))?;
@@ -130,18 +101,13 @@ async fn a_node_says_that_it_lacks_the_key_and_a_pool_gets_over_a_lost_one() -> 
 
     node.kill().await;
     std::fs::remove_file(&file)?;
-    holds(
-        &node.start_in_vain().await?,
-        "accounts.key_file: cannot read",
-    )?;
+    holds(&node.start_in_vain().await?, "accounts.key_file: cannot read")?;
     make_key(pool.directory())?;
     restart(node).await?;
     alarm_becomes(node, 1.0).await?;
     let password = node.tell(&["account", "password"], &["miner"])?;
     alarm_becomes(node, 0.0).await?;
-    let reply = Visitor::new(api(node)?)
-        .log_in("miner", password.trim())
-        .await?;
+    let reply = Visitor::new(api(node)?).log_in("miner", password.trim()).await?;
     reply.expect(201).map(drop)
 }
 
@@ -159,18 +125,12 @@ async fn after_a_rotation_the_new_key_alone_opens_everything() -> Result<()> {
     let new = both.lines().last().context("a new key")?;
     std::fs::write(&file, format!("{new}\n{old}"))?;
     restart(node).await?;
-    holds(
-        &node.tell(&["account", "reencrypt"], &[])?,
-        "no account depends on another key",
-    )?;
+    holds(&node.tell(&["account", "reencrypt"], &[])?, "no account depends on another key")?;
 
     std::fs::write(&file, new)?;
     restart(node).await?;
     let given = json!({"name": "Farm@example.org", "password": PASSWORD, "code": app.next_code()});
-    Visitor::new(api(node)?)
-        .send("POST", "/session", given)
-        .await?
-        .expect(201)?;
+    Visitor::new(api(node)?).send("POST", "/session", given).await?.expect(201)?;
     relay.mail("farm@example.org", "from 127.0.0.1").await?;
     alarm_becomes(node, 0.0).await?;
     ensure!(node.stop().await);

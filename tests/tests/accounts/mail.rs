@@ -14,10 +14,8 @@ use tokio::time::timeout;
 
 use super::scene::text;
 
-const SCRIPT: &str = concat!(
-    env!("CARGO_MANIFEST_DIR"),
-    "/../node/notify/tests/notify/smtp_server.py"
-);
+const SCRIPT: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/../node/notify/tests/notify/smtp_server.py");
 /// The one password that the server takes.
 pub const RELAY_PASSWORD: &str = "relay-password";
 /// An alarm is told when it has stood for a minute, and a new leader begins to count anew.
@@ -51,13 +49,7 @@ impl MailServer {
         let mut lines = BufReader::new(process.stdout.take().context("no output")?).lines();
         let port = timeout(DEADLINE, lines.next_line()).await??;
         let port = port.context("the mail server has ended; `make test-tools` installs it")?;
-        Ok(Self {
-            _process: process,
-            lines,
-            port: port.parse()?,
-            unread: Vec::new(),
-            directory,
-        })
+        Ok(Self { _process: process, lines, port: port.parse()?, unread: Vec::new(), directory })
     }
 
     /// What leads a node here, and nowhere else.
@@ -96,9 +88,7 @@ password_file = "{directory}/password"
             let line = timeout(MAIL_DEADLINE, self.lines.next_line()).await;
             let line =
                 line.with_context(|| format!("no `{words}` to {to} in {:#?}", self.unread))??;
-            self.unread.push(serde_json::from_str(
-                &line.context("the server has ended")?,
-            )?);
+            self.unread.push(serde_json::from_str(&line.context("the server has ended")?)?);
         }
     }
 

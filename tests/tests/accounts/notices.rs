@@ -24,9 +24,7 @@ async fn the_next_leader_mails_the_payout_to_its_miner_and_the_dead_node_to_an_o
     let leader = pool.member(pool.leader().await?)?;
     let (network, node) = (&pool.network, &leader.process);
     let through = Through { network, node };
-    network
-        .control("produce_blocks", json!({"count": 2}))
-        .await?;
+    network.control("produce_blocks", json!({"count": 2})).await?;
     node.apply("payout_approval_above_atomic = 0\npayout_two_approvals = true")?;
 
     let mut operator = Visitor::register(api(node)?, "cashier").await?;
@@ -36,16 +34,12 @@ async fn the_next_leader_mails_the_payout_to_its_miner_and_the_dead_node_to_an_o
     server.confirm(&mut miner, MINER).await?;
     find_block(through).await?;
     let address = format!("/addresses/{}", MINERS[0]);
-    miner
-        .send("PUT", &address, Value::Null)
-        .await?
-        .expect(204)?;
+    miner.send("PUT", &address, Value::Null).await?.expect(204)?;
 
     let stranger = pool.member(leader.id % 3 + 1)?;
     give_another_key(&pool, &stranger).await?;
     says_so_and_seals_nothing(&stranger).await?;
-    pool.insist(&["transfer"], &[&stranger.id.to_string()])
-        .await?;
+    pool.insist(&["transfer"], &[&stranger.id.to_string()]).await?;
     approve_twice(through).await?;
     mine_until_quiet(through).await?;
     ensure!(audit_payouts(through).await? == 1);
@@ -67,10 +61,7 @@ async fn give_another_key(pool: &ClusterPool, member: &Member) -> Result<()> {
     make_key(member.directory())?;
     let file = member.process.config_file();
     let common = pool.root().join(KEY_FILE).display().to_string();
-    std::fs::write(
-        &file,
-        std::fs::read_to_string(&file)?.replace(&common, KEY_FILE),
-    )?;
+    std::fs::write(&file, std::fs::read_to_string(&file)?.replace(&common, KEY_FILE))?;
     member.process.start(&[]).await
 }
 
@@ -94,28 +85,20 @@ async fn approve_twice(through: Through<'_>) -> Result<()> {
     let node = through.node;
     let id = mine_until(through, "a payout waits", "/api/v1/pool", |answer| {
         let open = &answer["payouts"]["open"];
-        open["id"]
-            .as_u64()
-            .filter(|_| open["awaits_approval"] == true)
+        open["id"].as_u64().filter(|_| open["awaits_approval"] == true)
     })
     .await?;
     let status = || node.tell(&["payout", "status"], &[]);
     holds(&status()?, "needs   approval by two operators")?;
     let told = node.tell(&["payout", "approve"], &[])?;
     holds(&told, "is waiting for a second operator's")?;
-    holds(
-        &node.refusal(&["payout", "approve"], &[])?,
-        "another operator",
-    )?;
+    holds(&node.refusal(&["payout", "approve"], &[])?, "another operator")?;
     holds(&status()?, "needs   a second operator's approval")?;
     let mut cashier = Visitor::new(panel(node)?);
     cashier.log_in("cashier", PASSWORD).await?.expect(201)?;
     let body = json!({"payout_id": id, "reason": "looked at"});
     let without_factor = cashier.ask("POST", "/admin/v1/payouts/approve", body.clone());
-    holds(
-        &without_factor.await?.expect(403)?.to_string(),
-        "must use two-factor authentication",
-    )?;
+    holds(&without_factor.await?.expect(403)?.to_string(), "must use two-factor authentication")?;
     super::scene::App::set_up(&mut cashier).await?;
     let approved = cashier.ask("POST", "/admin/v1/payouts/approve", body);
     approved.await?.expect(200)?;
@@ -138,17 +121,10 @@ async fn is_in_the_history_and_can_be_switched_off(
     })
     .await?;
     let link = text(&mail["headers"]["list-unsubscribe"])?;
-    let path = link
-        .trim_matches(['<', '>', ' '])
-        .strip_prefix("https://pool.example");
+    let path = link.trim_matches(['<', '>', ' ']).strip_prefix("https://pool.example");
     let path = path.context("the link is not that of the configuration")?;
-    let reply = Visitor::new(miner.node)
-        .ask("POST", path, Value::Null)
-        .await?;
+    let reply = Visitor::new(miner.node).ask("POST", path, Value::Null).await?;
     let contacts = miner.get("/contacts").await?.expect(200)?;
-    ensure!(
-        contacts["items"][0]["state"] == "off",
-        "{reply:?}, {contacts}"
-    );
+    ensure!(contacts["items"][0]["state"] == "off", "{reply:?}, {contacts}");
     Ok(())
 }

@@ -14,11 +14,7 @@ use raftpool_tests::story::hashing_options;
 use serde_json::{Value, json};
 
 pub fn options(sections: String) -> PoolOptions {
-    PoolOptions {
-        has_accounts: true,
-        sections,
-        ..hashing_options()
-    }
+    PoolOptions { has_accounts: true, sections, ..hashing_options() }
 }
 
 pub async fn three_nodes(sections: String) -> Result<Arc<ClusterPool>> {
@@ -36,16 +32,11 @@ pub fn api(node: &NodeProcess) -> Result<SocketAddr> {
 }
 
 pub fn panel(node: &NodeProcess) -> Result<SocketAddr> {
-    node.addresses()
-        .and_then(|all| all.panel)
-        .context("no panel")
+    node.addresses().and_then(|all| all.panel).context("no panel")
 }
 
 pub fn text(value: &Value) -> Result<String> {
-    Ok(value
-        .as_str()
-        .with_context(|| format!("{value} is no text"))?
-        .to_owned())
+    Ok(value.as_str().with_context(|| format!("{value} is no text"))?.to_owned())
 }
 
 /// An authenticator app that an account has set up.

@@ -33,9 +33,7 @@ async fn no_secret_or_contact_is_in_a_log_data_directory_backup_export_or_suppor
     let pool = three_nodes(server.sections() + backup).await?;
     let member = pool.member(1)?;
     let (network, node) = (&pool.network, &member.process);
-    network
-        .control("produce_blocks", json!({"count": 2}))
-        .await?;
+    network.control("produce_blocks", json!({"count": 2})).await?;
     let mut visitor = Visitor::register(api(node)?, NAME).await?;
     let mut secrets = entrust(&mut visitor, &mut server, &member).await?;
     let keys = std::fs::read_to_string(pool.root().join(KEY_FILE))?;
@@ -45,10 +43,7 @@ async fn no_secret_or_contact_is_in_a_log_data_directory_backup_export_or_suppor
 
     find_block(Through { network, node }).await?;
     let address = format!("/addresses/{}", MINERS[0]);
-    visitor
-        .send("PUT", &address, Value::Null)
-        .await?
-        .expect(204)?;
+    visitor.send("PUT", &address, Value::Null).await?.expect(204)?;
     mine_until_quiet(Through { network, node }).await?;
     server.mail(MAILBOX, " XEL").await?;
 
@@ -59,11 +54,7 @@ async fn no_secret_or_contact_is_in_a_log_data_directory_backup_export_or_suppor
     secrets.are_not_in("the archive", &support_archive(&member)?, "relay-user")?;
     for member in pool.members() {
         // An account is read only from books that have caught up.
-        visitor
-            .at(api(&member.process)?)
-            .get("")
-            .await?
-            .expect(200)?;
+        visitor.at(api(&member.process)?).get("").await?.expect(200)?;
     }
     wait::until("a backup is made", DEADLINE, || async {
         node.tell(&["backup", "create"], &[]).map(Some)
@@ -90,48 +81,27 @@ async fn entrust(
     server: &mut MailServer,
     member: &Member,
 ) -> Result<Secrets> {
-    let known = [
-        PASSWORD,
-        WRONG_PASSWORD,
-        RELAY_PASSWORD,
-        MAILBOX,
-        REFUSED_MAILBOX,
-    ];
+    let known = [PASSWORD, WRONG_PASSWORD, RELAY_PASSWORD, MAILBOX, REFUSED_MAILBOX];
     let mut texts = Vec::from(known.map(str::to_owned));
     server.confirm(visitor, MAILBOX).await?;
     let refused = json!({"way": "mail", "to": REFUSED_MAILBOX});
-    let added = visitor
-        .send("POST", "/contacts", refused)
-        .await?
-        .expect(201)?;
+    let added = visitor.send("POST", "/contacts", refused).await?.expect(201)?;
     ensure!(added["sending"]["result"] == "failed", "{added}");
     for path in ["/tokens", "/links"] {
-        let made = visitor
-            .send("POST", path, json!({"label": "garage"}))
-            .await?;
+        let made = visitor.send("POST", path, json!({"label": "garage"})).await?;
         texts.push(text(&made.expect(201)?["secret"])?);
     }
     let app = App::set_up(visitor).await?;
     let mut other = Visitor::new(visitor.node);
-    other
-        .log_in(NAME, WRONG_PASSWORD)
-        .await?
-        .is_refused("login_wrong")?;
+    other.log_in(NAME, WRONG_PASSWORD).await?.is_refused("login_wrong")?;
     let body = json!({"name": NAME, "password": PASSWORD, "code": app.recovery_codes[0]});
     other.send("POST", "/session", body).await?.expect(201)?;
-    other
-        .send("POST", "/reset-mail", json!({"name": NAME}))
-        .await?
-        .expect(202)?;
+    other.send("POST", "/reset-mail", json!({"name": NAME})).await?.expect(202)?;
     let letter = text(&server.mail(MAILBOX, "/account/reset#").await?["text"])?;
     let mut words = letter.split_whitespace();
-    let (_, reset) = words
-        .find_map(|word| word.split_once("/reset#"))
-        .context("no link")?;
+    let (_, reset) = words.find_map(|word| word.split_once("/reset#")).context("no link")?;
 
-    let made = member
-        .process
-        .tell(&["account", "create"], &["boss", "--role", "owner"])?;
+    let made = member.process.tell(&["account", "create"], &["boss", "--role", "owner"])?;
     let mut owner = Visitor::new(panel(&member.process)?);
     owner.log_in("boss", made.trim()).await?.expect(201)?;
     for browser in [&*visitor, &other, &owner] {
@@ -151,16 +121,10 @@ impl Secrets {
     fn are_not_in(&self, place: &str, content: &[u8], control: &str) -> Result<()> {
         // A character for each byte, because texts are searched much faster than bytes.
         let letters = |bytes: &[u8]| -> String {
-            bytes
-                .iter()
-                .map(|byte| char::from(byte.to_ascii_lowercase()))
-                .collect()
+            bytes.iter().map(|byte| char::from(byte.to_ascii_lowercase())).collect()
         };
         let content = letters(content);
-        ensure!(
-            content.contains(control),
-            "not even `{control}` is in {place}"
-        );
+        ensure!(content.contains(control), "not even `{control}` is in {place}");
         for secret in self.0.iter().map(|secret| letters(secret)) {
             ensure!(!content.contains(&secret), "{secret:?} is in {place}");
         }
@@ -171,15 +135,10 @@ impl Secrets {
 /// All keys and values, which the files of the state hold compressed.
 fn records(state: &dyn StateRead) -> Result<Vec<u8>, StateError> {
     let mut all = Vec::new();
-    state.scan(
-        &[],
-        &[u8::MAX; 8],
-        Direction::Ascending,
-        &mut |key, value| {
-            all.extend([key, value].concat());
-            ControlFlow::Continue(())
-        },
-    )?;
+    state.scan(&[], &[u8::MAX; 8], Direction::Ascending, &mut |key, value| {
+        all.extend([key, value].concat());
+        ControlFlow::Continue(())
+    })?;
     Ok(all)
 }
 
@@ -202,9 +161,7 @@ fn support_archive(member: &Member) -> Result<Vec<u8>> {
     let [log, archive] =
         ["log", "archive"].map(|name| directory.path().join(name).display().to_string());
     std::fs::write(&log, member.process.log() + RELAY_PASSWORD)?;
-    member
-        .process
-        .tell(&["support-dump"], &["--log", &log, "--output", &archive])?;
+    member.process.tell(&["support-dump"], &["--log", &log, "--output", &archive])?;
     let mut unpacked = Vec::new();
     GzDecoder::new(std::fs::File::open(archive)?).read_to_end(&mut unpacked)?;
     Ok(unpacked)

@@ -27,11 +27,9 @@ async fn a_code_at_all_nodes_at_once_opens_one_session(nodes: &[SocketAddr]) -> 
     let mut first = Visitor::register(nodes[0], "racer").await?;
     let app = App::set_up(&mut first).await?;
     let body = json!({"name": "racer", "password": PASSWORD, "code": app.next_code()});
-    let tries = nodes.iter().map(async |node| {
-        Visitor::new(*node)
-            .send("POST", "/session", body.clone())
-            .await
-    });
+    let tries = nodes
+        .iter()
+        .map(async |node| Visitor::new(*node).send("POST", "/session", body.clone()).await);
     let replies = try_join_all(tries).await?;
     let mut statuses: Vec<u16> = replies.iter().map(|reply| reply.status).collect();
     statuses.sort_unstable();
@@ -52,23 +50,12 @@ async fn a_changed_password_ends_the_other_sessions_everywhere(nodes: &[SocketAd
     let body = json!({"password": NEW_PASSWORD});
     changing.send("PUT", "/password", body).await?.expect(204)?;
     for node in nodes.iter().rev() {
-        other
-            .at(*node)
-            .get("")
-            .await?
-            .is_refused("login_required")?;
+        other.at(*node).get("").await?.is_refused("login_required")?;
         changing.at(*node).get("").await?.expect(200)?;
     }
     let mut third = Visitor::new(nodes[2]);
-    third
-        .log_in("changer", PASSWORD)
-        .await?
-        .is_refused("login_wrong")?;
-    third
-        .log_in("changer", NEW_PASSWORD)
-        .await?
-        .expect(201)
-        .map(drop)
+    third.log_in("changer", PASSWORD).await?.is_refused("login_wrong")?;
+    third.log_in("changer", NEW_PASSWORD).await?.expect(201).map(drop)
 }
 
 async fn nobody_is_logged_out_by_the_death_of_the_leader_that_served(

@@ -100,12 +100,8 @@ impl Pool {
         let (data, archive) = (root.path().join("data"), archive_in(root.path()).directory);
         let node = RaftNode::start(RaftNodeConfig::new(&data, identity(1), on_fatal())).await?;
         node.linearize().await?;
-        node.finalize(COMMAND_VERSION, "test", "a new ledger")
-            .await?;
-        let settings = Settings {
-            history_days: 100,
-            ..sample_settings()
-        };
+        node.finalize(COMMAND_VERSION, "test", "a new ledger").await?;
+        let settings = Settings { history_days: 100, ..sample_settings() };
         let mut days = History::begin(node.clone(), settings, NEW_YEAR, (MINERS, 1)).await?;
         days.pass(133).await?;
         let history = read(&*node, |state| history_of(state, &archive))?;
@@ -128,13 +124,7 @@ impl Pool {
         let segment = days.writer.view(|view| view.segment(1))?;
         let segment = segment.context("no segment is sealed")?;
         ensure!(segment.stage == Stage::Pruned);
-        Ok(Self {
-            node,
-            segment,
-            history,
-            step: 0,
-            root,
-        })
+        Ok(Self { node, segment, history, step: 0, root })
     }
 
     /// The name of a table's file in a backup.
@@ -164,10 +154,7 @@ impl Pool {
         self.step += 1;
         let data = self.root.path().join(format!("data-{}", self.step));
         let options = StoreOptions::new(&data, identity(2), on_fatal());
-        let founding = Founding {
-            peer_address: String::new(),
-            commands: Vec::new(),
-        };
+        let founding = Founding { peer_address: String::new(), commands: Vec::new() };
         let archive = [archive_in(&self.root.path().join(place))];
         let skipped = restore_backup(backup, &options, &founding, &archive, &|_, _| {})?;
         Ok((data, skipped))
@@ -208,10 +195,7 @@ fn history_of(state: &dyn StateRead, archive: &Path) -> Result<String, StateErro
 }
 
 fn archive_in(root: &Path) -> Attachment {
-    Attachment {
-        name: ARCHIVE_ATTACHMENT.into(),
-        directory: root.join(ARCHIVE_ATTACHMENT),
-    }
+    Attachment { name: ARCHIVE_ATTACHMENT.into(), directory: root.join(ARCHIVE_ATTACHMENT) }
 }
 
 fn skip(name: &str, is_present: bool) -> SkippedFile {
@@ -226,10 +210,7 @@ fn flip_a_bit(path: &Path) -> Result<()> {
 }
 
 fn identity(number: u8) -> Identity {
-    Identity {
-        cluster_id: [number; 16],
-        node_id: number.into(),
-    }
+    Identity { cluster_id: [number; 16], node_id: number.into() }
 }
 
 fn on_fatal() -> OnFatal {
@@ -240,10 +221,7 @@ struct Standalone;
 
 impl Peers for Standalone {
     fn members(&self) -> Members {
-        Members {
-            voters: vec![1],
-            learners: Vec::new(),
-        }
+        Members { voters: vec![1], learners: Vec::new() }
     }
 
     fn ask(&self, _: u64, _: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>> {

@@ -85,10 +85,7 @@ async fn each_coin_has_its_own_files_hash_chain_and_balances() -> Result<()> {
 
 /// The coins have the same addresses, days and block hashes, but different amounts.
 async fn mine_both(cluster: &Arc<MemoryCluster>) -> Result<[History; 2]> {
-    let settings = Settings {
-        history_days: 100,
-        ..sample_coin_settings()
-    };
+    let settings = Settings { history_days: 100, ..sample_coin_settings() };
     let finalize = finalize_version(cluster.leadership().term);
     cluster.propose(compose("test", 0, finalize)).await?;
     let first = History::begin(cluster.clone(), settings.clone(), NEW_YEAR, (3, 1)).await?;
@@ -134,10 +131,7 @@ struct Standalone;
 
 impl Peers for Standalone {
     fn members(&self) -> Members {
-        Members {
-            voters: vec![1],
-            learners: Vec::new(),
-        }
+        Members { voters: vec![1], learners: Vec::new() }
     }
 
     fn ask(&self, _: u64, _: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>> {

@@ -51,21 +51,13 @@ async fn a_leader_killed_at_any_step_loses_and_doubles_no_line() -> Result<()> {
     let state = due_state().await?;
     let mut scene = started(state.clone(), true)?;
     let (history, (sender, steps)) = (scene.history(1)?, mpsc::channel());
-    scene.start(
-        1,
-        Some(Arc::new(move |step: Step| {
-            sender.send(step).expect("received")
-        })),
-    );
+    scene.start(1, Some(Arc::new(move |step: Step| sender.send(step).expect("received"))));
     scene.rounds(ROUNDS).await;
     scene.expect_stage(Stage::Pruned)?;
     let steps: Vec<Step> = steps.try_iter().collect();
     let count = |wanted| steps.iter().filter(|step| **step == wanted).count();
     let counts = [Step::Written, Step::Sealed, Step::Uploaded, Step::Stored].map(count);
-    ensure!(
-        counts == [11, 1, 11, 1] && count(Step::Pruned) > 1,
-        "{steps:?}"
-    );
+    ensure!(counts == [11, 1, 11, 1] && count(Step::Pruned) > 1, "{steps:?}");
     let mut runs = Vec::new();
     for (position, step) in steps.iter().enumerate() {
         let run = kill_after(state.clone(), position, &history);
@@ -84,28 +76,16 @@ async fn kill_after(state: MemoryState, position: usize, history: &str) -> Resul
     };
     scene.start(1, Some(Arc::new(hook)));
     scene.rounds(ROUNDS / 2).await;
-    ensure!(
-        taken.load(Ordering::SeqCst) == position + 1,
-        "the leader was not killed"
-    );
-    ensure!(
-        scene.history(2)? == history,
-        "the history differs after the kill"
-    );
+    ensure!(taken.load(Ordering::SeqCst) == position + 1, "the leader was not killed");
+    ensure!(scene.history(2)? == history, "the history differs after the kill");
 
     scene.network.leader_id.store(2, Ordering::SeqCst);
     scene.rounds(ROUNDS - 1).await;
     scene.expect_stage(Stage::Pruned)?;
     scene.start(1, None);
     let reports = scene.rounds(1).await;
-    ensure!(
-        reports.len() == 3 && reports.values().all(is_well),
-        "{reports:?}"
-    );
-    ensure!(
-        scene.history(1)? == history,
-        "the history differs after pruning"
-    );
+    ensure!(reports.len() == 3 && reports.values().all(is_well), "{reports:?}");
+    ensure!(scene.history(1)? == history, "the history differs after pruning");
     has_one_lines_file(&scene, 1)
 }
 
@@ -119,10 +99,7 @@ fn has_one_lines_file(scene: &Scene, node_id: u64) -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn pruning_waits_for_a_majority_and_for_the_remote_storage() -> Result<()> {
     let mut scene = Scene::new(due_state().await?, true)?;
-    let (history, remote) = (
-        scene.history(1)?,
-        scene.remote.clone().context("no remote")?,
-    );
+    let (history, remote) = (scene.history(1)?, scene.remote.clone().context("no remote")?);
     std::fs::write(&remote, "not a directory")?;
     scene.start(1, None);
     let stalled = scene.rounds(3).await[&1].stalled.clone();
@@ -131,10 +108,7 @@ async fn pruning_waits_for_a_majority_and_for_the_remote_storage() -> Result<()>
 
     scene.start(2, None);
     let stalled = scene.rounds(3).await[&1].stalled.clone();
-    holds(
-        &stalled.unwrap_or_default(),
-        "cannot use the remote archive",
-    )?;
+    holds(&stalled.unwrap_or_default(), "cannot use the remote archive")?;
     scene.expect_stage(Stage::Sealed)?;
 
     std::fs::remove_file(&remote)?;
@@ -174,14 +148,8 @@ async fn a_lost_file_is_named_until_any_copy_repairs_all_others() -> Result<()> 
         flip_a_bit(path)?;
     }
     let reports = scene.rounds(2).await;
-    holds(
-        &reports[&1].unusable_files.concat(),
-        &format!("{name} is missing"),
-    )?;
-    holds(
-        &reports[&2].unusable_files.concat(),
-        &format!("{name} is damaged"),
-    )?;
+    holds(&reports[&1].unusable_files.concat(), &format!("{name} is missing"))?;
+    holds(&reports[&2].unusable_files.concat(), &format!("{name} is damaged"))?;
     ensure!(reports[&1].under_replicated == ["2024-01"], "{reports:?}");
 
     for source in [&on_nodes[2], &remote] {
@@ -217,43 +185,25 @@ async fn files_with_the_right_hash_but_other_rows_are_replaced_and_never_count()
     let history = scene.history(1)?;
     scene.rounds(1).await;
     // As if the leader had a bug: the sealed lines are really the statements.
-    let Segment {
-        range,
-        mut files,
-        hash,
-        ..
-    } = scene.segment()?;
-    files[1] = ArchiveFile {
-        table: files[1].table.clone(),
-        ..files[2].clone()
-    };
+    let Segment { range, mut files, hash, .. } = scene.segment()?;
+    files[1] = ArchiveFile { table: files[1].table.clone(), ..files[2].clone() };
     files[1].name = files[1].name.replace("statements", "lines");
     for node_id in 1..=3 {
         let directory = scene.directory(node_id);
-        std::fs::copy(
-            directory.join(&files[2].name),
-            directory.join(&files[1].name),
-        )?;
+        std::fs::copy(directory.join(&files[2].name), directory.join(&files[1].name))?;
     }
     let (number, range) = (range.number, Some(range));
     for body in [
         Body::DiscardSegment(DiscardSegment { number, hash }),
         Body::SealSegment(SealSegment { range, files }),
     ] {
-        let outcome = scene
-            .network
-            .ledger
-            .propose_now(compose("test", 0, body))?
-            .outcome;
+        let outcome = scene.network.ledger.propose_now(compose("test", 0, body))?.outcome;
         ensure!(outcome == Outcome::Done, "{outcome:?}");
     }
     let wrong = scene.segment()?.hash;
     scene.kill(1);
     let reports = scene.rounds(2).await;
-    holds(
-        &reports[&2].unusable_files.concat(),
-        "does not match the ledger",
-    )?;
+    holds(&reports[&2].unusable_files.concat(), "does not match the ledger")?;
 
     scene.start(1, None);
     ensure!(scene.rounds(ROUNDS).await.values().all(is_well));

@@ -42,11 +42,7 @@ async fn pruned_history_is_served_unchanged_through_outages_and_a_replaced_leade
     let first_day = write_history(&first).await?;
     for _ in 0..2 {
         let member = pool.start_newcomer().await?;
-        pool.insist(
-            &["add"],
-            &[&member.id.to_string(), &member.address().to_string()],
-        )
-        .await?;
+        pool.insist(&["add"], &[&member.id.to_string(), &member.address().to_string()]).await?;
     }
     pool.insist(&["promote"], &["2", "3"]).await?;
     let history = history_of(&first, first_day).await?;
@@ -71,11 +67,7 @@ async fn pruned_history_is_served_unchanged_through_outages_and_a_replaced_leade
 
     let new = pool.start_newcomer().await?;
     let (old_id, new_id) = (leader.id.to_string(), new.id.to_string());
-    pool.insist(
-        &["replace"],
-        &[&old_id, &new_id, &new.address().to_string()],
-    )
-    .await?;
+    pool.insist(&["replace"], &[&old_id, &new_id, &new.address().to_string()]).await?;
     let objects = s3.storage("history")?.list("xelis/lines").await?;
     let name = &objects.first().context("the bucket has no lines")?.key;
     serves(&new, first_day, &history).await?;
@@ -101,10 +93,7 @@ async fn lose_everywhere(pool: &ClusterPool, name: &str) -> Result<()> {
         let config = member.process.config_file().display().to_string();
         let output = run(&["ledger", "verify", &config])?;
         ensure!(!output.status.success(), "{output:?}");
-        holds(
-            &String::from_utf8_lossy(&output.stdout),
-            &format!("{name} is missing"),
-        )?;
+        holds(&String::from_utf8_lossy(&output.stdout), &format!("{name} is missing"))?;
         member.process.start(&[]).await?;
     }
     Ok(())
@@ -122,17 +111,12 @@ async fn check_copies(
     let backups = backups.filter(|it| it.file_name().to_string_lossy().starts_with("backup-"));
     let newest = backups.map(|it| it.path()).max().context("no backup")?;
     ensure!(newest.join("archive").join(name).exists());
-    member
-        .process
-        .tell(&["backup", "verify"], &[&newest.display().to_string()])?;
+    member.process.tell(&["backup", "verify"], &[&newest.display().to_string()])?;
     let listed = member.process.tell(&["backup", "list"], &[])?;
     let created = newest.file_name().context("no name")?.to_string_lossy();
     holds(&listed, &format!("{created}: complete, "))?;
     member.process.kill().await;
-    ensure!(
-        export_of(member, first_day)? == history[0],
-        "the export differs"
-    );
+    ensure!(export_of(member, first_day)? == history[0], "the export differs");
     let directory = member.data_directory().join("archive/xelis");
     queries::recompute(&directory, 10, MINERS[1], first_day + 20)
 }
@@ -175,10 +159,7 @@ async fn write_history(member: &Member) -> Result<u64> {
             Ok(())
         })
         .await?;
-    let settings = Settings {
-        history_forever: true,
-        ..settings.context("no settings")?
-    };
+    let settings = Settings { history_forever: true, ..settings.context("no settings")? };
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?;
     let now_ms = u64::try_from(now.as_millis())?;
     let first_day = day_of(now_ms) - DAYS;
@@ -197,10 +178,7 @@ async fn history_of(member: &Member, first_day: u64) -> Result<Vec<Value>> {
     let mut history = vec![export_of(member, first_day)?];
     let credits = format!("credits?before={}", first_day + 25);
     for list in ["statement?before=200", "rewards?before=25", &credits] {
-        let page = member
-            .process
-            .api(&format!("/api/v1/miners/{}/{list}", MINERS[1]))
-            .await?;
+        let page = member.process.api(&format!("/api/v1/miners/{}/{list}", MINERS[1])).await?;
         ensure!(page["items"][10].is_object(), "{list}: {page}");
         history.push(page["items"].clone());
     }
@@ -221,10 +199,7 @@ async fn serves(member: &Member, first_day: u64, history: &[Value]) -> Result<()
     })
     .await?;
     member.process.tell(&["ledger", "verify"], &["--full"])?;
-    ensure!(
-        history_of(member, first_day).await? == history,
-        "the history differs"
-    );
+    ensure!(history_of(member, first_day).await? == history, "the history differs");
     Ok(())
 }
 
@@ -232,7 +207,5 @@ async fn serves(member: &Member, first_day: u64, history: &[Value]) -> Result<()
 fn stages(member: &Member) -> Result<Vec<Value>> {
     let status = member.process.tell_json(&["ledger", "archive"], &[])?;
     let segments = status["segments"].as_array().context("no segments")?;
-    Ok(Vec::from_iter(
-        segments.iter().map(|it| it["stage"].clone()),
-    ))
+    Ok(Vec::from_iter(segments.iter().map(|it| it["stage"].clone())))
 }

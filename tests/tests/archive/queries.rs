@@ -22,9 +22,7 @@ pub fn recompute(directory: &Path, block: u64, miner: &str, day: u64) -> Result<
     let queries = Vec::from_iter(blocks.filter_map(|rest| rest.split("```").next()));
     ensure!(queries.len() == 2, "{queries:?}");
     for (query, count) in queries.into_iter().zip([3, 1]) {
-        let lines = query
-            .lines()
-            .filter(|line| !line.starts_with("SET VARIABLE"));
+        let lines = query.lines().filter(|line| !line.starts_with("SET VARIABLE"));
         let sql = format!("{variables}\n{}", Vec::from_iter(lines).join("\n"));
         let output = Command::new("duckdb")
             .args(["-init", "/dev/null", "-json", "-c", &sql])

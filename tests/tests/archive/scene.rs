@@ -30,10 +30,7 @@ const MINERS: u64 = 12;
 /// A ledger in which January, and only January, is due.
 pub async fn due_state() -> Result<MemoryState> {
     let cluster = Arc::new(MemoryCluster::new());
-    let settings = Settings {
-        history_days: 100,
-        ..sample_settings()
-    };
+    let settings = Settings { history_days: 100, ..sample_settings() };
     let finalize = raftpool_ledger::testing::finalize_version(cluster.leadership().term);
     cluster.propose(compose("test", 0, finalize)).await?;
     let mut history = History::begin(cluster.clone(), settings, NEW_YEAR, (MINERS, 2)).await?;
@@ -128,9 +125,7 @@ impl Scene {
     }
 
     pub fn segment(&self) -> Result<Segment> {
-        let mut segments = read(&self.network.ledger, |state| {
-            LedgerView::new(state).segments()
-        })?;
+        let mut segments = read(&self.network.ledger, |state| LedgerView::new(state).segments())?;
         ensure!(segments.len() <= 1, "{segments:?}");
         segments.pop().context("no segment is sealed")
     }
@@ -182,10 +177,7 @@ impl Clock for Node {
 
 impl Peers for Node {
     fn members(&self) -> Members {
-        Members {
-            voters: lock(&self.network.voters).clone(),
-            learners: Vec::new(),
-        }
+        Members { voters: lock(&self.network.voters).clone(), learners: Vec::new() }
     }
 
     fn ask(&self, node_id: u64, request: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>> {

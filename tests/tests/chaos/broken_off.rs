@@ -29,8 +29,7 @@ async fn an_add_that_is_asked_of_a_leader_that_is_cut_off_is_completed_by_the_ne
         let arguments = [id.clone(), address.clone()];
         tokio::spawn(async move {
             let [id, address] = arguments;
-            pool.command_through(&leader, &["add"], &[&id, &address])
-                .await
+            pool.command_through(&leader, &["add"], &[&id, &address]).await
         })
     };
     wait::until("another one leads", DEADLINE, || async {

@@ -22,10 +22,7 @@ async fn is_detected(options: RunOptions, schedule: &Schedule, expected: &str) -
     let report = run(options, schedule, false).await?;
     println!("{}", report.in_short());
     let violations = report.violations.join("\n");
-    ensure!(
-        violations.contains(expected),
-        "no `{expected}` in: {violations}"
-    );
+    ensure!(violations.contains(expected), "no `{expected}` in: {violations}");
     Ok(())
 }
 
@@ -35,10 +32,7 @@ async fn is_detected_in_share(
     fault: ShareFault,
     wrong: &str,
 ) -> Result<()> {
-    let schedule = Schedule {
-        shares: vec![fault],
-        ..Schedule::default()
-    };
+    let schedule = Schedule { shares: vec![fault], ..Schedule::default() };
     let expected = format!("{}: {wrong}", fault.worker());
     is_detected(sabotaged(sabotage), &schedule, &expected).await
 }
@@ -49,10 +43,7 @@ fn schedule(faults: &[(Fault, u64)]) -> Schedule {
         fault: fault.clone(),
         hold: Duration::from_millis(*hold_ms),
     });
-    Schedule {
-        nodes: steps.collect(),
-        ..Schedule::default()
-    }
+    Schedule { nodes: steps.collect(), ..Schedule::default() }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -79,11 +70,7 @@ async fn batches_without_a_filter_of_duplicates_are_seen_to_be_credited_twice() 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_same_faults_are_seen_to_be_harmless_when_nothing_is_done_wrong() -> Result<()> {
-    let faults = [
-        (LEADER_DIES, 2_000),
-        (LEADER_DIES, 2_000),
-        (Fault::KillAll, 200),
-    ];
+    let faults = [(LEADER_DIES, 2_000), (LEADER_DIES, 2_000), (Fault::KillAll, 200)];
     let schedule = Schedule {
         shares: vec![ShareFault::Isolation, ShareFault::LostResponse],
         ..schedule(&faults)
@@ -91,9 +78,6 @@ async fn the_same_faults_are_seen_to_be_harmless_when_nothing_is_done_wrong() ->
     let report = run(RunOptions::with_volume(1), &schedule, false).await?;
     println!("{}", report.in_short());
     report.ensure_clean()?;
-    ensure!(
-        report.shares.unknown > 0,
-        "the isolated node's share has no unknown outcome"
-    );
+    ensure!(report.shares.unknown > 0, "the isolated node's share has no unknown outcome");
     Ok(())
 }

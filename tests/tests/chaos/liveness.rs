@@ -10,10 +10,7 @@ use raftpool_tests::chaos::{PartialFault, Report, RunOptions, Schedule, run};
 const YEAR_MS: i64 = 365 * 86_400_000;
 
 async fn run_with(options: RunOptions, faults: &[PartialFault]) -> Result<Report> {
-    let schedule = Schedule {
-        partial: faults.to_vec(),
-        ..Schedule::default()
-    };
+    let schedule = Schedule { partial: faults.to_vec(), ..Schedule::default() };
     run(options, &schedule, true).await
 }
 
@@ -24,11 +21,7 @@ async fn stays_live(faults: &[PartialFault]) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn with_a_clock_that_is_a_year_wrong() -> Result<()> {
-    let clock = |who, offset_ms, restarts| PartialFault::Clock {
-        who,
-        offset_ms,
-        restarts,
-    };
+    let clock = |who, offset_ms, restarts| PartialFault::Clock { who, offset_ms, restarts };
     stays_live(&[
         clock(Leader, YEAR_MS, false),
         clock(Leader, -YEAR_MS, false),

@@ -35,11 +35,7 @@ async fn run_seeds(seeds: &[u64]) -> Result<()> {
             failed.push(*seed);
         }
     }
-    ensure!(
-        failed.is_empty(),
-        "of {} seeds failed: {failed:?}",
-        seeds.len()
-    );
+    ensure!(failed.is_empty(), "of {} seeds failed: {failed:?}", seeds.len());
     println!("{} seeds passed", seeds.len());
     Ok(())
 }
@@ -66,12 +62,7 @@ fn the_usual_seeds_have_nearly_every_kind_of_fault() {
     let mut kinds: HashSet<_> = HashSet::new();
     for seed in USUAL_SEEDS.into_iter().chain([FIVE_NODES_SEED]) {
         let Schedule { links, nodes, .. } = Schedule::random(seed);
-        kinds.extend(
-            links
-                .iter()
-                .chain(&nodes)
-                .map(|step| discriminant(&step.fault)),
-        );
+        kinds.extend(links.iter().chain(&nodes).map(|step| discriminant(&step.fault)));
     }
     assert!(kinds.len() >= 14, "only {} kinds of fault", kinds.len());
 }
@@ -80,10 +71,6 @@ fn the_usual_seeds_have_nearly_every_kind_of_fault() {
 fn the_usual_seeds_have_every_dialect() {
     let seeds = USUAL_SEEDS.into_iter().chain([FIVE_NODES_SEED]);
     let spoken: HashSet<_> = seeds.map(|seed| dialect_of(seed).as_str()).collect();
-    let expected = if environment::dialect().is_some() {
-        1
-    } else {
-        3
-    };
+    let expected = if environment::dialect().is_some() { 1 } else { 3 };
     assert_eq!(spoken.len(), expected, "{spoken:?}");
 }

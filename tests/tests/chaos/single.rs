@@ -28,10 +28,7 @@ async fn survives(seed: u64, faults: impl IntoIterator<Item = (Fault, u64)>) -> 
     let report = run(RunOptions::with_payouts(seed), &schedule, true).await?;
     println!("{}", report.in_short());
     report.ensure_clean()?;
-    ensure!(
-        report.payouts > 0,
-        "no payout: the run shows nothing of them"
-    );
+    ensure!(report.payouts > 0, "no payout: the run shows nothing of them");
     Ok(())
 }
 
@@ -54,13 +51,8 @@ async fn killed_frozen_and_restarted_nodes_lose_and_double_nothing() -> Result<(
 
 #[tokio::test(flavor = "multi_thread")]
 async fn cut_and_slow_links_lose_and_double_nothing() -> Result<()> {
-    let slow = Way {
-        delay_ms: 30,
-        jitter_ms: 30,
-        stalls_per_mille: 10,
-        stall_ms: 300,
-        ..Way::default()
-    };
+    let slow =
+        Way { delay_ms: 30, jitter_ms: 30, stalls_per_mille: 10, stall_ms: 300, ..Way::default() };
     let (leader, follower) = (Who::Leader, Who::Follower(0));
     survives(
         11,
@@ -69,20 +61,8 @@ async fn cut_and_slow_links_lose_and_double_nothing() -> Result<()> {
             (Fault::CutOff(leader, Passage::Broken), 3_000),
             (Fault::CutOff(follower, Passage::Held), 2_000),
             (Fault::CutAll(Passage::Broken), 2_000),
-            (
-                Fault::OneWay {
-                    from: leader,
-                    to: follower,
-                },
-                3_000,
-            ),
-            (
-                Fault::OneWay {
-                    from: follower,
-                    to: leader,
-                },
-                3_000,
-            ),
+            (Fault::OneWay { from: leader, to: follower }, 3_000),
+            (Fault::OneWay { from: follower, to: leader }, 3_000),
             (Fault::Bridge(follower), 3_000),
             (Fault::SlowLinks(slow), 3_000),
         ],

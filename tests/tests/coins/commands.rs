@@ -12,10 +12,7 @@ pub(super) fn inspect(node: &NodeProcess) -> Result<()> {
     holds(&node.tell(&["coin", "list"], &[])?, "simcoin  SIM     12")?;
     let history = node.tell(&["payout", "history"], &["--coin", "Simcoin"])?;
     holds(&history, " SIM, reserved")?;
-    ensure!(
-        !history.contains("nonce") && !history.contains("XEL"),
-        "{history}"
-    );
+    ensure!(!history.contains("nonce") && !history.contains("XEL"), "{history}");
     holds(&node.tell(&["payout", "history"], &[])?, " XEL, reserved")?;
     let unknown = node.refusal(&["payout", "status"], &["--coin", "doge"])?;
     holds(&unknown, "the pool has xelis, simcoin")?;
@@ -39,10 +36,7 @@ pub(super) fn change(node: &NodeProcess) -> Result<()> {
     holds(&unnamed, "requires --coin")?;
     let other_unit = node.refusal(&["pool", "move"], &words(&[SIM, "--amount=1 XEL"]))?;
     holds(&other_unit, "expected SIM")?;
-    let moved = node.tell(
-        &["pool", "move"],
-        &words(&[SIM, "--amount=0.000000000007 sim"]),
-    )?;
+    let moved = node.tell(&["pool", "move"], &words(&[SIM, "--amount=0.000000000007 sim"]))?;
     holds(&moved, "0.000000000007 SIM moved")?;
     ensure!(node.tell(&["pool", "accounts"], &[])? == accounts);
 

@@ -35,11 +35,7 @@ impl Crowd {
     /// Books the day's work, with payouts paused.
     pub async fn work(&self, writer: &Writer, settings: Settings) -> Result<()> {
         writer.offer(settings, 100_000_000_000).await?;
-        let pause = PausePayouts {
-            paused: true,
-            reason: "test".into(),
-            ..PausePayouts::default()
-        };
+        let pause = PausePayouts { paused: true, reason: "test".into(), ..PausePayouts::default() };
         writer.propose(Body::PausePayouts(pause)).await?;
         let shares = (0..MINERS).map(|miner| paid_share(&self.0[miner], weight(miner)));
         writer.book(shares.collect()).await?;
@@ -57,15 +53,8 @@ impl Crowd {
                 anyhow::bail!("miner {miner} has {credits:?}");
             };
             let part = view.bonus_part(day, address)?.context("no bonus")?;
-            let found = [
-                credit.rebate_atomic,
-                credit.commission_atomic,
-                part.amount_atomic,
-            ];
-            ensure!(
-                credit.day == day && found == credits_of(miner),
-                "miner {miner}: {found:?}"
-            );
+            let found = [credit.rebate_atomic, credit.commission_atomic, part.amount_atomic];
+            ensure!(credit.day == day && found == credits_of(miner), "miner {miner}: {found:?}");
             let books = view.miner(address)?.context("no miner")?;
             ensure!(books.earned_atomic == earned(miner), "{books:?}");
         }

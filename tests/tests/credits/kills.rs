@@ -21,10 +21,7 @@ use super::crowd::{Crowd, STEPS, earned};
 #[tokio::test(flavor = "multi_thread")]
 async fn with_the_leader_killed_around_every_step_each_credit_is_paid_out_once() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
-        pool: PoolOptions {
-            stable_depth: 6,
-            ..PoolOptions::default()
-        },
+        pool: PoolOptions { stable_depth: 6, ..PoolOptions::default() },
         has_crash_file: true,
         has_clock_file: true,
         is_plain: true,
@@ -65,10 +62,7 @@ async fn story(pool: &ClusterPool) -> Result<()> {
 
     let file = pool.root().join("export.jsonl").display().to_string();
     node.tell(&["ledger", "export"], &["--output", &file])?;
-    holds(
-        &tell(&["ledger", "replay", &file])?,
-        "every balance is the sum",
-    )?;
+    holds(&tell(&["ledger", "replay", &file])?, "every balance is the sum")?;
     for member in pool.members() {
         has_paid_once(&member, &crowd, sunday).await?;
     }
@@ -83,11 +77,7 @@ async fn revive_until_credited(pool: &ClusterPool) -> Result<()> {
                 member.process.start(&[]).await?;
             }
         }
-        let logs: String = pool
-            .members()
-            .iter()
-            .map(|each| each.process.log())
-            .collect();
+        let logs: String = pool.members().iter().map(|each| each.process.log()).collect();
         // A leader that is deposed while its step commits never reaches its death, so the two
         // orders go to the next step.
         let lines = logs.lines().filter(|line| line.contains(" leader="));
@@ -97,10 +87,7 @@ async fn revive_until_credited(pool: &ClusterPool) -> Result<()> {
         for death in ["ending at before-credit", "ending at after-credit"] {
             let count = logs.matches(death).count();
             let is_enough = count + deposed.min(STEPS.len() / 2) >= STEPS.len();
-            ensure!(
-                is_enough,
-                "{count} times {death}, {deposed} leaders deposed"
-            );
+            ensure!(is_enough, "{count} times {death}, {deposed} leaders deposed");
         }
         for member in pool.members() {
             let metrics = member.process.metrics().await?;

@@ -125,10 +125,7 @@ async fn only_the_leader_proposes_and_only_from_midnight_until_the_run_has_ended
         (noon_ms(SUNDAY + 1), 1, STEPS.len()),
     ] {
         writer.set_clock(time_ms);
-        ledger.set_leadership(Leadership {
-            leader_id: Some(leader),
-            ..ledger.leadership()
-        });
+        ledger.set_leadership(Leadership { leader_id: Some(leader), ..ledger.leadership() });
         sleep(MINUTE).await;
         ensure!(ledger.proposal_count() == proposals, "{time_ms} {leader}");
     }

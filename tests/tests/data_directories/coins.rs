@@ -48,9 +48,7 @@ async fn check_responses(node: &NodeProcess, name: &str) -> Result<()> {
     for (path, parts) in expected["api"].as_object().context("no responses")? {
         let response = node.api(path).await?;
         for (pointer, part) in parts.as_object().context("no parts")? {
-            let is_same = response
-                .pointer(pointer)
-                .is_some_and(|it| extends(it, part));
+            let is_same = response.pointer(pointer).is_some_and(|it| extends(it, part));
             ensure!(is_same, "{path}: {pointer} was {part}, not {response}");
         }
     }

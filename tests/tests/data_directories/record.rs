@@ -73,13 +73,7 @@ async fn write(name: &str, directory: &Path) -> Result<()> {
     let verified = recorder.run(&["ledger", "verify"], &[])?;
     std::fs::write(recorded(name, "txt"), verified)?;
     std::fs::write(recorded(name, "json"), format!("{responses:#}\n"))?;
-    let mut arguments = vec![
-        "--create",
-        "--gzip",
-        "--sort=name",
-        "--owner=0",
-        "--group=0",
-    ];
+    let mut arguments = vec!["--create", "--gzip", "--sort=name", "--owner=0", "--group=0"];
     // RocksDB never reads its own text logs.
     arguments.extend(["--exclude=LOG", "--exclude=LOG.old.*"]);
     arguments.extend(["data", "backups", "accounts.key"]);
@@ -118,10 +112,7 @@ impl Recorder {
         let generated = daemon.generate(regtest::BLOCKS_BEFORE_MINING, &others);
         generated.await?;
 
-        let options = PoolOptions {
-            has_accounts: true,
-            ..hashing_options()
-        };
+        let options = PoolOptions { has_accounts: true, ..hashing_options() };
         let clock = directory.join("clock");
         let offset_ms = noon_ms(FIRST_DAY).cast_signed() - now_ms().cast_signed();
         write_clock_file(&clock, offset_ms)?;
@@ -210,10 +201,7 @@ payout_interval_ms = 200
     }
 
     fn xelis(&self) -> Through<'_> {
-        Through {
-            network: &self.network,
-            node: &self.node,
-        }
+        Through { network: &self.network, node: &self.node }
     }
 
     /// Pays two miners on chain and one through PayPal, and returns the address of the latter.
@@ -222,11 +210,7 @@ payout_interval_ms = 200
         let seller = self.register_seller().await?;
         let difficulty = hashing_options().network_difficulty;
         self.set_xelis_difficulty(difficulty).await?;
-        for (miner, worker) in [
-            (MINERS[1], "cellar"),
-            (&seller, "rig"),
-            (MINERS[1], "attic"),
-        ] {
+        for (miner, worker) in [(MINERS[1], "cellar"), (&seller, "rig"), (MINERS[1], "attic")] {
             self.mine_xelis_share(miner, worker).await?;
         }
         find_block(self.xelis()).await?;
@@ -262,13 +246,7 @@ payout_interval_ms = 200
             visitor.send("PUT", &path, body).await?.expect(204)?;
         }
         owner.sign_destination(&mut visitor).await?;
-        let options = [
-            address,
-            "--account",
-            EMAIL,
-            "--reason=known",
-            "--coin=xelis",
-        ];
+        let options = [address, "--account", EMAIL, "--reason=known", "--coin=xelis"];
         self.run(&["gateway", "confirm-destination"], &options)?;
         Ok(owner.address)
     }

@@ -18,9 +18,7 @@ const SERVICES: u8 = 8;
 #[test]
 fn the_compose_pool_mines_and_pays() -> Result<()> {
     let own = "deployments::compose::the_compose_pool_mines_and_pays";
-    among(own, SERVICES, |hosts| {
-        with_logs(async move |directory| story(&hosts, directory).await)
-    })
+    among(own, SERVICES, |hosts| with_logs(async move |directory| story(&hosts, directory).await))
 }
 
 async fn story(hosts: &Hosts, directory: &Path) -> Result<()> {
@@ -55,12 +53,7 @@ async fn story(hosts: &Hosts, directory: &Path) -> Result<()> {
 
     let pool = get(&format!("http://{node}:8000/api/v1/pool")).await?;
     ensure!(items(&pool["node"]["payout_alarms"]).count() == 0, "{pool}");
-    let status = [
-        "raftpool",
-        "cluster",
-        "status",
-        "/etc/raftpool/raftpool.toml",
-    ];
+    let status = ["raftpool", "cluster", "status", "/etc/raftpool/raftpool.toml"];
     wait::until("the cluster is healthy", DEADLINE, || async {
         containers["node-1"].run(&status).await.map(Some)
     })
@@ -82,11 +75,7 @@ fn configure(
         if is_named && !source.exists() {
             // A new volume takes the owner of the image's directory, where there is one.
             std::fs::create_dir(&source)?;
-            let (owner, mode) = if target == HOME {
-                (USER, 0o700)
-            } else {
-                (0, 0o755)
-            };
+            let (owner, mode) = if target == HOME { (USER, 0o700) } else { (0, 0o755) };
             set_owner(&source, owner, owner, mode)?;
         }
         container.mount(source, target, parts.get(2) == Some(&"ro"));
@@ -97,9 +86,7 @@ fn configure(
         container.mount(source, &format!("/run/secrets/{name}"), true);
     }
     for (name, value) in service["environment"].as_object().into_iter().flatten() {
-        container
-            .environment
-            .push((name.clone(), text(value)?.into()));
+        container.environment.push((name.clone(), text(value)?.into()));
     }
     if service["user"] == "0:0" {
         let added = items(&service["cap_add"]).filter_map(Value::as_str);

@@ -37,16 +37,9 @@ pub fn serve_names(
     let own = hosts.own_ip();
     let resolver = format!("nameserver {own}\n{resolver_options}\n");
     fs::write(directory.join("resolv.conf"), resolver)?;
-    let records = names
-        .iter()
-        .map(|(name, ip)| format!("--host-record={name},{ip}"));
+    let records = names.iter().map(|(name, ip)| format!("--host-record={name},{ip}"));
     Command::new("/usr/sbin/dnsmasq")
-        .args([
-            "--no-daemon",
-            "--conf-file=/dev/null",
-            "--no-hosts",
-            "--no-resolv",
-        ])
+        .args(["--no-daemon", "--conf-file=/dev/null", "--no-hosts", "--no-resolv"])
         .args(["--local=/#/", &format!("--listen-address={own}")])
         .args(records)
         .stderr(File::create(directory.join("dnsmasq.log"))?)
@@ -104,9 +97,7 @@ impl Container {
         let mut command = Command::new(PROGRAM);
         command.args(["netns", "exec", &self.host.namespace, "bwrap"]);
         command.args(["--unshare-pid", "--die-with-parent", "--proc", "/proc"]);
-        command.args([
-            "--dev", "/dev", "--dir", "/etc", "--dir", HOME, "--chdir", HOME,
-        ]);
+        command.args(["--dev", "/dev", "--dir", "/etc", "--dir", HOME, "--chdir", HOME]);
         for system in ["/usr", "/bin", "/lib", "/lib64"] {
             command.args(["--ro-bind-try", system, system]);
         }

@@ -37,27 +37,18 @@ type Calls = Arc<Mutex<BTreeSet<(String, IpAddr)>>>;
 fn the_kubernetes_pool_accepts_logins_behind_its_ingress_and_pays() -> Result<()> {
     let own =
         "deployments::kubernetes::the_kubernetes_pool_accepts_logins_behind_its_ingress_and_pays";
-    among(own, PODS, |hosts| {
-        with_logs(async move |directory| story(&hosts, directory).await)
-    })
+    among(own, PODS, |hosts| with_logs(async move |directory| story(&hosts, directory).await))
 }
 
 async fn story(hosts: &Hosts, directory: &Path) -> Result<()> {
-    let options = PoolOptions {
-        network_difficulty: DIFFICULTY,
-        ..PoolOptions::default()
-    };
+    let options = PoolOptions { network_difficulty: DIFFICULTY, ..PoolOptions::default() };
     let network = SimulatedNetwork::start(directory, &options).await?;
     let control = &network.addresses.control;
     set_pace(control, 5_000, DIFFICULTY).await?;
     let (calls, _name_server) = serve_chain(hosts, &network, directory).await?;
     let manifest = read_yaml(MANIFEST)?;
     let of_kind = |kind: &str| manifest.iter().find(|object| object["kind"] == kind);
-    create_objects(
-        of_kind("ConfigMap").context("no ConfigMap")?,
-        &network,
-        directory,
-    )?;
+    create_objects(of_kind("ConfigMap").context("no ConfigMap")?, &network, directory)?;
     let set = &of_kind("StatefulSet").context("no StatefulSet")?["spec"];
     let template = &set["template"]["spec"]["containers"][0];
     let arguments = items(&template["args"]).filter_map(Value::as_str);
@@ -144,29 +135,15 @@ fn create_objects(config_map: &Value, network: &SimulatedNetwork, directory: &Pa
     let mut config: toml::Table = text(&config_map["data"]["raftpool.toml"])?.parse()?;
     config["pool"]["network"] = "devnet".into();
     config["pool"]["address"] = network.addresses.pool_address.as_str().into();
-    fs::write(
-        object("raftpool")?.join("raftpool.toml"),
-        config.to_string(),
-    )?;
+    fs::write(object("raftpool")?.join("raftpool.toml"), config.to_string())?;
     let password = object("raftpool-wallet")?.join("wallet-password");
     fs::copy(network.password_file(), password)?;
     make_key(&object("raftpool-accounts")?)?;
     let authority = directory.join("authority").display().to_string();
     tell(&["cluster", "ca", "init", &authority])?;
     for index in (1..=PODS).map(|index| index.to_string()) {
-        let out = format!(
-            "--out={}/raftpool-certificates-{index}",
-            directory.display()
-        );
-        tell(&[
-            "cluster",
-            "issue",
-            &index,
-            "--ca",
-            &authority,
-            &out,
-            "--with-authority",
-        ])?;
+        let out = format!("--out={}/raftpool-certificates-{index}", directory.display());
+        tell(&["cluster", "issue", &index, "--ca", &authority, &out, "--with-authority"])?;
     }
     Ok(())
 }
@@ -187,8 +164,7 @@ fn pod(set: &Value, index: u64, hosts: &Hosts, directory: &Path) -> Result<Conta
         for (earlier, its_value) in &pod.environment {
             value = value.replace(&format!("$({earlier})"), its_value);
         }
-        pod.environment
-            .push((text(&variable["name"])?.into(), value));
+        pod.environment.push((text(&variable["name"])?.into(), value));
     }
     for mount in items(&spec["containers"][0]["volumeMounts"]) {
         let mut source = directory.join(format!("{name}-{}", text(&mount["name"])?));
@@ -200,11 +176,7 @@ fn pod(set: &Value, index: u64, hosts: &Hosts, directory: &Path) -> Result<Conta
             None => ensure!(set["volumeClaimTemplates"][0]["metadata"]["name"] == mount["name"]),
         }
         source.extend(mount["subPath"].as_str());
-        pod.mount(
-            source,
-            text(&mount["mountPath"])?,
-            mount["readOnly"] == true,
-        );
+        pod.mount(source, text(&mount["mountPath"])?, mount["readOnly"] == true);
     }
     Ok(pod)
 }
@@ -230,10 +202,7 @@ fn fill(target: &Path, volume: &Value, directory: &Path) -> Result<()> {
     for source in items(&kind["sources"]) {
         let secret = directory.join(text(&source["secret"]["name"])?);
         for item in items(&source["secret"]["items"]) {
-            copy(
-                &secret.join(text(&item["key"])?),
-                text(&item["path"])?.as_ref(),
-            )?;
+            copy(&secret.join(text(&item["key"])?), text(&item["path"])?.as_ref())?;
         }
     }
     Ok(())
@@ -242,19 +211,10 @@ fn fill(target: &Path, volume: &Value, directory: &Path) -> Result<()> {
 /// Runs the `kubectl exec` commands of the manifest's comment in the first pod.
 async fn form_cluster(pod: &Container) -> Result<()> {
     let manifest = fs::read_to_string(repository().join(MANIFEST))?;
-    for line in manifest
-        .lines()
-        .filter_map(|line| line.strip_prefix("#   $in_pod "))
-    {
+    for line in manifest.lines().filter_map(|line| line.strip_prefix("#   $in_pod ")) {
         let line = line.replace("$file", "/etc/raftpool/raftpool.toml");
-        let words: Vec<_> = ["raftpool", "cluster"]
-            .into_iter()
-            .chain(line.split(' '))
-            .collect();
-        wait::until(&line, DEADLINE, || async {
-            pod.run(&words).await.map(Some)
-        })
-        .await?;
+        let words: Vec<_> = ["raftpool", "cluster"].into_iter().chain(line.split(' ')).collect();
+        wait::until(&line, DEADLINE, || async { pod.run(&words).await.map(Some) }).await?;
     }
     Ok(())
 }

@@ -10,9 +10,8 @@ use raftpool_tests::upgrade::Release;
 
 use super::read;
 
-const NUMBER_WORDS: [&str; 11] = [
-    "zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten",
-];
+const NUMBER_WORDS: [&str; 11] =
+    ["zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten"];
 
 /// A unit of the manual or the code, in milliseconds, bytes or atomic units.
 fn unit(word: &str) -> Option<u64> {
@@ -32,9 +31,8 @@ fn unit(word: &str) -> Option<u64> {
 
 /// Evaluates a product of literals, shifts and units. A duration is in milliseconds.
 fn evaluate(expression: &str) -> Option<u64> {
-    let product = expression
-        .replace("Duration::from_secs(", "1000 * ")
-        .replace("Duration::from_millis(", "");
+    let product =
+        expression.replace("Duration::from_secs(", "1000 * ").replace("Duration::from_millis(", "");
     let number = |text: &str| unit(text).or_else(|| text.replace('_', "").parse().ok());
     let factors = product.trim_end_matches([')', ';', ',']).split(" * ");
     factors
@@ -87,9 +85,7 @@ fn figures(line: &str) -> Vec<[f64; 2]> {
 /// Whether the line has these values in this order, possibly among other numbers.
 fn states(line: &str, values: &[u64]) -> bool {
     let mut remaining = figures(line).into_iter();
-    values
-        .iter()
-        .all(|value| remaining.any(|figure| figure.contains(&(*value as f64))))
+    values.iter().all(|value| remaining.any(|figure| figure.contains(&(*value as f64))))
 }
 
 #[test]

@@ -8,39 +8,18 @@ use super::{links, pages, read, root};
 
 /// Common tasks, with the section that the index must link for each.
 const TASKS: [(&str, &str); 13] = [
-    (
-        "Mine XELIS with a GPU",
-        "mining/connect.md#xelis-with-a-gpu",
-    ),
+    ("Mine XELIS with a GPU", "mining/connect.md#xelis-with-a-gpu"),
     ("Mine Monero", "mining/connect.md#monero"),
-    (
-        "Find out why a share was rejected",
-        "mining/connect.md#rejected-shares",
-    ),
-    (
-        "Find out when you are paid",
-        "mining/payments.md#when-you-are-paid",
-    ),
+    ("Find out why a share was rejected", "mining/connect.md#rejected-shares"),
+    ("Find out when you are paid", "mining/payments.md#when-you-are-paid"),
     ("Start a node", "setup/single-node.md"),
-    (
-        "Grow to three nodes",
-        "operations/cluster.md#expand-a-single-node-to-a-cluster",
-    ),
+    ("Grow to three nodes", "operations/cluster.md#expand-a-single-node-to-a-cluster"),
     ("Choose hardware", "operations/sizing.md#sizing"),
     ("Upgrade", "operations/upgrading.md"),
     ("Respond to an alert", "operations/monitoring.md#alerts"),
-    (
-        "Replace a failed node",
-        "operations/cluster.md#replace-a-failed-node",
-    ),
-    (
-        "Restore from a backup",
-        "../ops/runbooks/recovery/RestoreFromBackup.md",
-    ),
-    (
-        "Replace a stolen wallet",
-        "../ops/runbooks/ForeignSpend.md#fix",
-    ),
+    ("Replace a failed node", "operations/cluster.md#replace-a-failed-node"),
+    ("Restore from a backup", "../ops/runbooks/recovery/RestoreFromBackup.md"),
+    ("Replace a stolen wallet", "../ops/runbooks/ForeignSpend.md#fix"),
     ("Add an endpoint", "internals/recipes.md#add-an-endpoint"),
 ];
 

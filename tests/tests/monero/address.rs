@@ -164,10 +164,7 @@ async fn pay(world: &World, node: &NodeProcess, wallet: &RegtestWallet, id: u64)
 }
 
 fn edit(node: &NodeProcess, old: &str, new: &str) -> Result<()> {
-    let (text, old) = (
-        std::fs::read_to_string(node.config_file())?,
-        format!("\"{old}\""),
-    );
+    let (text, old) = (std::fs::read_to_string(node.config_file())?, format!("\"{old}\""));
     holds(&text, &old)?;
     let text = text.replace(&old, &format!("\"{new}\""));
     Ok(std::fs::write(node.config_file(), text)?)

@@ -69,15 +69,8 @@ pub async fn mine(world: &mut World) -> Result<Value> {
 fn start_hasher() -> Result<Arc<dyn Hasher>> {
     let mut command = Command::new(executable()?);
     command.arg("hasher");
-    let launcher = Launcher {
-        socket: None,
-        command,
-    };
-    let settings = Settings {
-        mode: Mode::Light,
-        threads: 1,
-        timeout: DEADLINE,
-    };
+    let launcher = Launcher { socket: None, command };
+    let settings = Settings { mode: Mode::Light, threads: 1, timeout: DEADLINE };
     let pool = HasherPool::start(launcher, settings, &Registry::new())?;
     Ok(Arc::new(pool))
 }
@@ -156,10 +149,7 @@ async fn kill_hasher(world: &World) -> Result<()> {
     wait::until("node 1 restarts its hasher", DEADLINE, || async {
         let restarts = world.first.metric("raftpool_hasher_restarts_total").await?;
         let seeds = world.first.metric("raftpool_hasher_seeds_ready").await?;
-        ensure!(
-            restarts > 0.0 && seeds > 0.0,
-            "{restarts} restarts, {seeds} seeds"
-        );
+        ensure!(restarts > 0.0 && seeds > 0.0, "{restarts} restarts, {seeds} seeds");
         // Logins are rejected if the restart took so long that jobs stopped.
         let pool = world.first.api("/api/v1/pool").await?;
         ensure!(pool["node"]["template"].is_object(), "no job: {pool}");

@@ -25,10 +25,7 @@ pub async fn inspect(world: &World) -> Result<()> {
     let first = world.pool.member(1)?;
     let node = &first.process;
     let export = world.pool.root().join("monero.jsonl").display().to_string();
-    node.tell(
-        &["ledger", "export"],
-        &["--coin", COIN, "--output", &export],
-    )?;
+    node.tell(&["ledger", "export"], &["--coin", COIN, "--output", &export])?;
     let payee = world.payee.address().as_str();
     holds(&std::fs::read_to_string(&export)?, payee)?;
     let replayed = tell(&["ledger", "replay", export.as_str()])?;

@@ -64,13 +64,9 @@ async fn import_doctor_and_reports_tell_what_a_monero_wallet_knows_and_can_do() 
 async fn send(daemon: &RegtestDaemon, wallet: &RegtestWallet, payee: &Address) -> Result<()> {
     wallet.client().refresh().await?;
     let payees = [(payee, TENTH_ATOMIC), (wallet.address(), 2 * TENTH_ATOMIC)];
-    daemon
-        .wait_until_relayed(wallet.send(&payees).await?)
-        .await?;
+    daemon.wait_until_relayed(wallet.send(&payees).await?).await?;
     let others = regtest::address(0);
-    daemon
-        .generate(PAYOUT_STABILITY_BLOCKS + 1, &others)
-        .await?;
+    daemon.generate(PAYOUT_STABILITY_BLOCKS + 1, &others).await?;
     Ok(wallet.client().refresh().await?)
 }
 
@@ -94,10 +90,7 @@ impl Setup {
             daemon.url(),
             login.username,
         );
-        Ok(Self {
-            pool,
-            configuration,
-        })
+        Ok(Self { pool, configuration })
     }
 
     /// Restarts the node with this wallet.

@@ -58,15 +58,7 @@ impl World {
         };
         let (pool, (daemon, wallet, payee)) = tokio::try_join!(cluster, chain)?;
         let first = pool.member(1)?.process.of_coin(COIN)?;
-        Ok(Self {
-            pool,
-            first,
-            daemon,
-            wallet,
-            payee,
-            start,
-            directory,
-        })
+        Ok(Self { pool, first, daemon, wallet, payee, start, directory })
     }
 
     pub fn step(&self, name: &str) {

@@ -33,10 +33,7 @@ async fn the_branding_is_set_shown_and_cleared() -> Result<()> {
 
     node.tell(SET, &["--clear=logo,links"])?;
     let shown = node.tell(SHOW, &[])?;
-    holds(
-        &shown,
-        "name           Acme Hash\nlogo           (not set)\n",
-    )?;
+    holds(&shown, "name           Acme Hash\nlogo           (not set)\n")?;
     holds(&shown, "links          (not set)\n")?;
     Ok(())
 }

@@ -14,16 +14,10 @@ async fn incentives_are_tried_applied_funded_and_switched_off() -> Result<()> {
     let (node, miner) = (&pool.node, MINERS[0]);
     let plain = fs::read_to_string(node.config_file())?;
     let write = |rules: &str| {
-        fs::write(
-            node.config_file(),
-            format!("{plain}\n[settings.incentives]\n{rules}\n"),
-        )
+        fs::write(node.config_file(), format!("{plain}\n[settings.incentives]\n{rules}\n"))
     };
     for (rules, cause) in [
-        (
-            "tiers = [{ rebate_bps = 10001 }]",
-            "could exceed fee income",
-        ),
+        ("tiers = [{ rebate_bps = 10001 }]", "could exceed fee income"),
         ("address_rebates_bps = { \"xet:abc\" = 1 }", "\"xet:abc\": "),
         ("referal_bps = 1", "did you mean `referral_bps`?"),
     ] {
@@ -32,9 +26,7 @@ async fn incentives_are_tried_applied_funded_and_switched_off() -> Result<()> {
         holds(&refused.to_string(), cause)?;
     }
 
-    write(&format!(
-        "address_rebates_bps.\" {miner}\" = 5000\nbonus = {{}}"
-    ))?;
+    write(&format!("address_rebates_bps.\" {miner}\" = 5000\nbonus = {{}}"))?;
     let rebate = format!("settings.incentives.address_rebates_bps.\"{miner}\" = 5000\n");
     let tried = node.tell(APPLY, &["--dry-run", "--yes"])?;
     holds(&tried, &format!("+ {rebate}"))?;
@@ -45,17 +37,8 @@ async fn incentives_are_tried_applied_funded_and_switched_off() -> Result<()> {
     holds(&node.tell(&["pool", "show"], &[])?, &rebate)?;
     ensure!(node.tell(APPLY, &[])?.starts_with("nothing to change"));
 
-    let way = |from, to| {
-        [
-            "--from",
-            from,
-            "--to",
-            to,
-            "--amount=2.5 XEL",
-            "--force",
-            "--reason=a try",
-        ]
-    };
+    let way =
+        |from, to| ["--from", from, "--to", to, "--amount=2.5 XEL", "--force", "--reason=a try"];
     node.tell(&["pool", "move"], &way("deposits", "bonus"))?;
     let accounts = node.tell(&["pool", "accounts"], &[])?.replace(' ', "");
     holds(&accounts, "\nbonus2.50000000XEL")?;
@@ -64,8 +47,5 @@ async fn incentives_are_tried_applied_funded_and_switched_off() -> Result<()> {
 
     write("")?;
     node.tell(APPLY, &["--yes"])?;
-    holds(
-        &node.tell(&["pool", "history"], &[])?,
-        &format!("- {rebate}"),
-    )
+    holds(&node.tell(&["pool", "history"], &[])?, &format!("- {rebate}"))
 }

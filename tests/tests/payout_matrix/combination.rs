@@ -104,11 +104,7 @@ pub fn combinations() -> Vec<Combination> {
             for when in When::ALL {
                 // Nothing begins at no particular time.
                 if trouble != Trouble::None || when == When::FromTheBeginning {
-                    all.push(Combination {
-                        death,
-                        trouble,
-                        when,
-                    });
+                    all.push(Combination { death, trouble, when });
                 }
             }
         }

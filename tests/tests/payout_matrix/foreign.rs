@@ -18,11 +18,7 @@ use super::scene::{Look, Scene, is_done};
 
 /// Carries out one death; whether the leader met it.
 pub async fn run(pool: &ClusterPool, death: Death) -> Result<bool> {
-    let combination = Combination {
-        death,
-        trouble: Trouble::None,
-        when: When::FromTheBeginning,
-    };
+    let combination = Combination { death, trouble: Trouble::None, when: When::FromTheBeginning };
     let round = Round::new(pool, combination).await;
     let scene = &round.scene;
     let before = pool.network.state().await?;

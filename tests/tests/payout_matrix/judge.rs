@@ -18,10 +18,7 @@ const LOOK_TIMEOUT: Duration = Duration::from_secs(2);
 /// is what the network knew when the round began, `blocks` how many the pool has found by now.
 pub async fn judge(scene: &Scene<'_>, blocks: u64, before: &Value) -> Result<()> {
     let has_struck = scene.struck.lock().await.is_over();
-    ensure!(
-        has_struck,
-        "the trouble did not strike as often as it should"
-    );
+    ensure!(has_struck, "the trouble did not strike as often as it should");
     let Look { leader, answer, .. } = quiet(scene, blocks).await?;
     let paused = &answer["payouts"]["paused_reason"];
     ensure!(paused.is_null(), "payouts were stopped: {paused}");
@@ -31,10 +28,7 @@ pub async fn judge(scene: &Scene<'_>, blocks: u64, before: &Value) -> Result<()>
     let state = scene.pool.network.state().await?;
     for miner in MINERS {
         let (earlier, now) = (payments_to(before, miner), payments_to(&state, miner));
-        ensure!(
-            now.len() > earlier.len(),
-            "{miner} was not paid in this round"
-        );
+        ensure!(now.len() > earlier.len(), "{miner} was not paid in this round");
     }
     for left in ["faults", "mempool"] {
         ensure!(state[left] == json!([]), "{left}: {}", state[left]);

@@ -56,11 +56,7 @@ impl<'a> Round<'a> {
             struck: Mutex::new(Struck::new(combination.trouble)),
             frozen: Mutex::default(),
         };
-        Self {
-            scene,
-            combination,
-            processes: processes(pool).await,
-        }
+        Self { scene, combination, processes: processes(pool).await }
     }
 
     async fn carry_out(&self) -> Result<bool> {
@@ -168,10 +164,7 @@ impl<'a> Round<'a> {
         if !is_frozen {
             member.process.ends().await?;
         }
-        Ok(Some(Victim {
-            member: member.clone(),
-            is_frozen,
-        }))
+        Ok(Some(Victim { member: member.clone(), is_frozen }))
     }
 
     /// Ends or stops the leader once the wallet or the daemon holds back the answer it waits for.

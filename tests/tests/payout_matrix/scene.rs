@@ -60,11 +60,7 @@ impl Scene<'_> {
         let state = network.state().await?;
         let mut struck = self.struck.lock().await;
         let may_grow = struck.tend(network, &answer, &state).await?;
-        let look = Look {
-            leader,
-            answer,
-            state,
-        };
+        let look = Look { leader, answer, state };
         Ok(Some((look, may_grow)))
     }
 
@@ -166,10 +162,7 @@ impl Scene<'_> {
     }
 
     pub fn through<'a>(&'a self, member: &'a Member) -> Through<'a> {
-        Through {
-            network: &self.pool.network,
-            node: &member.process,
-        }
+        Through { network: &self.pool.network, node: &member.process }
     }
 }
 

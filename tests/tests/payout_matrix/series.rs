@@ -102,9 +102,7 @@ async fn run_in_one<C: fmt::Display + Copy>(
     }
     if let Err(error) = stop(&pool).await {
         println!("after {done} rounds: FAILED: {error:#}");
-        report
-            .failed
-            .push(format!("after {done} rounds: {error:#}"));
+        report.failed.push(format!("after {done} rounds: {error:#}"));
         pool.keep_files();
     }
     done

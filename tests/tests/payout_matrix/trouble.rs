@@ -30,12 +30,7 @@ impl Struck {
             Trouble::Unsynced => 1,
             _ => STRIKES,
         };
-        Self {
-            trouble,
-            has_begun: false,
-            strikes_left: strikes,
-            is_outdated: false,
-        }
+        Self { trouble, has_begun: false, strikes_left: strikes, is_outdated: false }
     }
 
     /// Whether everything that was to go wrong has gone wrong.

@@ -48,10 +48,11 @@ impl Exchanges {
             let (recorded, node) = (recorded.clone(), node.clone());
             async move {
                 let response = send(&node, &request).await?;
-                recorded.0.lock().expect("no panic").push(Exchange {
-                    request,
-                    response: response.clone(),
-                });
+                recorded
+                    .0
+                    .lock()
+                    .expect("no panic")
+                    .push(Exchange { request, response: response.clone() });
                 Ok(response)
             }
         })?;
@@ -78,9 +79,7 @@ impl Exchanges {
 }
 
 pub async fn send(data_directory: &Path, request: &Request) -> Result<Response> {
-    let http = reqwest::Client::builder()
-        .unix_socket(data_directory.join("admin.sock"))
-        .build()?;
+    let http = reqwest::Client::builder().unix_socket(data_directory.join("admin.sock")).build()?;
     let url = format!("http://localhost{}", request.target);
     let mut builder = http.request(request.method.parse()?, url);
     for (name, value) in &request.headers {
@@ -90,10 +89,7 @@ pub async fn send(data_directory: &Path, request: &Request) -> Result<Response> 
         builder = builder.json(body);
     }
     let response = builder.send().await?;
-    Ok(Response {
-        status: response.status().as_u16(),
-        body: response.json().await?,
-    })
+    Ok(Response { status: response.status().as_u16(), body: response.json().await? })
 }
 
 /// Checks that `current` has every field of `recorded`, with the same type. A null and the length
@@ -161,8 +157,6 @@ async fn receive(request: hyper::Request<Incoming>) -> Result<Request> {
         method: head.method.to_string(),
         target: head.uri.to_string(),
         headers,
-        body: (!body.is_empty())
-            .then(|| serde_json::from_slice(&body))
-            .transpose()?,
+        body: (!body.is_empty()).then(|| serde_json::from_slice(&body)).transpose()?,
     })
 }

@@ -18,16 +18,10 @@ struct Document<'a> {
 
 impl<'a> Document<'a> {
     fn read(kind: &str, document: &'a Value) -> Result<Surface> {
-        let mut all = Self {
-            schemas: &document["components"]["schemas"],
-            found: Surface::new(),
-        };
+        let mut all = Self { schemas: &document["components"]["schemas"], found: Surface::new() };
         for (path, operations) in document["paths"].as_object().context("paths")? {
             for (method, operation) in operations.as_object().context("operations")? {
-                all.operation(
-                    &format!("{kind} {} {path}", method.to_uppercase()),
-                    operation,
-                );
+                all.operation(&format!("{kind} {} {path}", method.to_uppercase()), operation);
             }
         }
         let problems = document["components"]["responses"].as_object();
@@ -41,10 +35,7 @@ impl<'a> Document<'a> {
         let words = self.found.entry(name.to_owned()).or_default();
         for parameter in operation["parameters"].as_array().into_iter().flatten() {
             if parameter["in"] == "query" {
-                words.insert(format!(
-                    "?{}",
-                    parameter["name"].as_str().unwrap_or_default()
-                ));
+                words.insert(format!("?{}", parameter["name"].as_str().unwrap_or_default()));
             }
         }
         let answers = operation["responses"].as_object().into_iter().flatten();
@@ -55,11 +46,7 @@ impl<'a> Document<'a> {
     }
 
     fn content(&mut self, name: &str, message: &'a Value) {
-        for content in message["content"]
-            .as_object()
-            .into_iter()
-            .flat_map(|all| all.values())
-        {
+        for content in message["content"].as_object().into_iter().flat_map(|all| all.values()) {
             self.fields(name, "", &content["schema"], DEPTH_MAX);
         }
     }
@@ -96,15 +83,10 @@ impl<'a> Document<'a> {
                 let kinds = kinds.into_iter().filter_map(Value::as_str);
                 let plain = kinds.filter(|kind| !["array", "object", "null"].contains(kind));
                 words.extend(plain.map(|kind| format!("{field}:{kind}")));
-                let values = shape["enum"]
-                    .as_array()
-                    .into_iter()
-                    .flatten()
-                    .chain(shape.get("const"));
+                let values =
+                    shape["enum"].as_array().into_iter().flatten().chain(shape.get("const"));
                 words.extend(
-                    values
-                        .filter_map(Value::as_str)
-                        .map(|value| format!("{field}={value}")),
+                    values.filter_map(Value::as_str).map(|value| format!("{field}={value}")),
                 );
             }
         }

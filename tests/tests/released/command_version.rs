@@ -48,10 +48,7 @@ impl<'a> Schema<'a> {
                 messages.entry(owner).or_default().push(field);
             }
         }
-        Ok(Self {
-            messages,
-            enumerations,
-        })
+        Ok(Self { messages, enumerations })
     }
 
     fn fields(&self, message: &str) -> &[Field<'a>] {
@@ -164,12 +161,7 @@ fn a_command_or_field_that_the_list_lacks_is_found_with_its_version() -> Result<
     for (owner, name, path, version) in [
         (ROOT, "reserve_sale", "reserve_sale", 11),
         ("AbandonPayout", "reason", "abandon_payout.reason", 1),
-        (
-            "Settings",
-            "history_days",
-            "add_coin.settings.history_days",
-            10,
-        ),
+        ("Settings", "history_days", "add_coin.settings.history_days", 10),
     ] {
         let field = schema.fields(owner).iter().find(|it| it.name == name);
         let number = field.context(name)?.number.to_string();

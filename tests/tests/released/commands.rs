@@ -15,10 +15,7 @@ fn commands(page: &str) -> Surface {
     // The present command under each of its names.
     let (mut names, mut arguments) = (Vec::new(), 0);
     for line in page.lines() {
-        let heading = line
-            .trim_start_matches('#')
-            .trim()
-            .strip_prefix("`raftpool ");
+        let heading = line.trim_start_matches('#').trim().strip_prefix("`raftpool ");
         let heading = heading.filter(|_| line.starts_with('#'));
         if heading.is_some() {
             names.clear();
@@ -29,9 +26,7 @@ fn commands(page: &str) -> Surface {
             commands.entry(command.clone()).or_default();
             names.push(command);
         }
-        let row = line
-            .strip_prefix("| `")
-            .and_then(|row| row.split_once("` | "));
+        let row = line.strip_prefix("| `").and_then(|row| row.split_once("` | "));
         let Some((form, about)) = row else {
             continue;
         };
@@ -45,10 +40,7 @@ fn commands(page: &str) -> Surface {
         };
         let words = spellings(&word, about.trim_end_matches(" |"));
         for name in &names {
-            commands
-                .entry(name.clone())
-                .or_default()
-                .extend(words.clone());
+            commands.entry(name.clone()).or_default().extend(words.clone());
         }
     }
     commands
@@ -64,10 +56,7 @@ fn spellings(word: &str, description: &str) -> Vec<String> {
     let name = word.trim_end_matches('=');
     let ending = &word[name.len()..];
     let mut words = Vec::new();
-    for name in parts
-        .map(|alias| alias.trim_matches(['`', '.']))
-        .chain([name])
-    {
+    for name in parts.map(|alias| alias.trim_matches(['`', '.'])).chain([name]) {
         words.push(format!("{name}{ending}"));
         for choice in &choices {
             words.push(format!("{name}={}", choice.trim_matches('`')));
@@ -175,15 +164,7 @@ fn help_and_short_flags_are_understood_as_they_were() -> Result<()> {
     let directory = tempfile::tempdir()?;
     let file = directory.path().join("raftpool.toml").display().to_string();
     let address = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
-    tell(&[
-        "config",
-        "init",
-        "single",
-        "--pool-address",
-        address,
-        "-o",
-        &file,
-    ])?;
+    tell(&["config", "init", "single", "--pool-address", address, "-o", &file])?;
     tell(&["config", "check", &file])?;
     Ok(())
 }

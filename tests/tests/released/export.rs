@@ -25,10 +25,7 @@ const INCENTIVES: &str = "export-incentives.jsonl";
 pub(crate) async fn fill_ledger(pool: Through<'_>) -> Result<()> {
     let blocks = json!({"count": 2});
     pool.network.control("produce_blocks", blocks).await?;
-    wait::until("miners are served", DEADLINE, || async {
-        Ok(pool.node.stratum())
-    })
-    .await?;
+    wait::until("miners are served", DEADLINE, || async { Ok(pool.node.stratum()) }).await?;
     find_block(pool).await?;
     mine_until_quiet(pool).await
 }

@@ -12,12 +12,8 @@ use serde_json::{Value, json};
 use super::list::{Surface, compare, is_recording, read, released, repository};
 
 /// What begins a metric's name; the code has the rest.
-const METRIC_PREFIXES: [&str; 4] = [
-    "",
-    "raftpool_stratum_",
-    "raftpool_payout_",
-    "raftpool_notices_",
-];
+const METRIC_PREFIXES: [&str; 4] =
+    ["", "raftpool_stratum_", "raftpool_payout_", "raftpool_notices_"];
 
 /// All of our own code that goes into the program.
 fn sources() -> Result<String> {
@@ -45,9 +41,8 @@ async fn metrics(pool: &Pool) -> Result<Surface> {
         Ok(text.contains("raftpool_hasher_up").then_some(text))
     })
     .await?;
-    let announced = exported
-        .lines()
-        .filter_map(|line| line.strip_prefix("# TYPE ")?.split_once(' '));
+    let announced =
+        exported.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split_once(' '));
     let metric =
         |(name, kind): (&str, &str)| (format!("metric {name}"), BTreeSet::from([kind.to_owned()]));
     let mut now: Surface = announced.map(metric).collect();
@@ -63,9 +58,7 @@ async fn metrics(pool: &Pool) -> Result<Surface> {
     }
     for (subject, kind) in known {
         let name = subject.trim_start_matches("metric ");
-        let mut names = METRIC_PREFIXES
-            .iter()
-            .filter_map(|prefix| name.strip_prefix(prefix));
+        let mut names = METRIC_PREFIXES.iter().filter_map(|prefix| name.strip_prefix(prefix));
         if names.any(|name| sources.contains(&format!("\"{name}\""))) {
             now.entry(subject).or_insert(kind);
         }
@@ -79,9 +72,7 @@ async fn paths_for_operators(pool: &Pool) -> Result<Surface> {
     let socket = pool.config_file().with_file_name("data").join("admin.sock");
     let http = reqwest::Client::builder().unix_socket(socket).build()?;
     let ask = async |method: &str, path: &str| {
-        let path = path
-            .replace("{address}", MINERS[0])
-            .replace("{coin}", "monero");
+        let path = path.replace("{address}", MINERS[0]).replace("{coin}", "monero");
         let url = format!("http://localhost{}", path.replace("{name}", "nobody"));
         let request = http.request(method.parse()?, url).json(&json!({}));
         let answer = request.send().await?;

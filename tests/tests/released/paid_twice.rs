@@ -67,11 +67,7 @@ impl PaidTwice {
         let mut chain = Process::start("chain", &executable()?, &arguments, &[], &at("chain.log"))?;
         network.addresses = chain.addresses(&at("addresses.json"), DEADLINE).await?;
         let config = configuration::alone(&options, &network.addresses, network.password_file());
-        let pool = Self {
-            chain,
-            network,
-            directory,
-        };
+        let pool = Self { chain, network, directory };
         std::fs::write(pool.node()?.config_file(), config)?;
         Ok(pool)
     }

@@ -38,13 +38,8 @@ use schema::{
 
 const FIXTURE: &str = "peer-traffic.json.gz";
 /// The RPCs whose responses depend only on the requests before them.
-const CONSENSUS: [&str; 5] = [
-    "AppendEntries",
-    "InstallSnapshot",
-    "PreVote",
-    "TransferLeader",
-    "Vote",
-];
+const CONSENSUS: [&str; 5] =
+    ["AppendEntries", "InstallSnapshot", "PreVote", "TransferLeader", "Vote"];
 /// More than the log has before node 4 joins.
 const SNAPSHOT_ENTRIES: u64 = 60;
 const PAUSE_REASON: &str = "recorded";
@@ -202,13 +197,7 @@ async fn start_second_node(
         addresses.insert(2, settings.address);
     })?;
     node.start(&[]).await?;
-    Ok(Replay {
-        id: 2,
-        node,
-        peers,
-        certificates: certificates.clone(),
-        addresses,
-    })
+    Ok(Replay { id: 2, node, peers, certificates: certificates.clone(), addresses })
 }
 
 /// The addresses in a snapshot cannot be replaced, and their ports may be anybody's now. The node
@@ -226,13 +215,7 @@ async fn start_fourth_node(
         addresses.insert(4, settings.address);
     })?;
     node.start(&[]).await?;
-    Ok(Replay {
-        id: 4,
-        node,
-        peers,
-        certificates: certificates.clone(),
-        addresses,
-    })
+    Ok(Replay { id: 4, node, peers, certificates: certificates.clone(), addresses })
 }
 
 /// The node joins, follows two leaders, is elected, and serves its followers.
@@ -388,10 +371,7 @@ async fn check_every_rpc_is_served(replay: &Replay) -> Result<()> {
     let mut calls = replay.exchanges().map(|(_, exchange)| &exchange.call);
     let template = calls.find(|call| call.method == "Admit").context("Admit")?;
     let is_served = async |method: &str| {
-        let call = Call {
-            method: method.to_owned(),
-            ..template.clone()
-        };
+        let call = Call { method: method.to_owned(), ..template.clone() };
         let reply = replay.try_send(&call).await?;
         anyhow::Ok(!matches!(reply, Err((UNIMPLEMENTED, _))))
     };

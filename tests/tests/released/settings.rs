@@ -19,11 +19,8 @@ use super::admin::{Exchange, Exchanges, check_fields, send};
 const CLI_FIXTURE: &str = "admin-released-cli.json";
 const NODE_FIXTURE: &str = "admin-released-node.json";
 /// Settings that 0.1.0 does not know.
-const NEWER: [&str; 3] = [
-    "registration = \"closed\"",
-    "payout_two_approvals = true",
-    "incentives.referral_bps = 1000",
-];
+const NEWER: [&str; 3] =
+    ["registration = \"closed\"", "payout_two_approvals = true", "incentives.referral_bps = 1000"];
 const CHANGE: &str = "solo_fee_bps = 77";
 
 /// A current node with the newer settings, and its configuration before they were added.
@@ -147,10 +144,7 @@ async fn replay_released_cli(release: Release) -> Result<()> {
     let mut compared_settings = 0;
     for Exchange { request, response } in exchanges {
         let current = send(&pool.directory().join("data"), &request).await?;
-        ensure!(
-            current.status == response.status,
-            "{request:?}: {current:?}"
-        );
+        ensure!(current.status == response.status, "{request:?}: {current:?}");
         check_fields(&response.body, &current.body).context(request.target.clone())?;
         let settings = response.body["settings"].as_object();
         let Some(settings) = settings.filter(|_| request.target.starts_with("/admin/")) else {

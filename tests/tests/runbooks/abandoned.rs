@@ -24,8 +24,7 @@ async fn a_payout_abandoned_while_pending_is_charged_when_it_executes() -> Resul
     hold_next_payout((&pool).into()).await?;
     follow(&pool, "PayoutStuck", ABANDON, &[]).await?;
     alarm(&pool, AlarmKind::NonceContested).await?;
-    pool.control("stall_execution", json!({"on": false}))
-        .await?;
+    pool.control("stall_execution", json!({"on": false})).await?;
     ensure!(check_paid_exactly(&pool).await? == 1);
     ensure!(pool.api("/api/v1/payouts/1").await?["status"] == json!("confirmed"));
     find_block(&pool).await?;
@@ -54,13 +53,7 @@ impl PaidTwice {
         new.start(&[]).await?;
         let pool = Through { network, node: new };
         alarm(pool, AlarmKind::AbandonedExecuted).await?;
-        follow(
-            pool,
-            "ForeignSpend",
-            "If the alarm is `abandoned_executed`",
-            &[],
-        )
-        .await?;
+        follow(pool, "ForeignSpend", "If the alarm is `abandoned_executed`", &[]).await?;
         let miner = format!("/api/v1/miners/{}", MINERS[0]);
         let has_debt = |miner: &Value| atomic(&miner["debt_atomic"]).filter(|debt| *debt > 0);
         mine_until(pool, "the overpayment is a debt", &miner, has_debt).await?;
@@ -76,27 +69,19 @@ impl PaidTwice {
 
 async fn pay_twice(pool: Through<'_>) -> Result<()> {
     let Through { network, node } = pool;
-    network
-        .control("produce_blocks", json!({"count": 2}))
-        .await?;
+    network.control("produce_blocks", json!({"count": 2})).await?;
     // Coins in the wallet besides the miner's, so that it can pay twice.
     let amount = super::send_coins(pool).await?;
-    let deposit = [
-        "--from", "deposits", "--to", "reserve", "--reason", "test", "--amount", &amount,
-    ];
+    let deposit =
+        ["--from", "deposits", "--to", "reserve", "--reason", "test", "--amount", &amount];
     node.tell(&["pool", "move"], &deposit)?;
     find_block(pool).await?;
     hold_next_payout(pool).await?;
     node.tell(&["payout", "pause"], &[])?;
     node.tell(&["payout", "abandon"], &["--force"])?;
-    network
-        .control("stall_execution", json!({"on": false}))
-        .await?;
+    network.control("stall_execution", json!({"on": false})).await?;
     mine_until(pool, "it notices the execution", "/api/v1/pool", |answer| {
-        answer["payouts"]["paused_reason"]
-            .as_str()?
-            .contains("after all")
-            .then_some(())
+        answer["payouts"]["paused_reason"].as_str()?.contains("after all").then_some(())
     })
     .await?;
     node.tell(&["payout", "resume"], &[])?;
@@ -111,18 +96,8 @@ async fn pay_twice(pool: Through<'_>) -> Result<()> {
 async fn a_payout_that_cannot_be_signed_or_is_always_rejected_is_planned_anew() -> Result<()> {
     let pool = start(hashing_options()).await?;
     for (endpoint, method, kind, case) in [
-        (
-            "wallet",
-            "build_transaction",
-            AlarmKind::BuildFailing,
-            "If the payout is reserved",
-        ),
-        (
-            "daemon",
-            "submit_transaction",
-            AlarmKind::VariantsExhausted,
-            ABANDON,
-        ),
+        ("wallet", "build_transaction", AlarmKind::BuildFailing, "If the payout is reserved"),
+        ("daemon", "submit_transaction", AlarmKind::VariantsExhausted, ABANDON),
     ] {
         let fault = json!({"endpoint": endpoint, "method": method, "kind": "refuse",
             "error_kind": "INVALID_FORMAT", "error_message": "no", "count": 1_000_000});
@@ -141,12 +116,10 @@ async fn a_rising_base_fee_is_met_by_the_margin_or_by_a_dearer_variant() -> Resu
     let pool = start(hashing_options()).await?;
     let fill = async |blocks: u64, bytes: u64| {
         for _ in 0..blocks {
-            pool.control("traffic", json!({"once_bytes": bytes}))
-                .await?;
+            pool.control("traffic", json!({"once_bytes": bytes})).await?;
             pool.control("produce_blocks", json!({"count": 1})).await?;
         }
-        pool.control("stall_execution", json!({"on": false}))
-            .await?;
+        pool.control("stall_execution", json!({"on": false})).await?;
         let base_fee = pool.network_state().await?["base_fee_atomic"].as_u64();
         pool.control("produce_blocks", json!({"count": 1})).await?;
         let is_executed = pool.network_state().await?["mempool"] == json!([]);
@@ -211,8 +184,7 @@ async fn a_spend_by_hand_is_recorded_whether_or_not_it_takes_the_nonce_of_a_payo
         if kind == AlarmKind::ForeignSpend {
             find_block(&pool).await?;
             hold_next_payout((&pool).into()).await?;
-            pool.control("stall_execution", json!({"on": false}))
-                .await?;
+            pool.control("stall_execution", json!({"on": false})).await?;
         }
         pool.control("foreign_spend", spend.clone()).await?;
         if kind == AlarmKind::UnexplainedNonce {

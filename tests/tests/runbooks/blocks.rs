@@ -34,20 +34,9 @@ async fn a_stray_block_is_distributed_as_its_preview_says() -> Result<()> {
     let before = earned().await?;
 
     let hash = mine_stray((&pool).into()).await?;
-    let deposit = [
-        "--from", "deposits", "--to", "reserve", "--amount", "1", "--reason", "stray",
-    ];
-    holds(
-        &node.refusal(&["pool", "move"], &deposit)?,
-        "only 0 XEL more",
-    )?;
-    let printed = follow(
-        &pool,
-        "StrayBlocks",
-        "If the pool's miners",
-        &[("HASH", &hash)],
-    )
-    .await?;
+    let deposit = ["--from", "deposits", "--to", "reserve", "--amount", "1", "--reason", "stray"];
+    holds(&node.refusal(&["pool", "move"], &deposit)?, "only 0 XEL more")?;
+    let printed = follow(&pool, "StrayBlocks", "If the pool's miners", &[("HASH", &hash)]).await?;
     check_paid_exactly(&pool).await?;
     let credited = earned().await? - before;
     holds(&printed, &format!("0.{credited:08} XEL to {}", MINERS[0]))?;
@@ -56,10 +45,7 @@ async fn a_stray_block_is_distributed_as_its_preview_says() -> Result<()> {
         block["miner"].is_null() && atomic(&block["miners_atomic"]) == Some(credited),
         "{block}"
     );
-    let again = node.refusal(
-        &["block", "distribute"],
-        &[&hash, "--apply", "--reason", "again"],
-    )?;
+    let again = node.refusal(&["block", "distribute"], &[&hash, "--apply", "--reason", "again"])?;
     holds(&again, "no stray block")
 }
 
@@ -72,10 +58,7 @@ async fn a_stray_block_that_was_recorded_as_a_deposit_is_not_distributed_as_well
     let listed = pool.node.tell_json(&["block", "list-stray"], &[])?;
     let hash = listed["blocks"][0]["hash"].as_str().context("hash")?;
     let apply = [hash, "--apply", "--reason", "twice"];
-    holds(
-        &pool.node.refusal(&["block", "distribute"], &apply)?,
-        "the wallet holds only",
-    )?;
+    holds(&pool.node.refusal(&["block", "distribute"], &apply)?, "the wallet holds only")?;
     check_paid_exactly(&pool).await.map(drop)
 }
 
@@ -84,13 +67,7 @@ async fn a_stray_block_that_was_recorded_as_a_deposit_is_not_distributed_as_well
 async fn a_discarded_block_is_reopened_when_the_chain_pays_it() -> Result<()> {
     let pool = start(hashing_options()).await?;
     let hash = find_block(&pool).await?;
-    follow(
-        &pool,
-        "StrayBlocks",
-        "If a block pays another",
-        &[("HASH", &hash)],
-    )
-    .await?;
+    follow(&pool, "StrayBlocks", "If a block pays another", &[("HASH", &hash)]).await?;
     let block = format!("/api/v1/blocks/{hash}");
     ensure!(pool.api(&block).await?["status"] == json!("orphaned"));
     mine_until(&pool, "it is settled", &block, |block| {
@@ -98,20 +75,15 @@ async fn a_discarded_block_is_reopened_when_the_chain_pays_it() -> Result<()> {
     })
     .await?;
     ensure!(check_paid_exactly(&pool).await? == 1);
-    holds(
-        &pool.node.tell(&["pool", "history"], &[])?,
-        "block discarded",
-    )
+    holds(&pool.node.tell(&["pool", "history"], &[])?, "block discarded")
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_block_with_fees_that_one_daemon_claims_is_confirmed_by_the_operator() -> Result<()> {
     let pool = start(hashing_options()).await?;
     // The caller of the contract mines its gas first.
-    pool.control("produce_blocks", json!({"count": 200}))
-        .await?;
-    pool.control("call_contract", json!({"gas_atomic": 7_500_000_000_u64}))
-        .await?;
+    pool.control("produce_blocks", json!({"count": 200})).await?;
+    pool.control("call_contract", json!({"gas_atomic": 7_500_000_000_u64})).await?;
     // The next template carries the call; a job may be older than that.
     while pool.network_state().await?["mempool"] != json!([]) {
         find_block(&pool).await?;
@@ -119,10 +91,7 @@ async fn a_block_with_fees_that_one_daemon_claims_is_confirmed_by_the_operator()
     // As an operator does, take the block and the amount from the alarm.
     let told = alarm(&pool, AlarmKind::ImplausibleReward).await?;
     let hash = told.split(' ').find(|word| word.len() == 64);
-    let amount = told
-        .split("a reward of ")
-        .nth(1)
-        .and_then(|rest| rest.split_once(" XEL"));
+    let amount = told.split("a reward of ").nth(1).and_then(|rest| rest.split_once(" XEL"));
     let amount = format!("{} XEL", amount.context("amount")?.0);
     let values = [("HASH", hash.context("hash")?), ("AMOUNT", &amount)];
     follow(&pool, "DaemonsDisagree", "If only one daemon", &values).await?;

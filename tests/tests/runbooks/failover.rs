@@ -26,50 +26,34 @@ async fn lead_without(pool: &ClusterPool, node_id: u64, sections: &[&str]) -> Re
     });
     std::fs::write(node.config_file(), lines.collect::<String>())?;
     node.start(&[]).await?;
-    wait::until("it serves", DEADLINE, || async {
-        Ok(node.stratum().map(drop))
-    })
-    .await?;
+    wait::until("it serves", DEADLINE, || async { Ok(node.stratum().map(drop)) }).await?;
     pool.insist(&["transfer"], &[&node_id.to_string()]).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn payouts_go_on_without_the_leaders_wallet_or_daemon() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
-        pool: PoolOptions {
-            backends: 3,
-            ..hashing_options()
-        },
+        pool: PoolOptions { backends: 3, ..hashing_options() },
         is_plain: true,
         ..ClusterOptions::default()
     })
     .await?;
     let (network, third) = (&pool.network, pool.member(3)?);
-    let through = Through {
-        network,
-        node: &third.process,
-    };
+    let through = Through { network, node: &third.process };
     let pays = async |without: &str| {
         let began = Instant::now();
         find_block(through).await?;
         mine_until_quiet(through).await?;
-        println!(
-            "without {without}: found, settled and paid in {:?}",
-            began.elapsed()
-        );
+        println!("without {without}: found, settled and paid in {:?}", began.elapsed());
         anyhow::Ok(())
     };
-    network
-        .control("produce_blocks", json!({"count": 2}))
-        .await?;
+    network.control("produce_blocks", json!({"count": 2})).await?;
     // Only node 3 is left with what is missing, so that an election among the others changes nothing.
     for backend in ["wallet", "daemon"] {
         pool.insist(&["transfer"], &["1"]).await?;
         for on in [false, true] {
             for index in [0, 1] {
-                network
-                    .control(backend, json!({backend: index, "on": on}))
-                    .await?;
+                network.control(backend, json!({backend: index, "on": on})).await?;
             }
             if !on {
                 pays(backend).await?;
@@ -86,10 +70,7 @@ async fn payouts_go_on_without_the_leaders_wallet_or_daemon() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_without_a_wallet_probes_the_payees_through_a_peers() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
-        pool: PoolOptions {
-            backends: 3,
-            ..hashing_options()
-        },
+        pool: PoolOptions { backends: 3, ..hashing_options() },
         is_plain: true,
         // The search is lost with the leadership.
         election_timeout_ms: 3_000,
@@ -98,9 +79,7 @@ async fn a_leader_without_a_wallet_probes_the_payees_through_a_peers() -> Result
     .await?;
     let (network, node) = (&pool.network, &pool.member(1)?.process);
     let through = Through { network, node };
-    network
-        .control("produce_blocks", json!({"count": 2}))
-        .await?;
+    network.control("produce_blocks", json!({"count": 2})).await?;
     lead_without(&pool, 1, &["[wallet]"]).await?;
     let fault = json!({"endpoint": "wallet", "method": "build_transaction",
         "kind": "answer_lost_before_doing", "count": 3});
@@ -116,10 +95,7 @@ async fn a_leader_without_a_wallet_probes_the_payees_through_a_peers() -> Result
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_without_the_accounts_key_hands_over_to_a_voter_that_has_it() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
-        pool: PoolOptions {
-            has_accounts: true,
-            ..PoolOptions::default()
-        },
+        pool: PoolOptions { has_accounts: true, ..PoolOptions::default() },
         is_plain: true,
         // No election by chance may do the work.
         election_timeout_ms: 2_000,
@@ -130,9 +106,7 @@ async fn a_leader_without_the_accounts_key_hands_over_to_a_voter_that_has_it() -
     node.tell(&["account", "create"], &["boss", "--role", "owner"])?;
     lead_without(&pool, 2, &["[accounts]", "[panel]"]).await?;
     wait::until("it has handed over", DEADLINE, || async {
-        let has_moved = node
-            .log()
-            .contains("leadership moved to a node with the accounts key");
+        let has_moved = node.log().contains("leadership moved to a node with the accounts key");
         Ok(has_moved.then_some(()))
     })
     .await?;
@@ -144,12 +118,8 @@ async fn a_leader_without_the_accounts_key_hands_over_to_a_voter_that_has_it() -
 async fn a_wallet_that_lost_its_daemon_or_started_before_it_is_reconnected() -> Result<()> {
     let pool = start(hashing_options()).await?;
     let daemon_restarts = [("daemon", false), ("daemon", true)];
-    let wallet_is_first = [
-        ("wallet", false),
-        ("daemon", false),
-        ("wallet", true),
-        ("daemon", true),
-    ];
+    let wallet_is_first =
+        [("wallet", false), ("daemon", false), ("wallet", true), ("daemon", true)];
     for switches in [&daemon_restarts[..], &wallet_is_first] {
         find_block(&pool).await?;
         for (backend, on) in switches {

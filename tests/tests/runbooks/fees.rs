@@ -12,11 +12,7 @@ const RECIPIENT: &str = MINERS[1];
 
 /// A pool that has collected fees above the payout threshold, and their amount.
 async fn with_fees() -> Result<(Pool, u128)> {
-    let pool = start(PoolOptions {
-        pplns_fee_bps: 5_000,
-        ..hashing_options()
-    })
-    .await?;
+    let pool = start(PoolOptions { pplns_fee_bps: 5_000, ..hashing_options() }).await?;
     find_block(&pool).await?;
     mine_until_quiet(&pool).await?;
     let response = pool.api("/api/v1/pool").await?;
@@ -46,10 +42,7 @@ async fn check_received(pool: &Pool, fees: u128) -> Result<()> {
 async fn a_fee_recipient_is_paid_on_the_chain_without_an_operator() -> Result<()> {
     let (pool, fees) = with_fees().await?;
     let setting = format!("fee_recipients_bps = {{ \"{RECIPIENT}\" = 10000 }}");
-    holds(
-        &pool.node.apply(&setting)?,
-        "warning: the new fee recipients",
-    )?;
+    holds(&pool.node.apply(&setting)?, "warning: the new fee recipients")?;
     check_received(&pool, fees).await
 }
 
@@ -58,9 +51,6 @@ async fn withdrawn_fees_are_paid_on_the_chain_once() -> Result<()> {
     let (pool, fees) = with_fees().await?;
     let (command, options) = (["pool", "withdraw-fees"], [RECIPIENT, "--reason", "profit"]);
     holds(&pool.node.tell(&command, &options)?, "of fees credited")?;
-    holds(
-        &pool.node.refusal(&command, &options)?,
-        "none are available",
-    )?;
+    holds(&pool.node.refusal(&command, &options)?, "none are available")?;
     check_received(&pool, fees).await
 }

@@ -17,11 +17,7 @@ fn addresses() -> Result<[String; 3]> {
     let key = *Address::parse(MINERS[1], Network::Devnet)?.public_key();
     let memo = [&[0, 1, 255][..], &[b'm'; 255]].concat();
     let with = |data| anyhow::Ok(Address::with_data(key, data, Network::Devnet)?.to_string());
-    Ok([
-        with(Vec::new())?,
-        with(vec![0, 4, 0, 0, 0, 7])?,
-        with(memo)?,
-    ])
+    Ok([with(Vec::new())?, with(vec![0, 4, 0, 0, 0, 7])?, with(memo)?])
 }
 
 /// One share of each address, which finds a block.
@@ -59,14 +55,9 @@ async fn integrated_addresses_are_paid_with_their_data_and_have_balances_of_thei
     // The audit compares the ledger with what the chain paid to each key and data.
     check_paid_exactly(&pool).await?;
     let paid = paid_to_each(&pool).await?;
-    ensure!(
-        paid[0] > paid[1] && paid[1] > paid[2] && paid[2] > 0,
-        "{paid:?}"
-    );
+    ensure!(paid[0] > paid[1] && paid[1] > paid[2] && paid[2] > 0, "{paid:?}");
     let own = Address::parse(&pool.network.addresses.pool_address, Network::Devnet)?;
-    let own = own
-        .with_json(&json!(7), Network::Devnet)
-        .context("an address")?;
+    let own = own.with_json(&json!(7), Network::Devnet).context("an address")?;
     let login = ScriptedMiner::connect(pool.stratum(), own.as_str(), "rig", "x").await;
     ensure!(login.is_err(), "the pool would have to pay itself");
     Ok(())
@@ -91,19 +82,13 @@ async fn after_a_restore_the_reserve_is_true_and_nothing_is_credited_twice() -> 
 
     let through = Through::from(&pool);
     follow_step(through, "payout reconcile", &[]).await?;
-    ensure!(
-        paid_to_each(&pool).await? == paid,
-        "the payouts were charged to other addresses"
-    );
+    ensure!(paid_to_each(&pool).await? == paid, "the payouts were charged to other addresses");
     let reserve = pool.api("/api/v1/reserve").await?;
     let reserve = atomic(&reserve["reserve"]["held_atomic"]).context("reserve")?;
     ensure!(reserve <= wallet_atomic(through).await?);
     distribute_lost_blocks(through, &pplns_block).await?;
     check_paid_exactly(&pool).await?;
-    ensure!(
-        paid_to_each(&pool).await? == paid,
-        "somebody was paid again"
-    );
+    ensure!(paid_to_each(&pool).await? == paid, "somebody was paid again");
     Ok(())
 }
 
@@ -125,9 +110,7 @@ async fn guessed_payees_are_marked_and_ambiguous_ones_must_be_named() -> Result<
     let paid = paid_to(&pool, &addresses).await?;
     let mut options = Vec::from(["--apply", "--reason", "lost"].map(String::from));
     for address in &addresses[..2] {
-        let payouts = pool
-            .api(&format!("/api/v1/miners/{address}/payouts"))
-            .await?;
+        let payouts = pool.api(&format!("/api/v1/miners/{address}/payouts")).await?;
         let payouts = payouts["items"].as_array().context("payouts")?.iter();
         for lost in payouts.filter(|it| it["payout"]["id"].as_u64() > kept) {
             let hash = lost["payout"]["tx_hash"].as_str().context("hash")?;
@@ -138,10 +121,8 @@ async fn guessed_payees_are_marked_and_ambiguous_ones_must_be_named() -> Result<
     let printed = lose_and_restore(&mut pool, &backup).await?;
     ensure!(printed.contains("payment destinations") && printed.contains("bought coins"));
 
-    let (command, options) = (
-        ["payout", "reconcile"],
-        Vec::from_iter(options.iter().map(|it| &**it)),
-    );
+    let (command, options) =
+        (["payout", "reconcile"], Vec::from_iter(options.iter().map(|it| &**it)));
     let preview = ["raftpool payout reconcile CONFIG"].into_iter();
     let preview = run_all(Through::from(&pool), preview, &[]).await?;
     for expected in [
@@ -174,10 +155,7 @@ async fn back_up(pool: &mut Pool) -> Result<String> {
     pool.node.tell(&["backup", "create"], &[])?;
     let listed = pool.node.tell(&["backup", "list"], &[])?;
     let newest = listed.lines().rfind(|line| line.contains(": complete, "));
-    let backup = newest
-        .and_then(|line| line.split(':').next())
-        .context("a backup")?
-        .to_owned();
+    let backup = newest.and_then(|line| line.split(':').next()).context("a backup")?.to_owned();
     pool.start_node(&[]).await?;
     Ok(backup)
 }
@@ -186,10 +164,7 @@ async fn back_up(pool: &mut Pool) -> Result<String> {
 async fn lose_and_restore(pool: &mut Pool, backup: &str) -> Result<String> {
     pool.kill_node().await;
     let text = std::fs::read_to_string(pool.config_file())?;
-    let text = text.replace(
-        "data_directory = \"data\"",
-        "id = 2\ndata_directory = \"restored\"",
-    );
+    let text = text.replace("data_directory = \"data\"", "id = 2\ndata_directory = \"restored\"");
     std::fs::write(pool.config_file(), text)?;
     let printed = pool.node.tell(&["backup", "restore"], &[backup])?;
     pool.start_node(&[]).await?;
@@ -197,10 +172,7 @@ async fn lose_and_restore(pool: &mut Pool, backup: &str) -> Result<String> {
 }
 
 async fn distribute_lost_blocks(pool: Through<'_>, pplns_block: &str) -> Result<()> {
-    while !alarm(pool, AlarmKind::StrayBlocks)
-        .await?
-        .contains("4 blocks")
-    {}
+    while !alarm(pool, AlarmKind::StrayBlocks).await?.contains("4 blocks") {}
     let payouts = pool.node.api("/api/v1/pool").await?["totals"]["payouts"].clone();
     let listed = pool.node.tell_json(&["block", "list-stray"], &[])?;
     let blocks = listed["blocks"].as_array().context("blocks")?.iter();
@@ -226,13 +198,6 @@ async fn follow_step(pool: Through<'_>, command: &str, values: &[(&str, &str)]) 
     let text = read("ops/runbooks/recovery/RestoreFromBackup.md")?;
     let mut blocks = text.split("```").skip(1).step_by(2);
     let block = blocks.find(|block| block.contains(command));
-    let lines = block
-        .with_context(|| format!("the runbook lacks {command}"))?
-        .lines();
-    run_all(
-        pool,
-        lines.filter(|line| line.contains("raftpool ")),
-        values,
-    )
-    .await
+    let lines = block.with_context(|| format!("the runbook lacks {command}"))?.lines();
+    run_all(pool, lines.filter(|line| line.contains("raftpool ")), values).await
 }

@@ -29,12 +29,7 @@ async fn the_runbook_resolves_a_paid_and_an_unpaid_unknown_sale_and_corrects_a_m
 -> Result<()> {
     let paypal = Fake::paypal(Arc::new(SystemClock)).await?;
     // The first sale is paid, and the second is not. A rejected retry says nothing about either.
-    for fault in [
-        Fault::HangAfter,
-        Fault::Invalid,
-        Fault::Hold,
-        Fault::Invalid,
-    ] {
+    for fault in [Fault::HangAfter, Fault::Invalid, Fault::Hold, Fault::Invalid] {
         paypal.fail_next(fault);
     }
     let (mut pool, _secret) = start_with(&paypal).await?;
@@ -52,10 +47,7 @@ async fn the_runbook_resolves_a_paid_and_an_unpaid_unknown_sale_and_corrects_a_m
     lose_outcome(&mut pool, &paypal, 2).await?;
     let values = [("SALE", "2"), ("ID", "mistake"), ("STATUS", "returned")];
     follow(&pool, RUNBOOK, "If there is no payment", &values).await?;
-    holds(
-        &follow(&pool, RUNBOOK, "## Check", &[]).await?,
-        "no open sales",
-    )?;
+    holds(&follow(&pool, RUNBOOK, "## Check", &[]).await?, "no open sales")?;
     ensure!(account(&pool, "sold").await? == sale_atomic);
 
     // A third sale would otherwise start as soon as the second counts as paid.
@@ -70,10 +62,7 @@ async fn the_runbook_resolves_a_paid_and_an_unpaid_unknown_sale_and_corrects_a_m
     let methods = seller.get("/payout-methods").await?.expect(200)?;
     ensure!(methods["items"][0]["obstacle"] == "paused", "{methods}");
     let method = format!("/addresses/{address}/payout-method");
-    seller
-        .send("DELETE", &method, Value::Null)
-        .await?
-        .expect(204)?;
+    seller.send("DELETE", &method, Value::Null).await?.expect(204)?;
     ensure!(check_paid_exactly(&pool).await? > 0);
     ensure!(keys() == [paid_key.as_str()], "{:?}", keys());
     Ok(())
@@ -114,9 +103,7 @@ async fn the_runbook_settles_refunds_even_after_the_bought_coins_are_gone() -> R
     ensure!(left_atomic == bought_atomic - credit_atomic);
 
     let left = left_atomic.to_string();
-    let movement = [
-        "--from", "bought", "--to", "reserve", "--amount", &left, "--reason", "test",
-    ];
+    let movement = ["--from", "bought", "--to", "reserve", "--amount", &left, "--reason", "test"];
     pool.node.tell(&["pool", "move"], &movement)?;
     let reserve_atomic = account(&pool, "reserve").await?;
     let uncovered = ["3", "--amount", amount, "--reason", "test"];
@@ -150,20 +137,11 @@ async fn choose_paypal(pool: &Pool) -> Result<(Visitor, String)> {
     let address = owner.address.clone();
     let mut seller = Visitor::register(api(node)?, "seller").await?;
     let request = json!({"name": "seller", "purpose": "own", "address": address});
-    let challenge = seller
-        .send("POST", "/challenge", request)
-        .await?
-        .expect(200)?;
+    let challenge = seller.send("POST", "/challenge", request).await?.expect(200)?;
     let text = challenge["text"].as_str().context("text")?;
     for (endpoint, body) in [
-        (
-            "ownership",
-            json!({"text": text, "signature": owner.sign(text)?}),
-        ),
-        (
-            "payout-method",
-            json!({"provider": "paypal", "email": EMAIL}),
-        ),
+        ("ownership", json!({"text": text, "signature": owner.sign(text)?})),
+        ("payout-method", json!({"provider": "paypal", "email": EMAIL})),
     ] {
         let path = format!("/addresses/{address}/{endpoint}");
         seller.send("PUT", &path, body).await?.expect(204)?;

@@ -19,9 +19,7 @@ async fn the_reward_of_an_orphaned_block_is_not_accepted_as_a_deposit() -> Resul
         Ok(pool.control("orphan", json!({"hash": lost})).await.ok())
     })
     .await?;
-    let deposit = [
-        "--from", "deposits", "--to", "bonus", "--amount", "1000", "--reason", "gift",
-    ];
+    let deposit = ["--from", "deposits", "--to", "bonus", "--amount", "1000", "--reason", "gift"];
     let rejected = wait::until("the wallet has rescanned", DEADLINE, || async {
         let rejected = pool.node.refusal(&["pool", "move"], &deposit);
         let is_rescanning = matches!(&rejected, Ok(text) if text.contains("rescanning"));

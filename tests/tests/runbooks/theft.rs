@@ -88,9 +88,7 @@ async fn recover(pool: &ClusterPool, chain_file: &Path) -> Result<()> {
 /// After one payout, the thief takes the nonce of the next, which the operator has abandoned by force.
 async fn steal(old: Through<'_>, chain_file: &Path) -> Result<()> {
     let Through { network, node } = old;
-    network
-        .control("produce_blocks", json!({"count": 2}))
-        .await?;
+    network.control("produce_blocks", json!({"count": 2})).await?;
     find_block(old).await?;
     mine_until_quiet(old).await?;
     find_block(old).await?;
@@ -106,9 +104,7 @@ async fn steal(old: Through<'_>, chain_file: &Path) -> Result<()> {
 
     let stolen = json!({"amount_atomic": u64::try_from(wallet_atomic(old).await? / 10 * 9)?});
     network.control("drop_mempool", json!({})).await?;
-    network
-        .control("stall_execution", json!({"on": false}))
-        .await?;
+    network.control("stall_execution", json!({"on": false})).await?;
     network.control("foreign_spend", stolen).await?;
     node.tell(&["payout", "resume"], &[])?;
     alarm(old, AlarmKind::UnexplainedNonce).await?;
@@ -224,10 +220,7 @@ async fn check_paid_once_from_the_new_wallet(new: Through<'_>) -> Result<()> {
     let amount = |name: &str| atomic(&miner[format!("{name}_atomic")]).context("an amount");
     let earned = amount("earned")?;
     let is_exact = amount("paid")? == received && received <= earned;
-    ensure!(
-        is_exact && received > earned / 100 * 99,
-        "{received}: {miner}"
-    );
+    ensure!(is_exact && received > earned / 100 * 99, "{received}: {miner}");
     let summary = node.api("/api/v1/pool").await?;
     ensure!(summary["totals"]["blocks_settled"] == 3, "{summary}");
     node.verify_books()?;
@@ -242,10 +235,8 @@ async fn restore(pool: &ClusterPool, new: &SimulatedNetwork, backup: &Path) -> R
     let (old, directory) = (&pool.network, pool.root().join("restored"));
     std::fs::create_dir(&directory)?;
     let node = &NodeProcess::new("restored", &directory, Vec::new())?;
-    let options = PoolOptions {
-        sections: "[backup]\ndirectory = \"backups\"\n".into(),
-        ..hashing_options()
-    };
+    let options =
+        PoolOptions { sections: "[backup]\ndirectory = \"backups\"\n".into(), ..hashing_options() };
     let text = configuration::alone(&options, &new.addresses, new.password_file());
     let text = text.replace("[node]\n", "[node]\nid = 9\n");
     std::fs::write(node.config_file(), text)?;

@@ -26,10 +26,7 @@ async fn after_400_days_the_pool_still_mines_pays_credits_backs_up_and_notifies(
     let mut relay = MailServer::start().await?;
     let sections = relay.sections() + "[backup]\ndirectory = \"backups\"\nkeep = 2\n";
     let pool = ClusterPool::start(ClusterOptions {
-        pool: PoolOptions {
-            pplns_fee_bps: 500,
-            ..options(sections)
-        },
+        pool: PoolOptions { pplns_fee_bps: 500, ..options(sections) },
         has_clock_file: true,
         is_plain: true,
         // Outlasts most stalls; a longer one would delay every restart that loses the quorum.
@@ -44,19 +41,14 @@ async fn after_400_days_the_pool_still_mines_pays_credits_backs_up_and_notifies(
 async fn pass_the_days(pool: &ClusterPool, relay: &mut MailServer) -> Result<()> {
     let (network, node) = (&pool.network, &pool.member(2)?.process);
     let through = Through { network, node };
-    network
-        .control("produce_blocks", json!({"count": 2}))
-        .await?;
+    network.control("produce_blocks", json!({"count": 2})).await?;
     node.apply("incentives.tiers = [{ days_min = 1, rebate_bps = 5000 }]")?;
     find_block(through).await?;
     mine_until_quiet(through).await?;
     let mut miner = Visitor::register(api(node)?, "miner").await?;
     relay.confirm(&mut miner, MAILBOX).await?;
     let address = format!("/addresses/{}", MINERS[0]);
-    miner
-        .send("PUT", &address, Value::Null)
-        .await?
-        .expect(204)?;
+    miner.send("PUT", &address, Value::Null).await?.expect(204)?;
 
     let start_ms = now_ms() / DAY_MS * DAY_MS + DAY_MS / 2;
     for day in (1..=DAYS / STEP_DAYS).map(|step| step * STEP_DAYS) {

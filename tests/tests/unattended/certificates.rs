@@ -15,12 +15,7 @@ use super::{DAY_MS, alert, alert_ends, outcome};
 
 fn issue(pool: &ClusterPool, member: &Member) -> Result<()> {
     let issued = Command::new(executable()?)
-        .args([
-            "cluster",
-            "issue",
-            &member.id.to_string(),
-            "--with-authority",
-        ])
+        .args(["cluster", "issue", &member.id.to_string(), "--with-authority"])
         .args(["--ca".as_ref(), pool.root().join("authority").as_os_str()])
         .args(["--out".as_ref(), member.certificates().as_os_str()])
         .env(CLOCK_FILE_VARIABLE, pool.network.clock_file())
@@ -41,11 +36,7 @@ async fn expired_means_expired_in_every_status_until_the_runbook_is_followed() -
     pool.set_clock(now_ms() + 91 * DAY_MS).await?;
     let node = &pool.member(1)?.process;
     holds(&alert(node, "CertificateExpired").await?, "has expired")?;
-    for command in [
-        &["cluster", "status"][..],
-        &["cluster", "check"],
-        &["doctor"],
-    ] {
+    for command in [&["cluster", "status"][..], &["cluster", "check"], &["doctor"]] {
         let (code, printed) = outcome(node, command, &[])?;
         ensure!(code != 0, "{command:?}: {printed}");
         holds(&printed, "certificate has expired")?;

@@ -15,11 +15,8 @@ use crate::runbooks::follow;
 const YEAR_MS: i64 = 365 * 86_400_000;
 
 async fn start() -> Result<Pool> {
-    let mut pool = Pool::start(PoolOptions {
-        payout_interval_ms: 1_000,
-        ..hashing_options()
-    })
-    .await?;
+    let mut pool =
+        Pool::start(PoolOptions { payout_interval_ms: 1_000, ..hashing_options() }).await?;
     pool.control("produce_blocks", json!({"count": 10})).await?;
     restart(&mut pool).await?;
     Ok(pool)
@@ -56,10 +53,7 @@ async fn a_jump_never_enters_the_ledger_not_even_at_a_start() -> Result<()> {
     let mut pool = start().await?;
     skew(&pool, YEAR_MS)?;
     ensure!(earn(&pool).await? <= now_ms());
-    holds(
-        &alert(&pool.node, "ClockWrong").await?,
-        "ahead; the node ignores it",
-    )?;
+    holds(&alert(&pool.node, "ClockWrong").await?, "ahead; the node ignores it")?;
     let reason = ["--reason", "test"];
     let refusal = pool.node.refusal(&["cluster", "set-time"], &reason)?;
     holds(&refusal, "confirm this host's clock")?;
@@ -109,10 +103,7 @@ async fn a_ledger_that_is_a_year_ahead_is_repaired_as_the_runbook_says() -> Resu
     pool.control("daemon", json!({"on": false})).await?;
     skew(&pool, YEAR_MS)?;
     let node = &pool.node;
-    node.tell(
-        &["cluster", "set-time"],
-        &["--reason", "mistake", "--force"],
-    )?;
+    node.tell(&["cluster", "set-time"], &["--reason", "mistake", "--force"])?;
     node.tell(&["payout", "pause"], &["--reason", "dated next year"])?;
     node.tell(&["payout", "resume"], &[])?;
     skew(&pool, 0)?;

@@ -19,10 +19,7 @@ async fn a_daemon_behind_https_and_basic_authentication_is_used() -> Result<()> 
     let mut pool = Pool::start(hashing_options()).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let directory = pool.directory().display().to_string();
-    let (pem, config) = (
-        format!("{directory}/proxy.pem"),
-        format!("{directory}/proxy.cfg"),
-    );
+    let (pem, config) = (format!("{directory}/proxy.pem"), format!("{directory}/proxy.cfg"));
     let key = rcgen::KeyPair::generate()?;
     let certificate = rcgen::CertificateParams::new(["127.0.0.1".to_owned()])?.self_signed(&key)?;
     std::fs::write(&pem, certificate.pem() + &key.serialize_pem())?;
@@ -36,9 +33,7 @@ async fn a_daemon_behind_https_and_basic_authentication_is_used() -> Result<()> 
     );
     std::fs::write(&config, text)?;
     let mut proxy = Command::new("haproxy");
-    proxy
-        .args(["-db", "-n", "100", "-f", &config])
-        .stdin(Stdio::null());
+    proxy.args(["-db", "-n", "100", "-f", &config]).stdin(Stdio::null());
     let started = proxy.kill_on_drop(true).spawn();
     let _proxy = started.context("start haproxy; `make test-tools` installs it")?;
     wait::until("the proxy listens", DEADLINE, || async {
@@ -49,10 +44,7 @@ async fn a_daemon_behind_https_and_basic_authentication_is_used() -> Result<()> 
     let mut restart = async |password: &str| {
         pool.stop_node().await;
         let url = format!("https://pool:{password}@{front}");
-        let variables = [
-            ("RAFTPOOL__DAEMON__URLS", url.as_str()),
-            ("SSL_CERT_FILE", &pem),
-        ];
+        let variables = [("RAFTPOOL__DAEMON__URLS", url.as_str()), ("SSL_CERT_FILE", &pem)];
         pool.start_node(&variables).await?;
         match password {
             "wrong" => {

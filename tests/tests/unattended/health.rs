@@ -26,8 +26,7 @@ async fn all_show(node: &NodeProcess, operator: &mut Visitor, name: &str) -> Res
 async fn a_missing_backup_and_a_waiting_approval_are_shown_alike_everywhere() -> Result<()> {
     let pool = Pool::start(options(String::new())).await?;
     let node = &pool.node;
-    pool.control("auto_mine", json!({"every_ms": 1_000}))
-        .await?;
+    pool.control("auto_mine", json!({"every_ms": 1_000})).await?;
     Visitor::register(api(node)?, "boss").await?;
     node.tell(&["account", "role"], &["boss", "owner"])?;
     let mut operator = Visitor::new(panel(node)?);
@@ -97,14 +96,9 @@ async fn a_relay_that_rejects_everything_is_reported_and_disables_no_contact() -
     let mut miners = Vec::new();
     for name in ["one", "two", "three"] {
         let mut miner = Visitor::register(api(&pool.node)?, name).await?;
-        relay
-            .confirm(&mut miner, &format!("{name}@mail.example"))
-            .await?;
+        relay.confirm(&mut miner, &format!("{name}@mail.example")).await?;
         let address = format!("/addresses/{}", MINERS[0]);
-        miner
-            .send("PUT", &address, Value::Null)
-            .await?
-            .expect(204)?;
+        miner.send("PUT", &address, Value::Null).await?.expect(204)?;
         miners.push(miner);
     }
     relay.permit_relaying(false)?;

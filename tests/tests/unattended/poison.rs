@@ -60,20 +60,9 @@ async fn an_operators_command_fails_its_dry_run_and_a_committed_entry_is_skipped
     let (members, network) = (pool.members(), &pool.network);
     let mut acknowledged = damage(&pool, &members[0].process).await?;
     let leader = &pool.member(pool.leader().await?)?.process;
-    let deposit = [
-        "--from=deposits",
-        "--to=reserve",
-        "--amount=9",
-        "--force",
-        "--reason=test",
-    ];
+    let deposit = ["--from=deposits", "--to=reserve", "--amount=9", "--force", "--reason=test"];
     leader.tell(&["pool", "move"], &deposit)?;
-    let credit = [
-        MINERS[1],
-        "--credit=1",
-        "--account=reserve",
-        "--reason=test",
-    ];
+    let credit = [MINERS[1], "--credit=1", "--account=reserve", "--reason=test"];
     let (code, printed) = super::outcome(leader, &["miner", "adjust"], &credit)?;
     ensure!(code != 0, "{printed}");
     holds(&printed, "would stop every node")?;
@@ -91,10 +80,7 @@ async fn an_operators_command_fails_its_dry_run_and_a_committed_entry_is_skipped
         member.process.kill().await;
     }
     let earlier = (index.parse::<u64>()? - 1).to_string();
-    holds(
-        &leader.refusal(&["ledger", "skip"], &[&earlier])?,
-        "cannot skip entry",
-    )?;
+    holds(&leader.refusal(&["ledger", "skip"], &[&earlier])?, "cannot skip entry")?;
     for member in &members {
         let node = &member.process;
         let (through, values) = (Through { network, node }, [("INDEX", index.as_str())]);

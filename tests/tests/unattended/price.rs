@@ -31,23 +31,14 @@ async fn market(cents: Arc<AtomicU64>) -> Result<String> {
         format!("[[price.source]]\nurl = \"http://{address}/{path}\"\npointer = \"/p\"\n")
     };
     let (a, b) = (source("a"), source("b"));
-    Ok(format!(
-        "[price]\ninterval_ms = 1000\nlifetime_ms = 8000\n{a}{b}"
-    ))
+    Ok(format!("[price]\ninterval_ms = 1000\nlifetime_ms = 8000\n{a}{b}"))
 }
 
 async fn respond(mut stream: TcpStream, cents: u64) -> std::io::Result<()> {
     let mut lines = BufReader::new(&mut stream).lines();
-    while lines
-        .next_line()
-        .await?
-        .is_some_and(|line| !line.is_empty())
-    {}
+    while lines.next_line().await?.is_some_and(|line| !line.is_empty()) {}
     let body = format!(r#"{{"p":{cents}e-2}}"#);
-    let response = format!(
-        "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}",
-        body.len()
-    );
+    let response = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}", body.len());
     stream.write_all(response.as_bytes()).await
 }
 
@@ -64,8 +55,7 @@ async fn a_held_or_expired_price_is_hidden_and_reported_until_an_operator_acts()
     let cents = Arc::new(AtomicU64::new(5));
     let pool = Pool::start(options(market(cents.clone()).await?)).await?;
     let node = &pool.node;
-    pool.control("auto_mine", json!({"every_ms": 1_000}))
-        .await?;
+    pool.control("auto_mine", json!({"every_ms": 1_000})).await?;
     shows(node, "50000000").await?;
     let doctor = || outcome(node, &["doctor"], &[]).map(|(_, printed)| printed);
     holds(&doctor()?, "all sources agree on 0.05 USD")?;
@@ -91,10 +81,7 @@ async fn a_held_or_expired_price_is_hidden_and_reported_until_an_operator_acts()
     holds(&doctor()?, "price: the sources do not agree")?;
     let (code, printed) = outcome(node, &["price", "set"], &["0.07", "--for", "1h"])?;
     ensure!(code != 0 && node.api("/api/v1/pool").await?["price"].is_null());
-    holds(
-        &printed,
-        "more than 20% from the last known price, 0.09 USD",
-    )?;
+    holds(&printed, "more than 20% from the last known price, 0.09 USD")?;
     node.tell(&["price", "set"], &["0.07", "--for", "1h", "--confirm"])?;
     shows(node, "70000000").await?;
     alert_ends(node, ALERT).await?;

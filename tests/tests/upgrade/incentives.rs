@@ -20,13 +20,8 @@ use super::run_with;
 const SETTINGS: &str = r#"schemes = ["pplns", "pps"]
 incentives.tiers = [{ days_min = 1, rebate_bps = 1000 }, { hashrate_min = 10, rebate_bps = 5000 }]
 incentives.bonus = { period = "week", days_min = 1 }"#;
-const TO_POT: [&str; 5] = [
-    "--force",
-    "--from=deposits",
-    "--to=bonus",
-    "--amount=1000",
-    "--reason=test",
-];
+const TO_POT: [&str; 5] =
+    ["--force", "--from=deposits", "--to=bonus", "--amount=1000", "--reason=test"];
 
 #[tokio::test(flavor = "multi_thread")]
 async fn incentives_begin_only_when_the_upgrade_is_finalized_and_count_older_work() -> Result<()> {
@@ -34,10 +29,7 @@ async fn incentives_begin_only_when_the_upgrade_is_finalized_and_count_older_wor
         return Ok(());
     };
     let pool = ClusterPool::start(ClusterOptions {
-        pool: PoolOptions {
-            payout_threshold_atomic: 1_000_000_000,
-            ..PoolOptions::default()
-        },
+        pool: PoolOptions { payout_threshold_atomic: 1_000_000_000, ..PoolOptions::default() },
         program: Some(old),
         has_clock_file: true,
         is_plain: true,
@@ -65,10 +57,7 @@ async fn story(pool: &ClusterPool) -> Result<()> {
         .stand_in(async |cluster| {
             let (writer, step) = (Writer::new(cluster, 0), Body::CreditMiners(CreditMiners {}));
             let refusal = writer.propose(step).await.err().context("it was applied")?;
-            ensure!(matches!(
-                refusal.downcast_ref(),
-                Some(ProposeError::NotAccepted(_))
-            ));
+            ensure!(matches!(refusal.downcast_ref(), Some(ProposeError::NotAccepted(_))));
             holds(&refusal.to_string(), "finaliz")
         })
         .await?;
@@ -76,11 +65,7 @@ async fn story(pool: &ClusterPool) -> Result<()> {
     // Midnights and a week's end pass for a leader that knows of runs, beside a node that does not.
     pool.insist(&["transfer"], &["2"]).await?;
     pool.set_clock(noon_ms(sunday)).await?;
-    let looks = || {
-        second
-            .process
-            .metric("raftpool_payout_steps_total{reconciler=\"credits\"}")
-    };
+    let looks = || second.process.metric("raftpool_payout_steps_total{reconciler=\"credits\"}");
     let before = looks().await?;
     let has_looked = || async { Ok((looks().await? > before + 1.0).then_some(())) };
     wait::until("the leader has looked for a run", DEADLINE, has_looked).await?;
@@ -102,13 +87,8 @@ async fn are_credited(pool: &ClusterPool, sunday: u64) -> Result<()> {
     let node = &last.process;
     node.tell(&["pool", "apply"], &["--yes"])?;
     node.tell(&["pool", "move"], &TO_POT)?;
-    let reserve = [
-        "--from=deposits",
-        "--to=reserve",
-        "--amount=20000000000",
-        "--force",
-        "--reason=test",
-    ];
+    let reserve =
+        ["--from=deposits", "--to=reserve", "--amount=20000000000", "--force", "--reason=test"];
     node.tell(&["pool", "move"], &reserve)?;
     let mut earned = Vec::new();
     for miner in MINERS {
@@ -122,10 +102,7 @@ async fn are_credited(pool: &ClusterPool, sunday: u64) -> Result<()> {
     for ((miner, before), percent) in MINERS.into_iter().zip(earned).zip([50, 10]) {
         let credits = node.api(&format!("/api/v1/miners/{miner}/credits")).await?;
         let credit = &credits["items"][0];
-        ensure!(
-            credit["day"] == sunday && credits["items"][1].is_null(),
-            "{credits}"
-        );
+        ensure!(credit["day"] == sunday && credits["items"][1].is_null(), "{credits}");
         let rebate = atomic(&credit["fee_atomic"]).context("no fee")? * percent / 100;
         let gain = earned_by(&last, miner).await? - before;
         ensure!(rebate > 0 && gain == rebate + 500, "{gain} by {credit}");
@@ -137,10 +114,7 @@ async fn are_credited(pool: &ClusterPool, sunday: u64) -> Result<()> {
 fn are_refused(member: &Member) -> Result<()> {
     let refused = member.process.apply(SETTINGS).err();
     holds(&refused.context("it was applied")?.to_string(), "finaliz")?;
-    holds(
-        &member.process.refusal(&["pool", "move"], &TO_POT)?,
-        "finaliz",
-    )
+    holds(&member.process.refusal(&["pool", "move"], &TO_POT)?, "finaliz")
 }
 
 /// One accepted share.
@@ -154,9 +128,6 @@ async fn work(member: &Member, address: &str, password: &str) -> Result<()> {
 }
 
 async fn earned_by(member: &Member, address: &str) -> Result<u128> {
-    let miner = member
-        .process
-        .api(&format!("/api/v1/miners/{address}"))
-        .await?;
+    let miner = member.process.api(&format!("/api/v1/miners/{address}")).await?;
     atomic(&miner["earned_atomic"]).with_context(|| miner.to_string())
 }

@@ -180,10 +180,7 @@ const ROUTES: &str = "unsupported route; funds can be moved from deposits to the
 
 fn is_fee(account: Account) -> bool {
     use Account as A;
-    matches!(
-        account,
-        A::FeesPplns | A::FeesSolo | A::FeesPps | A::FeesFpps
-    )
+    matches!(account, A::FeesPplns | A::FeesSolo | A::FeesPps | A::FeesFpps)
 }
 
 fn is_ordinary_route(from: Account, to: Account) -> bool {
@@ -216,11 +213,7 @@ fn is_correction_route(from: Account, to: Account) -> bool {
 pub(crate) fn room_atomic(books: &mut Draft<'_>) -> Result<u64, Stop> {
     let mut room = books.coin.supply_max_atomic;
     for outer in [Account::Income, Account::Deposits, Account::Reconciled] {
-        room = take(
-            room,
-            books.account(outer)?,
-            "maximum supply minus total inflow",
-        )?;
+        room = take(room, books.account(outer)?, "maximum supply minus total inflow")?;
     }
     Ok(room)
 }
@@ -234,9 +227,5 @@ pub(super) fn check_amount(
     if amount_atomic <= held_atomic {
         return Ok(());
     }
-    Err(Rejection::InsufficientFunds {
-        account: account_name(account),
-        held_atomic,
-        currency,
-    })
+    Err(Rejection::InsufficientFunds { account: account_name(account), held_atomic, currency })
 }

@@ -33,10 +33,8 @@ pub(crate) fn import(
         return Err(invalid("balances", format!("must be at most {IMPORTED_MAX}")).into());
     }
     ledger.begin_entry(EntryKind::OpeningBalance, Subject::Pool, &command.reason);
-    let mut summary = row::BalancesImported {
-        is_undone: command.is_undo,
-        ..row::BalancesImported::default()
-    };
+    let mut summary =
+        row::BalancesImported { is_undone: command.is_undo, ..row::BalancesImported::default() };
     for balance in &command.balances {
         check_address(ledger, "miner", &balance.miner)?;
         let changed_atomic = match command.is_undo {
@@ -77,12 +75,7 @@ fn credit(
         known => known.unwrap_or_default(),
     };
     let currency = ledger.coin.currency;
-    check_amount(
-        Account::Deposits,
-        room_atomic(ledger)?,
-        amount_atomic,
-        currency,
-    )?;
+    check_amount(Account::Deposits, room_atomic(ledger)?, amount_atomic, currency)?;
     let mut open = ledger.open_miner(miner)?;
     ledger.transfer_of(&mut open, Account::Deposits, Account::Mature, amount_atomic)?;
     // A restored ledger may have lost an import whose balances were paid.
@@ -105,12 +98,7 @@ fn undo(ledger: &mut Draft<'_>, miner: &str) -> Result<Option<u64>, Stop> {
     };
     let deposits_atomic = ledger.account(Account::Deposits)?;
     let currency = ledger.coin.currency;
-    check_amount(
-        Account::Deposits,
-        deposits_atomic,
-        record.amount_atomic,
-        currency,
-    )?;
+    check_amount(Account::Deposits, deposits_atomic, record.amount_atomic, currency)?;
     let open = ledger.open_miner(miner)?;
     debit(ledger, open, Account::Deposits, record.amount_atomic)?;
     if record.threshold_atomic > 0 {

@@ -195,9 +195,8 @@ impl LedgerView<'_> {
             return Ok(0);
         }
         let recent = key::payouts_below(None);
-        let budgets = self.page_back(recent, RETAINED_PAYOUTS, |_, payout| {
-            Ok(payout.pool_fee_budget_atomic)
-        })?;
+        let budgets = self
+            .page_back(recent, RETAINED_PAYOUTS, |_, payout| Ok(payout.pool_fee_budget_atomic))?;
         let sum_atomic = budgets.into_iter().fold(0, u64::saturating_add);
         // One whole coin, the default coin's minimum, can be months of fees in a more valuable coin.
         let least_atomic = match self.coin_id().is_default() {

@@ -21,11 +21,7 @@ pub(crate) fn reverse(books: &mut Draft<'_>, command: &ReverseMove) -> Result<Ou
     let index = command.index;
     let recorded = books.get_or_default(&key::audit(index))?;
     let Some(Change::FundsMoved(original)) = recorded.change else {
-        return Err(invalid(
-            "index",
-            format!("log entry {index} is not a funds transfer"),
-        )
-        .into());
+        return Err(invalid("index", format!("log entry {index} is not a funds transfer")).into());
     };
     if let Some(at) = books.view().reversal_of(index)? {
         let problem = format!("transfer {index} was already reversed at log index {at}");
@@ -52,17 +48,10 @@ fn move_back(
     command: &ReverseMove,
     original: MoveFunds,
 ) -> Result<(), Stop> {
-    let opposite = MoveFunds {
-        from: original.to,
-        to: original.from,
-        allows_debt: true,
-        ..original.clone()
-    };
+    let opposite =
+        MoveFunds { from: original.to, to: original.from, allows_debt: true, ..original.clone() };
     transfer(books, &opposite)?;
-    let reversed = row::MoveReversed {
-        index: command.index,
-        original: Some(original),
-    };
+    let reversed = row::MoveReversed { index: command.index, original: Some(original) };
     audit(books, &command.reason, Change::MoveReversed(reversed))?;
     Ok(())
 }

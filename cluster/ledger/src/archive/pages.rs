@@ -43,17 +43,8 @@ impl LedgerView<'_> {
             return Err(StateError::Read(problem.into()));
         }
         let after = after.and_then(|row| row.get(..table.key_len()));
-        let source = Source {
-            view: self,
-            range,
-            after: after.unwrap_or_default(),
-        };
-        let mut page = Page {
-            rows: Vec::new(),
-            after: source.after,
-            limit,
-            bytes: 0,
-        };
+        let source = Source { view: self, range, after: after.unwrap_or_default() };
+        let mut page = Page { rows: Vec::new(), after: source.after, limit, bytes: 0 };
         match table {
             Table::Entries => source.entries(&mut page),
             Table::Lines => source.lines(&mut page),

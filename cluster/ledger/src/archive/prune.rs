@@ -45,12 +45,7 @@ pub(crate) fn step(draft: &mut Draft<'_>, command: &PruneSegment) -> Result<Outc
         }
         SegmentStage::Pruning => {}
     }
-    let mut pruner = Pruner {
-        draft,
-        head,
-        range,
-        records: 0,
-    };
+    let mut pruner = Pruner { draft, head, range, records: 0 };
     while pruner.records < RECORDS_PER_STEP && pruner.head.phase() != PrunePhase::Done {
         pruner.advance()?;
     }
@@ -190,10 +185,8 @@ impl Pruner<'_, '_> {
         if matches!(made.end, None | Some(payout::End::Abandoned(_))) {
             return Ok(true);
         }
-        let mut pruned = row::PayeeSummary {
-            segment: self.range.number,
-            ..row::PayeeSummary::default()
-        };
+        let mut pruned =
+            row::PayeeSummary { segment: self.range.number, ..row::PayeeSummary::default() };
         for payee in std::mem::take(&mut made.payees) {
             pruned.payees += 1;
             pruned.debit_atomic = pruned.debit_atomic.saturating_add(payee.debit_atomic);
@@ -222,9 +215,10 @@ impl Pruner<'_, '_> {
             return Ok(false);
         };
         let workers = key::workers_after(&address, self.head.last_worker.as_deref());
-        let mut workers = self.draft.view().page(workers, 1, |key, worker| {
-            Ok((text(key::worker_name(key, &address))?, worker))
-        })?;
+        let mut workers = self
+            .draft
+            .view()
+            .page(workers, 1, |key, worker| Ok((text(key::worker_name(key, &address))?, worker)))?;
         if let Some((name, mut worker)) = workers.pop() {
             if self.work(number, Owner::Worker(number, &name), &mut worker.running)? {
                 self.draft.put(key::worker(&address, &name), &worker);
@@ -273,10 +267,7 @@ impl Pruner<'_, '_> {
 
     fn credits(&mut self, miner: u64) -> Result<(), Stop> {
         let credits = key::credits_between(miner, self.range.first_day, self.range.end_day);
-        let credits = self
-            .draft
-            .view()
-            .page(credits, usize::MAX, |_, it| Ok(it))?;
+        let credits = self.draft.view().page(credits, usize::MAX, |_, it| Ok(it))?;
         for credit in &credits {
             self.draft.change(key::credit_summary(credit.day), |day| {
                 for (sum, amount_atomic) in [

@@ -42,10 +42,8 @@ impl LedgerView<'_> {
         if file.rows == 0 {
             return Ok(false);
         }
-        let failed = |source: super::ArchiveError| StateError::Archive {
-            file: file.name.clone(),
-            source,
-        };
+        let failed =
+            |source: super::ArchiveError| StateError::Archive { file: file.name.clone(), source };
         let Some(archive) = self.state.archive() else {
             return Err(failed("this reader has no access to the archive".into()));
         };

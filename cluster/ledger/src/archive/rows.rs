@@ -216,9 +216,6 @@ pub(super) fn read_credit(row: Row) -> Result<(row::Credit, Vec<u64>)> {
         commission_atomic: cells.unsigned(),
     };
     let text = cells.text();
-    let party: Option<Vec<u64>> = text
-        .split_terminator(',')
-        .map(|it| it.parse().ok())
-        .collect();
+    let party: Option<Vec<u64>> = text.split_terminator(',').map(|it| it.parse().ok()).collect();
     Ok((credit, party.ok_or_else(|| damaged("archived credit"))?))
 }

@@ -89,9 +89,7 @@ pub(super) fn find(draft: &Draft<'_>, number: u64, hash: &[u8]) -> Result<row::S
 /// The hash of a segment.
 pub(super) fn chained(previous_hash: &[u8], content: &SealSegment) -> Vec<u8> {
     let mut hasher = blake3::Hasher::new();
-    hasher
-        .update(previous_hash)
-        .update(&content.encode_to_vec());
+    hasher.update(previous_hash).update(&content.encode_to_vec());
     hasher.finalize().as_bytes().to_vec()
 }
 

@@ -93,8 +93,7 @@ impl Cluster for ArchivedCluster {
     }
 
     fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
-        self.cluster
-            .read(&mut |state| query(&ArchivedState::new(state, &*self.archive)))
+        self.cluster.read(&mut |state| query(&ArchivedState::new(state, &*self.archive)))
     }
 
     fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {

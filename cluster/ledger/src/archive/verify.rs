@@ -31,10 +31,7 @@ pub(crate) fn check(scan: &mut Scan<'_>, known: u64) -> Result<(), StateError> {
     let (view, later) = (LedgerView::new(scan.state), key::segments_after(known));
     for segment in view.page(later, usize::MAX, |_, it| Ok(Segment::of(it)))? {
         let range = segment.range;
-        let content = SealSegment {
-            range: Some(range),
-            files: segment.files,
-        };
+        let content = SealSegment { range: Some(range), files: segment.files };
         let is_chained = range.number == number + 1
             && segment.previous_hash == hash
             && segment.hash == chained(&hash, &content);

@@ -44,9 +44,7 @@ fn prefix_lengths(ip: IpAddr) -> RangeInclusive<u8> {
 
 /// Parses an IP address as lists and logs show it: alone, in brackets, or with a port.
 pub fn parse_ip(text: &str) -> Option<IpAddr> {
-    let in_brackets = text
-        .strip_prefix('[')
-        .and_then(|text| text.strip_suffix(']'));
+    let in_brackets = text.strip_prefix('[').and_then(|text| text.strip_suffix(']'));
     let alone: Option<IpAddr> = in_brackets.unwrap_or(text).parse().ok();
     let ip = alone.or_else(|| Some(text.parse::<SocketAddr>().ok()?.ip()));
     ip.map(|ip| ip.to_canonical())
@@ -80,9 +78,7 @@ impl FromStr for IpNetwork {
         } else {
             return Ok(Self::masked(ip, length));
         };
-        Err(format!(
-            "{problem}: expected an {family} prefix from /{widest} to /{narrowest}"
-        ))
+        Err(format!("{problem}: expected an {family} prefix from /{widest} to /{narrowest}"))
     }
 }
 

@@ -27,12 +27,7 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     })?;
     let what = || "number of broad bans".into();
     scan.check_equal("L10", what, head.broad_count, broad_count);
-    scan.check_equal(
-        "L10",
-        || "bans stored under the wrong key".into(),
-        Vec::new(),
-        strays,
-    );
+    scan.check_equal("L10", || "bans stored under the wrong key".into(), Vec::new(), strays);
     let count = u64::try_from(ends.len()).unwrap_or(u64::MAX);
     scan.check_equal("L10", || "number of bans".into(), head.count, count);
     let index = scan.keys(key::ban_ends())?;

@@ -61,10 +61,7 @@ impl LedgerView<'_> {
             author: ban.author,
         });
         let own = self.worker_ban(address, worker, now_ms)?;
-        Ok(own
-            .into_iter()
-            .chain(of_address)
-            .max_by_key(|ban| ban.until_ms))
+        Ok(own.into_iter().chain(of_address).max_by_key(|ban| ban.until_ms))
     }
 
     /// The ban of exactly this address or network that is active at `now_ms`.
@@ -114,20 +111,15 @@ impl LedgerView<'_> {
     pub fn bans(&self, after: Option<(&str, &str)>, limit: usize, now_ms: u64) -> Result<Vec<Ban>> {
         let time_ms = self.time_ms()?.max(now_ms);
         let mut bans = Vec::new();
-        each(
-            self.state,
-            key::bans_after(after),
-            Direction::Ascending,
-            |_, ban| {
-                if bans.len() >= limit {
-                    return Ok(ControlFlow::Break(()));
-                }
-                if ban.until_ms > time_ms {
-                    bans.push(read_ban(ban));
-                }
-                Ok(ControlFlow::Continue(()))
-            },
-        )?;
+        each(self.state, key::bans_after(after), Direction::Ascending, |_, ban| {
+            if bans.len() >= limit {
+                return Ok(ControlFlow::Break(()));
+            }
+            if ban.until_ms > time_ms {
+                bans.push(read_ban(ban));
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
         Ok(bans)
     }
 

@@ -62,9 +62,7 @@ pub(crate) fn reopen(books: &mut Draft<'_>, command: &ReopenBlock) -> Result<Out
     books.begin_entry(EntryKind::BlockReopened, subject, &command.reason);
     books.transfer(Account::Expected, Account::Immature, block.expected_atomic)?;
     block.is_reopened = true;
-    let reference = row::Reference {
-        number: block.number,
-    };
+    let reference = row::Reference { number: block.number };
     books.put(key::block(block.number), &block);
     books.put(key::block_maturing(block.number), &reference);
     books.change(key::totals(), |totals| {

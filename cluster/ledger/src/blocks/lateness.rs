@@ -121,12 +121,7 @@ mod tests {
             } else if number % 3 == 0 {
                 let hash = vec![number; 32];
                 let reason = "test".into();
-                let orphan = OrphanBlock {
-                    hash,
-                    reason,
-                    keeps_weights: true,
-                    is_manual: false,
-                };
+                let orphan = OrphanBlock { hash, reason, keeps_weights: true, is_manual: false };
                 propose(1, Body::OrphanBlock(orphan));
             }
         }
@@ -156,10 +151,7 @@ mod tests {
     fn only_the_newest_blocks_are_looked_at() {
         let state = cluster(&[1, 2, 3, 4, 5]).state();
         let lateness = LedgerView::new(&state).lateness_of(2).unwrap();
-        assert_eq!(
-            (lateness.blocks, lateness.oldest_found_at_ms),
-            (2, Some(4_000))
-        );
+        assert_eq!((lateness.blocks, lateness.oldest_found_at_ms), (2, Some(4_000)));
         let counted = |class: usize| lateness.fates[class] != Fate::default();
         assert_eq!((0..10).filter(|class| counted(*class)).count(), 2);
         assert!(counted(4) && counted(5));

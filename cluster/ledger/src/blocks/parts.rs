@@ -113,9 +113,7 @@ impl LedgerView<'_> {
         after: Option<u64>,
         limit: usize,
     ) -> Result<(u128, Vec<BlockPart>)> {
-        let fee_bps = self
-            .settings()?
-            .map_or(0, |settings| settings.pplns_fee_bps);
+        let fee_bps = self.settings()?.map_or(0, |settings| settings.pplns_fee_bps);
         let shared = amount_atomic.saturating_sub(basis_points(amount_atomic, fee_bps));
         let window = self.load(key::window())?.unwrap_or_default();
         let total = wide(&window.total_score)?;
@@ -141,18 +139,13 @@ impl LedgerView<'_> {
             return Ok(0);
         };
         let mut sum = 0_u64;
-        each(
-            self.state,
-            key::blocks_maturing(),
-            Direction::Ascending,
-            |_, reference| {
-                let block = self.load(key::block(reference.number))?;
-                let block = block.ok_or_else(|| damaged("maturing block"))?;
-                let part = self.part_of(&block, block.expected_atomic, address, miner.number)?;
-                sum = sum.saturating_add(part);
-                Ok(ControlFlow::Continue(()))
-            },
-        )?;
+        each(self.state, key::blocks_maturing(), Direction::Ascending, |_, reference| {
+            let block = self.load(key::block(reference.number))?;
+            let block = block.ok_or_else(|| damaged("maturing block"))?;
+            let part = self.part_of(&block, block.expected_atomic, address, miner.number)?;
+            sum = sum.saturating_add(part);
+            Ok(ControlFlow::Continue(()))
+        })?;
         Ok(sum)
     }
 
@@ -192,13 +185,7 @@ impl LedgerView<'_> {
         let shared = shared_of(amount_atomic, block.fee_bps);
         let weight = || weights::of_miner(self.state, block.number, miner_number);
         let is_finder = block.miner == address;
-        part(
-            block.scheme(),
-            shared,
-            is_finder,
-            weights::total(block)?,
-            weight,
-        )
+        part(block.scheme(), shared, is_finder, weights::total(block)?, weight)
     }
 }
 

@@ -41,11 +41,7 @@ pub(crate) fn settle(
     let amount_atomic = command.amount_atomic;
     check_amount(books, amount_atomic)?;
     audit_confirmation(books, command)?;
-    books.begin_entry(
-        EntryKind::BlockSettled,
-        Subject::Block(block.number),
-        &command.reason,
-    );
+    books.begin_entry(EntryKind::BlockSettled, Subject::Block(block.number), &command.reason);
     books.transfer(Account::Immature, Account::Expected, block.expected_atomic)?;
     let mut settled = row::Settled {
         amount_atomic,
@@ -93,9 +89,7 @@ pub(crate) fn settle(
     block.end = Some(End::Settled(settled));
     close(books, &block, |totals| &mut totals.blocks_settled)?;
     if !is_distributed {
-        let reference = row::Reference {
-            number: block.number,
-        };
+        let reference = row::Reference { number: block.number };
         books.put(key::block_undistributed(block.number), &reference);
     }
     Ok(Outcome::Done)
@@ -162,11 +156,7 @@ fn take_fee(
     };
     books.transfer(Account::Income, account, kept)?;
     books.transfer(Account::Income, Account::Donations, settled.donation_atomic)?;
-    Ok(Fee {
-        amount_atomic: settled.fee_atomic,
-        kept_atomic: kept,
-        account,
-    })
+    Ok(Fee { amount_atomic: settled.fee_atomic, kept_atomic: kept, account })
 }
 
 /// Hands out to as many miners as one command may. All divisions round down; what no part holds
@@ -223,10 +213,7 @@ fn distribute_some(
         }
         let left = shared.checked_sub(settled.distributed_atomic);
         let left = left.ok_or_else(|| {
-            broken(
-                "L4",
-                format!("block {number} distributes more than its reward"),
-            )
+            broken("L4", format!("block {number} distributes more than its reward"))
         })?;
         settled.rounding_atomic = left;
         books.transfer(Account::Undistributed, Account::Rounding, left)?;

@@ -135,10 +135,7 @@ pub(crate) fn check(
     }
     let index = scan.keys(key::blocks_maturing())?;
     if index != maturing {
-        scan.report(
-            "L10",
-            "the maturing block index does not match the block records".into(),
-        );
+        scan.report("L10", "the maturing block index does not match the block records".into());
     }
     let index = scan.keys(key::blocks_undistributed())?;
     let what = || "blocks being distributed".into();
@@ -162,11 +159,6 @@ fn check_weights(scan: &mut Scan<'_>, block: &row::Block, newest: u64) -> Result
         true => 0,
         false => weights::total(block)?,
     };
-    scan.check_equal(
-        "L9",
-        || format!("weights of block {}", block.number),
-        expected,
-        found,
-    );
+    scan.check_equal("L9", || format!("weights of block {}", block.number), expected, found);
     Ok(())
 }

@@ -146,9 +146,7 @@ fn read_block(block: row::Block) -> Result<Block> {
                 topoheight: settled.topoheight,
                 settled_at_ms: settled.settled_at_ms,
             },
-            Some(End::Orphaned(orphaned)) => BlockStatus::Orphaned {
-                reason: orphaned.reason,
-            },
+            Some(End::Orphaned(orphaned)) => BlockStatus::Orphaned { reason: orphaned.reason },
         },
     })
 }

@@ -36,18 +36,13 @@ pub(crate) type Weight = (u64, u128);
 pub(crate) fn freeze(books: &mut Draft<'_>, number: u64, finder: &str) -> Result<u128, Stop> {
     let mut sums: Vec<Weight> = Vec::new();
     let mut total: u128 = 0;
-    each(
-        books.state(),
-        key::window_sums_after(None),
-        Direction::Ascending,
-        |key, sum| {
-            let score = wide(&sum.score)?;
-            total = total.saturating_add(score);
-            let miner = key::number_after_kind(key).ok_or_else(|| damaged("window sum"))?;
-            sums.push((miner, score));
-            Ok(ControlFlow::Continue(()))
-        },
-    )?;
+    each(books.state(), key::window_sums_after(None), Direction::Ascending, |key, sum| {
+        let score = wide(&sum.score)?;
+        total = total.saturating_add(score);
+        let miner = key::number_after_kind(key).ok_or_else(|| damaged("window sum"))?;
+        sums.push((miner, score));
+        Ok(ControlFlow::Continue(()))
+    })?;
     let window = books.get_or_default(&key::window())?;
     let window_total = wide(&window.total_score)?;
     if total != window_total {
@@ -104,9 +99,7 @@ pub(crate) fn read(
     records: usize,
 ) -> Result<Vec<Vec<Weight>>, StateError> {
     let range = key::block_weights_from(number, first);
-    page(state, range, Direction::Ascending, records, |_, weights| {
-        decode(&weights)
-    })
+    page(state, range, Direction::Ascending, records, |_, weights| decode(&weights))
 }
 
 /// Visits every weight of a block.
@@ -136,19 +129,13 @@ pub struct FrozenWeights {
 impl FrozenWeights {
     fn read(row: row::Weights) -> Result<Self, StateError> {
         match row.scores.len() == row.miners.len() * SCORE_BYTES && row.miners.is_sorted() {
-            true => Ok(Self {
-                miners: row.miners,
-                scores: row.scores,
-            }),
+            true => Ok(Self { miners: row.miners, scores: row.scores }),
             false => Err(damaged("weights")),
         }
     }
 
     pub(crate) fn single((miner, weight): Weight) -> Self {
-        Self {
-            miners: vec![miner],
-            scores: weight.to_be_bytes().to_vec(),
-        }
+        Self { miners: vec![miner], scores: weight.to_be_bytes().to_vec() }
     }
 
     /// The smallest number of its miners.
@@ -177,9 +164,8 @@ pub(crate) fn around(
     miner: u64,
 ) -> Result<Option<FrozenWeights>, StateError> {
     let range = key::block_weights_up_to(number, miner);
-    let found = page(state, range, Direction::Descending, 1, |_, weights| {
-        FrozenWeights::read(weights)
-    })?;
+    let found =
+        page(state, range, Direction::Descending, 1, |_, weights| FrozenWeights::read(weights))?;
     Ok(found.into_iter().next())
 }
 
@@ -203,10 +189,7 @@ pub(crate) fn expire(books: &mut Draft<'_>, block: &row::Block) -> Result<(), St
         return forget(books, block.number);
     }
     if !keys(books.state(), key::block_weights_from(block.number, 0), 1)?.is_empty() {
-        let block = row::Block {
-            awaits_archive: true,
-            ..block.clone()
-        };
+        let block = row::Block { awaits_archive: true, ..block.clone() };
         books.put(key::block(block.number), &block);
     }
     Ok(())

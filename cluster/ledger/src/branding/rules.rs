@@ -21,11 +21,7 @@ pub(super) fn check(command: &SetBranding) -> Result<(), Rejection> {
     for (field, text, chars_max) in [
         ("name", &command.name, NAME_CHARS_MAX),
         ("headline", &command.headline, HEADLINE_CHARS_MAX),
-        (
-            "announcement",
-            &command.announcement,
-            ANNOUNCEMENT_CHARS_MAX,
-        ),
+        ("announcement", &command.announcement, ANNOUNCEMENT_CHARS_MAX),
     ] {
         check_line(field, text.as_deref().unwrap_or_default(), chars_max)?;
     }
@@ -33,10 +29,7 @@ pub(super) fn check(command: &SetBranding) -> Result<(), Rejection> {
     check_line("terms", &terms.replace('\n', " "), TERMS_CHARS_MAX)?;
     let colour = command.accent_colour.as_deref().unwrap_or_default();
     if !colour.is_empty() && parse_colour(colour).is_none() {
-        return Err(invalid(
-            "accent_colour",
-            "must be a hex colour such as #1d4ed8",
-        ));
+        return Err(invalid("accent_colour", "must be a hex colour such as #1d4ed8"));
     }
     if let Some(links) = &command.links {
         if links.items.len() > LINKS_MAX {
@@ -56,17 +49,11 @@ pub(super) fn check(command: &SetBranding) -> Result<(), Rejection> {
 
 fn check_line(field: &'static str, text: &str, chars_max: usize) -> Result<(), Rejection> {
     if text.chars().count() > chars_max {
-        return Err(invalid(
-            field,
-            format!("must be at most {chars_max} characters long"),
-        ));
+        return Err(invalid(field, format!("must be at most {chars_max} characters long")));
     }
     match is_plain(text) {
         true => Ok(()),
-        false => Err(invalid(
-            field,
-            "must not contain control or invisible characters",
-        )),
+        false => Err(invalid(field, "must not contain control or invisible characters")),
     }
 }
 

@@ -32,8 +32,7 @@ impl Cluster for CoinCluster {
     }
 
     fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
-        self.cluster
-            .read(&mut |state| query(&CoinState::new(state, self.coin)))
+        self.cluster.read(&mut |state| query(&CoinState::new(state, self.coin)))
     }
 
     fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {

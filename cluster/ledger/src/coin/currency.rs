@@ -51,10 +51,7 @@ impl Currency {
 
     /// An amount of atomic units in this currency.
     pub fn amount(self, atomic: impl Into<u128>) -> Amount {
-        Amount {
-            atomic: atomic.into(),
-            currency: self,
-        }
+        Amount { atomic: atomic.into(), currency: self }
     }
 }
 

@@ -44,16 +44,12 @@ pub(crate) fn add(draft: &mut Draft<'_>, command: &AddCoin) -> Result<Outcome, S
         reason: command.reason.clone(),
         replaces: None,
     };
-    draft.in_coin(coin.params.id, |draft| {
-        settings::change(draft, &first_settings)
-    })
+    draft.in_coin(coin.params.id, |draft| settings::change(draft, &first_settings))
 }
 
 fn check(definition: &CoinDefinition) -> Result<Coin, Rejection> {
     let is_name_part = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-');
-    let CoinDefinition {
-        name, display_name, ..
-    } = definition;
+    let CoinDefinition { name, display_name, .. } = definition;
     let income_atomic = definition.expected_income_max_atomic;
     let rules = [
         ("id", (2..=255).contains(&definition.id), "2 to 255"),
@@ -77,21 +73,13 @@ fn check(definition: &CoinDefinition) -> Result<Coin, Rejection> {
             (1..=EXPECTED_INCOME_LIMIT_ATOMIC).contains(&income_atomic),
             "1 to 2^46",
         ),
-        (
-            "payees_max",
-            (1..=255).contains(&definition.payees_max),
-            "1 to 255",
-        ),
+        ("payees_max", (1..=255).contains(&definition.payees_max), "1 to 255"),
         (
             "open_payouts_max",
             (1..=OPEN_PAYOUTS_LIMIT).contains(&definition.open_payouts_max),
             "1 to 64",
         ),
-        (
-            "network_blocks_kept",
-            definition.network_blocks_kept > 0,
-            "above 0",
-        ),
+        ("network_blocks_kept", definition.network_blocks_kept > 0, "above 0"),
     ];
     if let Some((field, _, expected)) = rules.iter().find(|(_, holds, _)| !holds) {
         return Err(invalid(field, format!("must be {expected}")));

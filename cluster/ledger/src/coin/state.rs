@@ -23,11 +23,7 @@ impl<'a> CoinState<'a> {
     /// The view of `coin`, whichever coin `base` presents.
     pub fn new(base: &'a dyn StateRead, coin: CoinId) -> Self {
         let base_coin = base.coin();
-        Self {
-            base,
-            base_coin,
-            coin,
-        }
+        Self { base, base_coin, coin }
     }
 
     /// Changes that were made through this view, under the keys of its base.

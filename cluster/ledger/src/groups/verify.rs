@@ -29,15 +29,10 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
         Ok(())
     })?;
     for id in wrong {
-        scan.report(
-            "L10",
-            format!("groups and workers of user {id} do not match the user record"),
-        );
+        scan.report("L10", format!("groups and workers of user {id} do not match the user record"));
     }
-    let found = (
-        count(scan.state, key::all_groups())?,
-        count(scan.state, key::all_worker_choices())?,
-    );
+    let found =
+        (count(scan.state, key::all_groups())?, count(scan.state, key::all_worker_choices())?);
     scan.check_equal(
         "L10",
         || "group and worker assignment records".into(),

@@ -69,9 +69,7 @@ impl LedgerView<'_> {
         let cleared_ms = followed(user, miner).map_or(0, |address| address.cleared_before_ms);
         let seen = |worker: Worker| {
             let choice = choices.remove(&worker.name).unwrap_or_default();
-            let group_id = choice
-                .group_id
-                .or_else(|| group_of(&groups, miner, &worker.name));
+            let group_id = choice.group_id.or_else(|| group_of(&groups, miner, &worker.name));
             UserWorker {
                 group_id: group_id.filter(|id| *id > 0),
                 is_placed: choice.group_id.is_some(),

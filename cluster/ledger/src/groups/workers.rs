@@ -27,11 +27,7 @@ pub(crate) fn change(
     command: &ChangeWorkers,
 ) -> Result<(), Stop> {
     require(!command.workers.is_empty(), "workers", "must not be empty")?;
-    check_count(
-        "workers per change",
-        command.workers.len(),
-        WORKERS_PER_CHANGE_MAX,
-    )?;
+    check_count("workers per change", command.workers.len(), WORKERS_PER_CHANGE_MAX)?;
     check_label("name", command.name())?;
     if let Some(Place::GroupId(id @ 1..)) = command.place {
         place_of(&books.view().groups(user.id)?, id)?;
@@ -61,16 +57,9 @@ pub(crate) fn change(
     }
     let what = "individually assigned or named workers per account";
     check_total(what, user.worker_choices, CHOICES_PER_USER_MAX)?;
-    let all = recounted(
-        books.view().user_totals()?.worker_choices,
-        choices_before,
-        user.worker_choices,
-    );
-    Ok(check_total(
-        "individually assigned or named workers in this pool",
-        all,
-        CHOICES_MAX,
-    )?)
+    let all =
+        recounted(books.view().user_totals()?.worker_choices, choices_before, user.worker_choices);
+    Ok(check_total("individually assigned or named workers in this pool", all, CHOICES_MAX)?)
 }
 
 /// One number for each address, however many workers it has.
@@ -90,9 +79,7 @@ pub(crate) fn clear(
             address.cleared_before_ms = before_ms;
             let miner = address.miner.clone();
             change_all(books, user, &miner, |choice| {
-                choice
-                    .cleared_before_ms
-                    .take_if(|own_ms| before_ms == 0 || *own_ms <= before_ms);
+                choice.cleared_before_ms.take_if(|own_ms| before_ms == 0 || *own_ms <= before_ms);
             })?;
         }
     }

@@ -89,9 +89,7 @@ pub(super) fn enter(
     let (period, pool_address) = (period_of(bonus), &settings.pool_address);
     // By placing holds, one operator chooses who shares the bonus.
     bonus.is_moved |= moved::requires_two_approvals(settings)
-        && party
-            .iter()
-            .any(|each| each.is_held() && each.days.work(period) > 0)
+        && party.iter().any(|each| each.is_held() && each.days.work(period) > 0)
         && is_finalized(books, ACCESS_VERSION)?;
     let members = party.iter().filter(|each| each.may_share(pool_address));
     let progress = Days::of(members.clone()).progress(period);
@@ -101,10 +99,7 @@ pub(super) fn enter(
     let shared_work = add_wide(wide(&bonus.shared_work)?, progress.work, "bonus work")?;
     bonus.shared_work = wide_bytes(shared_work);
     for member in members.filter(|each| each.days.work(period) > 0) {
-        let part = BonusPart {
-            work: wide_bytes(member.days.work(period)),
-            amount_atomic: 0,
-        };
+        let part = BonusPart { work: wide_bytes(member.days.work(period)), amount_atomic: 0 };
         books.put(key::bonus_part(period.last_day, member.miner.number), &part);
         bonus.addresses = add(bonus.addresses, 1, "bonus addresses")?;
     }
@@ -117,10 +112,7 @@ pub(super) fn pay_some(
     run: &mut CreditHead,
     limit: usize,
 ) -> Result<bool, Stop> {
-    let mut bonus = run
-        .bonus
-        .take()
-        .ok_or_else(|| damaged("bonus of a daily incentive run"))?;
+    let mut bonus = run.bonus.take().ok_or_else(|| damaged("bonus of a daily incentive run"))?;
     let day = bonus.last_day;
     if run.last_miner == 0 {
         bonus.pot_atomic = books.account(Account::Bonus)?;
@@ -164,8 +156,5 @@ pub(super) fn pay_some(
 }
 
 pub(super) fn period_of(bonus: &Bonus) -> Period {
-    Period {
-        first_day: bonus.first_day,
-        last_day: bonus.last_day,
-    }
+    Period { first_day: bonus.first_day, last_day: bonus.last_day }
 }

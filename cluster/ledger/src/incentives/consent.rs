@@ -88,11 +88,7 @@ pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignPayee) -> Result<Outcom
     let awaited = ledger.view().awaited_payees(user.id)?;
     if let Some(awaited) = awaited.iter().find(|it| it.payee == command.payee) {
         let is_signer = awaited.signer == command.signer && awaited.signer_coin == ledger.coin.id;
-        require(
-            is_signer,
-            "signer",
-            "is not the previous commission address",
-        )?;
+        require(is_signer, "signer", "is not the previous commission address")?;
         owners::use_challenge(ledger, &command.signer, &command.challenge)?;
     }
     confirm(ledger, &user, &command.payee)?;

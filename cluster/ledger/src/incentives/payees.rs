@@ -38,11 +38,7 @@ pub(crate) fn set(
     if referrer.code.is_empty() {
         let is_letter = |each: u8| each.is_ascii_lowercase() || each.is_ascii_digit();
         let is_good = (8..=16).contains(&code.len()) && code.bytes().all(is_letter);
-        require(
-            is_good,
-            "code",
-            "must be 8 to 16 characters from a-z and 0-9",
-        )?;
+        require(is_good, "code", "must be 8 to 16 characters from a-z and 0-9")?;
         if books.get(&key::referral_code(code))?.is_some() {
             return Err(UserRejection::Exists("referral code").into());
         }

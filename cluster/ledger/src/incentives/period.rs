@@ -54,10 +54,7 @@ impl Period {
 
     /// So many days up to and with this one, or as many as there were.
     pub(super) fn ending(last_day: u64, days: u64) -> Self {
-        Self {
-            first_day: last_day.saturating_sub(days - 1),
-            last_day,
-        }
+        Self { first_day: last_day.saturating_sub(days - 1), last_day }
     }
 
     /// How many days it has.

@@ -83,11 +83,7 @@ fn note_rest(run: &mut CreditHead, fees: &Fees, mut left_atomic: u64) -> Result<
     for (account, part) in &fees.set_aside_atomic {
         let back_atomic = share_of(left_atomic, (*part).into(), whole.into());
         let rest_atomic = run.rest_atomic.entry(*account).or_default();
-        *rest_atomic = add(
-            *rest_atomic,
-            back_atomic,
-            "remainder of a daily incentive run",
-        )?;
+        *rest_atomic = add(*rest_atomic, back_atomic, "remainder of a daily incentive run")?;
         left_atomic -= back_atomic;
         whole -= part;
     }

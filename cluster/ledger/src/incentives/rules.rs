@@ -76,18 +76,11 @@ pub(crate) fn check(settings: &Settings) -> Result<(), Rejection> {
 fn check_rebates(rules: &Incentives) -> Result<(), Rejection> {
     let (tiers, by_hand) = (&rules.tiers, &rules.address_rebates_bps);
     let field = "incentives.tiers";
-    require(
-        tiers.len() <= TIERS_MAX,
-        field,
-        "must have at most 16 entries",
-    )?;
+    require(tiers.len() <= TIERS_MAX, field, "must have at most 16 entries")?;
     let days_min = tiers.iter().map(|tier| tier.days_min).max().unwrap_or(0);
     let problem = "must not require more than 90 days";
     require(u64::from(days_min) <= LOYALTY_DAYS, field, problem)?;
-    let (field, problem) = (
-        "incentives.address_rebates_bps",
-        "must have at most 200 entries",
-    );
+    let (field, problem) = ("incentives.address_rebates_bps", "must have at most 200 entries");
     require(by_hand.len() <= ADDRESS_REBATES_MAX, field, problem)?;
     for address in by_hand.keys() {
         check_short_address(field, address)?;

@@ -145,16 +145,12 @@ impl LedgerView<'_> {
 
     /// The same with their work in a period that is not archived, as commands need it.
     pub(super) fn party(&self, address: &str, period: Period) -> Result<Vec<Member>> {
-        self.members(address, |owner, running| {
-            self.series(owner, running, daily(period))
-        })
+        self.members(address, |owner, running| self.series(owner, running, daily(period)))
     }
 
     /// The same for a period that can begin in the archive.
     pub(super) fn whole_party(&self, address: &str, period: Period) -> Result<Vec<Member>> {
-        self.members(address, |owner, running| {
-            self.whole_series(owner, running, daily(period))
-        })
+        self.members(address, |owner, running| self.whole_series(owner, running, daily(period)))
     }
 
     pub(super) fn pool_work(&self, period: Period) -> Result<u128> {
@@ -172,11 +168,7 @@ impl LedgerView<'_> {
         for address in self.party_addresses(address)? {
             if let Some(miner) = self.load(key::miner(&address))? {
                 let spans = spans_of(Owner::Miner(miner.number), miner.running.clone())?;
-                members.push(Member {
-                    address,
-                    miner,
-                    days: Days::of_spans(spans),
-                });
+                members.push(Member { address, miner, days: Days::of_spans(spans) });
             }
         }
         Ok(members)

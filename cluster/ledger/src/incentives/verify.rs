@@ -151,16 +151,13 @@ fn check_referrers(
         let user_id = key::number_after_kind(key).unwrap_or_default();
         let mut archived = before.get(&user_id).copied().unwrap_or(0);
         let mut earned = u128::from(archived);
-        scan.each(
-            key::commissions_after(user_id, after_day),
-            |key, commission| {
-                earned += u128::from(commission.amount_atomic);
-                if key::number_at_end(key).is_some_and(|day| day <= known.last_day) {
-                    archived = archived.saturating_add(commission.amount_atomic);
-                }
-                Ok(())
-            },
-        )?;
+        scan.each(key::commissions_after(user_id, after_day), |key, commission| {
+            earned += u128::from(commission.amount_atomic);
+            if key::number_at_end(key).is_some_and(|day| day <= known.last_day) {
+                archived = archived.saturating_add(commission.amount_atomic);
+            }
+            Ok(())
+        })?;
         known.earned_atomic.insert(user_id, archived);
         wrong.extend((earned != u128::from(referrer.earned_atomic)).then_some(user_id));
         Ok(())

@@ -77,11 +77,7 @@ impl LedgerView<'_> {
     /// Where the daily runs stand.
     pub fn credit_run(&self) -> Result<CreditRun> {
         let run = self.load(key::credit_head())?.unwrap_or_default();
-        Ok(CreditRun {
-            day: run.day,
-            phase: run.phase(),
-            last_miner: run.last_miner,
-        })
+        Ok(CreditRun { day: run.day, phase: run.phase(), last_miner: run.last_miner })
     }
 
     /// Where an address stands at the end of a day, with the others that its account owns now.
@@ -147,10 +143,7 @@ impl LedgerView<'_> {
         for coin in self.coins()? {
             let stored = self.in_coin(coin.params.id, |view| view.load(key::referrer(user_id)))?;
             if let Some(Referrer { code, .. }) = stored {
-                return Ok(Some(Referrer {
-                    code,
-                    ..Referrer::default()
-                }));
+                return Ok(Some(Referrer { code, ..Referrer::default() }));
             }
         }
         Ok(None)

@@ -127,10 +127,7 @@ impl Found {
     }
 
     fn resumed(checkpoint: &row::JournalSums) -> Self {
-        let mut found = Self {
-            looked_up: Some(Default::default()),
-            ..Self::default()
-        };
+        let mut found = Self { looked_up: Some(Default::default()), ..Self::default() };
         add(&mut found.sums, &checkpoint.amounts);
         for (miner, sums) in &checkpoint.miners {
             add(found.of_miners.entry(*miner).or_default(), &sums.amounts);
@@ -143,11 +140,7 @@ impl Found {
             let amounts = narrowed(amounts);
             (*miner, row::MinerSums { amounts })
         });
-        row::JournalSums {
-            end_index,
-            amounts: narrowed(&self.sums),
-            miners: miners.collect(),
-        }
+        row::JournalSums { end_index, amounts: narrowed(&self.sums), miners: miners.collect() }
     }
 
     fn require<R>(
@@ -276,12 +269,7 @@ fn check_miners(
         let found = of_miners.remove(&miner.number).unwrap_or_default();
         scan.check_equal(
             "L11",
-            || {
-                format!(
-                    "accounts of miner {} according to the journal",
-                    miner.number
-                )
-            },
+            || format!("accounts of miner {} according to the journal", miner.number),
             without_zeros(accounts.zip(own).collect()),
             without_zeros(found),
         );

@@ -70,10 +70,7 @@ mod tests {
         assert_eq!(number_after_kind(&balance), Some(7));
         assert_eq!(text_after_number(&balance), b"x");
         assert_eq!(worker_name(worker("ab", "rig").as_bytes(), "ab"), b"rig");
-        assert_eq!(
-            token_owner(token("ab", &[7; 8]).as_bytes()),
-            Some(&b"ab"[..])
-        );
+        assert_eq!(token_owner(token("ab", &[7; 8]).as_bytes()), Some(&b"ab"[..]));
         assert!(ban_of_end(&ban_end(5, "ab", "rig")) == ban("ab", "rig"));
         let entry = EntryKind::PayoutConfirmed;
         let place = |key: Key<Mark>| entry_at_end(key.as_bytes());

@@ -121,8 +121,7 @@ pub(crate) fn all_abandoned() -> Range<row::Reference> {
 
 /// Bans behind that of a worker, or all.
 pub(crate) fn bans_after(worker: Option<(&str, &str)>) -> Range<row::Ban> {
-    BAN.all()
-        .after(worker.map(|(address, name)| ban(address, name)))
+    BAN.all().after(worker.map(|(address, name)| ban(address, name)))
 }
 
 pub(crate) fn broad_bans() -> Range<row::Ban> {
@@ -254,11 +253,7 @@ mod tests {
             Owner::Worker(1, "a"),
             Owner::Worker(1, "ab"),
         ];
-        let series = || {
-            owners
-                .into_iter()
-                .flat_map(|owner| Step::ALL.map(|step| (owner, step)))
-        };
+        let series = || owners.into_iter().flat_map(|owner| Step::ALL.map(|step| (owner, step)));
         for (owner, step) in series() {
             let key = span(owner, step, 7);
             for (other, other_step) in series() {

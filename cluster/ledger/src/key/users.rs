@@ -27,9 +27,7 @@ pub(crate) fn user_indexes() -> [Range<Reference>; 8] {
 /// Names that begin with a prefix, behind a name.
 pub(crate) fn user_names(prefix: &str, after: Option<&str>) -> Range<Reference> {
     let after = after.filter(|after| *after >= prefix);
-    USER_NAME
-        .under(prefix.as_bytes())
-        .after(after.map(user_name))
+    USER_NAME.under(prefix.as_bytes()).after(after.map(user_name))
 }
 
 pub(crate) fn pending_users(after: Option<&str>) -> Range<Reference> {
@@ -82,8 +80,7 @@ pub(crate) fn worker_choices_between(
 
 /// The worker's name in the key of a choice.
 pub(crate) fn chosen_worker<'k>(key: &'k [u8], address: &str) -> &'k [u8] {
-    key.get(PREFIX + 8 + 2 + address.len()..)
-        .unwrap_or_default()
+    key.get(PREFIX + 8 + 2 + address.len()..).unwrap_or_default()
 }
 
 pub(crate) fn notice_settings_after(user: Option<u64>) -> Range<row::NoticeSettings> {
@@ -91,10 +88,7 @@ pub(crate) fn notice_settings_after(user: Option<u64>) -> Range<row::NoticeSetti
 }
 
 pub(crate) fn mailboxes(fingerprint: &[u8]) -> Range<Reference> {
-    Range::between(
-        mailbox(fingerprint, 0),
-        mailbox(fingerprint, u64::MAX).next(),
-    )
+    Range::between(mailbox(fingerprint, 0), mailbox(fingerprint, u64::MAX).next())
 }
 
 pub(crate) fn notices() -> Range<row::Notice> {
@@ -114,9 +108,7 @@ pub(crate) fn notices_ended() -> Range<Reference> {
 }
 
 pub(crate) fn user_notices_below(user: u64, id: Option<u64>) -> Range<Reference> {
-    USER_NOTICE
-        .under(user)
-        .below(id.map(|id| user_notice(user, id)))
+    USER_NOTICE.under(user).below(id.map(|id| user_notice(user, id)))
 }
 
 pub(crate) fn events() -> Range<Fact> {
@@ -150,7 +142,5 @@ pub(crate) fn subject_of_report_end(key: &[u8]) -> &[u8] {
 
 /// An index by time, up to and with this one.
 fn until(index: &Kind<Reference>, time_ms: u64) -> Range<Reference> {
-    index
-        .all()
-        .below(time_ms.checked_add(1).map(|end_ms| index.prefix(end_ms)))
+    index.all().below(time_ms.checked_add(1).map(|end_ms| index.prefix(end_ms)))
 }

@@ -56,10 +56,7 @@ pub(crate) fn check(
     let mut index = scan.keys(key::balances_from(0))?;
     index.extend(scan.keys(key::own_balances_from(0))?);
     if index != balances {
-        scan.report(
-            "L10",
-            "the balance index does not match the miners' balances".into(),
-        );
+        scan.report("L10", "the balance index does not match the miners' balances".into());
     }
     Ok(())
 }
@@ -80,18 +77,8 @@ fn check_sums(
         let found = i128::try_from(found).unwrap_or(i128::MAX);
         scan.check_equal("L1", || format!("sum of {account:?}"), kept, found);
     }
-    scan.check_equal(
-        "L10",
-        || "number of miners".into(),
-        totals.miners,
-        sums.miners,
-    );
-    scan.check_equal(
-        "L10",
-        || "number of shares".into(),
-        totals.shares,
-        sums.shares,
-    );
+    scan.check_equal("L10", || "number of miners".into(), totals.miners, sums.miners);
+    scan.check_equal("L10", || "number of shares".into(), totals.shares, sums.shares);
     scan.check_equal("L10", || "work".into(), wide(&totals.work)?, sums.work);
     Ok(())
 }
@@ -112,23 +99,8 @@ fn check_miner(scan: &mut Scan<'_>, address: &str, miner: &row::Miner) -> Result
         work += wide(&worker.work)?;
         Ok(())
     })?;
-    scan.check_equal(
-        "L10",
-        || format!("workers of {address}"),
-        miner.workers,
-        workers,
-    );
-    scan.check_equal(
-        "L10",
-        || format!("shares of {address}"),
-        miner.shares,
-        shares,
-    );
-    scan.check_equal(
-        "L10",
-        || format!("work of {address}"),
-        wide(&miner.work)?,
-        work,
-    );
+    scan.check_equal("L10", || format!("workers of {address}"), miner.workers, workers);
+    scan.check_equal("L10", || format!("shares of {address}"), miner.shares, shares);
+    scan.check_equal("L10", || format!("work of {address}"), wide(&miner.work)?, work);
     Ok(())
 }

@@ -68,9 +68,7 @@ impl LedgerView<'_> {
     /// One miner; none when it has never had a share accepted.
     pub fn miner(&self, address: &str) -> Result<Option<Miner>> {
         let miner = self.load(key::miner(address))?;
-        miner
-            .map(|miner| self.read_miner(address.to_owned(), miner))
-            .transpose()
+        miner.map(|miner| self.read_miner(address.to_owned(), miner)).transpose()
     }
 
     /// The number a miner has; none before its first accepted share.
@@ -91,9 +89,7 @@ impl LedgerView<'_> {
     pub fn worker(&self, address: &str, worker: &str) -> Result<Option<Worker>> {
         let now_ms = self.time_ms()?;
         let known = self.load(key::worker(address, worker))?;
-        known
-            .map(|known| read_worker(worker.to_owned(), known, now_ms))
-            .transpose()
+        known.map(|known| read_worker(worker.to_owned(), known, now_ms)).transpose()
     }
 
     /// Workers of a miner in order of name, after `after`.

@@ -63,10 +63,8 @@ impl LedgerView<'_> {
     /// Every sample that is kept, newest first; [`network::NETWORK_SAMPLES_KEPT`] at most.
     pub fn network_samples(&self) -> Result<Vec<NetworkSample>> {
         let samples = network::all(self.state)?;
-        let counted: BTreeSet<u64> = network::counted(&samples)
-            .into_iter()
-            .map(|sample| sample.first_topoheight)
-            .collect();
+        let counted: BTreeSet<u64> =
+            network::counted(&samples).into_iter().map(|sample| sample.first_topoheight).collect();
         let read = |sample: &row::NetworkSample| NetworkSample {
             first_topoheight: sample.first_topoheight,
             last_topoheight: sample.last_topoheight,

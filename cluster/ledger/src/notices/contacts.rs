@@ -36,19 +36,12 @@ pub(crate) fn add(
     session_id: u64,
 ) -> Result<(), Stop> {
     check_id("contact_id", new.contact_id)?;
-    require(
-        CHANNELS.contains(&new.channel()),
-        "channel",
-        "is not supported by this version",
-    )?;
+    require(CHANNELS.contains(&new.channel()), "channel", "is not supported by this version")?;
     check_sealed("sealed", &new.sealed)?;
     check_hash("fingerprint", &new.fingerprint)?;
     check_hash("code_hash", &new.code_hash)?;
     check_hash("network_hash", &new.network_hash)?;
-    let pending = has_security(books)?.then_some(Pending {
-        until_ms: u64::MAX,
-        session_id,
-    });
+    let pending = has_security(books)?.then_some(Pending { until_ms: u64::MAX, session_id });
     change_settings(books, user_id, |books, settings| {
         let contacts = &mut settings.contacts;
         let is_same =
@@ -116,10 +109,8 @@ pub(crate) fn confirm(books: &mut Draft<'_>, command: &ConfirmContact) -> Result
         }
         contact.set_state(ContactState::On);
         contact.confirmed_at_ms = books.time_ms;
-        contact.pending = effective_at_ms.map(|until_ms| Pending {
-            until_ms,
-            ..contact.pending.unwrap_or_default()
-        });
+        contact.pending = effective_at_ms
+            .map(|until_ms| Pending { until_ms, ..contact.pending.unwrap_or_default() });
         Ok(Outcome::Done)
     })
 }
@@ -139,10 +130,7 @@ pub(crate) fn change(
     let is_disabled = change_settings(books, user.id, |_, settings| {
         let contact = find_confirmed(settings, command.contact_id)?;
         let is_disabled = is_on(contact) && !command.is_on;
-        contact.muted_kinds = kinds
-            .into_iter()
-            .filter(|kind| muted.contains(kind))
-            .collect();
+        contact.muted_kinds = kinds.into_iter().filter(|kind| muted.contains(kind)).collect();
         match (command.is_on, is_on(contact)) {
             (true, false) => {
                 contact.set_state(ContactState::On);
@@ -154,12 +142,7 @@ pub(crate) fn change(
         Ok(is_disabled)
     })?;
     match is_disabled {
-        true => report(
-            books,
-            user,
-            SecurityEvent::ContactDisabled,
-            command.contact_id,
-        ),
+        true => report(books, user, SecurityEvent::ContactDisabled, command.contact_id),
         false => Ok(()),
     }
 }
@@ -178,10 +161,7 @@ pub(crate) fn remove(books: &mut Draft<'_>, user: &User, id: u64) -> Result<(), 
                 kept_until_ms = kept_until_ms.min(until_ms);
             }
             let former = &mut settings.former_contacts;
-            former.push(Contact {
-                kept_until_ms,
-                ..removed
-            });
+            former.push(Contact { kept_until_ms, ..removed });
             // The oldest stay, so that an intruder cannot push them out.
             former.sort_by_key(|contact| contact.confirmed_at_ms);
             former.truncate(FORMER_CONTACTS_MAX);
@@ -195,10 +175,7 @@ pub(crate) fn remove(books: &mut Draft<'_>, user: &User, id: u64) -> Result<(), 
 }
 
 fn report(books: &mut Draft<'_>, user: &User, event: SecurityEvent, id: u64) -> Result<(), Stop> {
-    let fact = Fact {
-        contact_id: id,
-        ..policy::fact(event)
-    };
+    let fact = Fact { contact_id: id, ..policy::fact(event) };
     policy::report(books, user, fact)
 }
 
@@ -215,9 +192,7 @@ pub(crate) fn cancel(
         let mut contacts = settings.contacts.iter();
         let has_any = contacts.any(|it| is_confirmed(it) && is_cancelled(it.pending));
         settings.contacts.retain(|it| !is_cancelled(it.pending));
-        settings
-            .former_contacts
-            .retain(|it| !is_cancelled(it.pending));
+        settings.former_contacts.retain(|it| !is_cancelled(it.pending));
         Ok(has_any)
     })
 }
@@ -234,10 +209,7 @@ pub(crate) fn restore_removed(books: &mut Draft<'_>, user_id: u64) -> Result<(),
             if is_mailbox(&former) && !restores_mailboxes {
                 settings.former_contacts.push(former);
             } else if !contacts.iter().any(is_same) {
-                contacts.push(Contact {
-                    kept_until_ms: 0,
-                    ..former
-                });
+                contacts.push(Contact { kept_until_ms: 0, ..former });
             }
         }
         contacts.sort_by_key(|contact| contact.confirmed_at_ms);
@@ -313,14 +285,9 @@ pub(crate) fn check_mailbox(
     now_ms: u64,
 ) -> Result<(), UserRejection> {
     let is_kept = |each: &&Contact| each.kept_until_ms == 0 || now_ms < each.kept_until_ms;
-    let mailbox = all_contacts(settings)
-        .filter(is_kept)
-        .find(|each| each.id == id);
+    let mailbox = all_contacts(settings).filter(is_kept).find(|each| each.id == id);
     let mailbox = mailbox.filter(|each| is_mailbox(each));
-    match pending_until_ms(
-        mailbox.ok_or(UserRejection::Unknown("contact"))?.pending,
-        now_ms,
-    ) {
+    match pending_until_ms(mailbox.ok_or(UserRejection::Unknown("contact"))?.pending, now_ms) {
         Some(until_ms) => Err(UserRejection::NewRecoveryMethod { until_ms }),
         None => Ok(()),
     }
@@ -357,11 +324,7 @@ fn is_confirmed(contact: &Contact) -> bool {
 }
 
 pub(super) fn find(settings: &mut NoticeSettings, id: u64) -> Result<&mut Contact, UserRejection> {
-    settings
-        .contacts
-        .iter_mut()
-        .find(|each| each.id == id)
-        .ok_or(UserRejection::Unknown("contact"))
+    settings.contacts.iter_mut().find(|each| each.id == id).ok_or(UserRejection::Unknown("contact"))
 }
 
 fn find_confirmed(settings: &mut NoticeSettings, id: u64) -> Result<&mut Contact, Stop> {

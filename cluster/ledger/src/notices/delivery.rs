@@ -28,16 +28,8 @@ const DETAIL_BYTES_MAX: usize = 300;
 pub(crate) fn claim(books: &mut Draft<'_>, command: &ClaimNotices) -> Result<Outcome, Stop> {
     check_term(books, command.term)?;
     check_id("claim_id", command.claim_id)?;
-    check_count(
-        "notifications per claim",
-        command.notice_ids.len(),
-        BATCH_MAX,
-    )?;
-    require(
-        command.lease_ms <= HOUR_MS,
-        "lease_ms",
-        "must be at most an hour",
-    )?;
+    check_count("notifications per claim", command.notice_ids.len(), BATCH_MAX)?;
+    require(command.lease_ms <= HOUR_MS, "lease_ms", "must be at most an hour")?;
     let now_ms = books.time_ms;
     let is_due = |notice: &Notice| {
         is_waiting(notice) && notice.due_at_ms <= now_ms && notice.claim_id != command.claim_id
@@ -89,9 +81,7 @@ fn hindrance(
         let settings = books.view().notice_settings(notice.user_id)?;
         let is_ours = |contact: &&Contact| contact.id == notice.contact_id;
         let is_wanted = match notice.kind() == NoticeKind::Security && has_security(books)? {
-            true => all_contacts(&settings)
-                .find(is_ours)
-                .is_some_and(is_reachable),
+            true => all_contacts(&settings).find(is_ours).is_some_and(is_reachable),
             false => settings.contacts.iter().find(is_ours).is_some_and(is_on),
         };
         if !is_wanted {
@@ -102,11 +92,7 @@ fn hindrance(
 }
 
 pub(crate) fn note(books: &mut Draft<'_>, command: &NoteNotices) -> Result<Outcome, Stop> {
-    check_count(
-        "delivery results per command",
-        command.results.len(),
-        BATCH_MAX,
-    )?;
+    check_count("delivery results per command", command.results.len(), BATCH_MAX)?;
     for result in &command.results {
         let state = match result.delivery() {
             Delivery::Unspecified => {

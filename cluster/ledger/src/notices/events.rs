@@ -21,24 +21,15 @@ const EVENTS_MAX: u64 = 100_000;
 const TOLD_PER_STEP: usize = 64;
 
 pub(crate) fn about(kind: NoticeKind, miner: &str, amount_atomic: u64) -> Fact {
-    Fact {
-        kind: kind.into(),
-        miner: miner.to_owned(),
-        amount_atomic,
-        ..Fact::default()
-    }
+    Fact { kind: kind.into(), miner: miner.to_owned(), amount_atomic, ..Fact::default() }
 }
 
 pub(crate) fn payout_sent(books: &mut Draft<'_>, payout: &row::Payout) -> Result<(), Stop> {
-    announce_payout(books, payout, NoticeKind::PayoutSent, |payee| {
-        payee.transfer_atomic
-    })
+    announce_payout(books, payout, NoticeKind::PayoutSent, |payee| payee.transfer_atomic)
 }
 
 pub(crate) fn payout_failed(books: &mut Draft<'_>, payout: &row::Payout) -> Result<(), Stop> {
-    announce_payout(books, payout, NoticeKind::PayoutFailed, |payee| {
-        payee.debit_atomic
-    })
+    announce_payout(books, payout, NoticeKind::PayoutFailed, |payee| payee.debit_atomic)
 }
 
 fn announce_payout(
@@ -96,9 +87,7 @@ pub(crate) fn tell_followers(books: &mut Draft<'_>) -> Result<(), Stop> {
     let mut told = 0;
     for (key, fact) in books.view().page(key::events(), TOLD_PER_STEP, read)? {
         books.delete(key);
-        change_totals(books, |outbox| {
-            outbox.events = outbox.events.saturating_sub(1)
-        })?;
+        change_totals(books, |outbox| outbox.events = outbox.events.saturating_sub(1))?;
         let coin = CoinId::new(fact.coin);
         told += books.in_coin(coin, |draft| tell_of(draft, &fact))?;
         if told >= TOLD_PER_STEP {

@@ -43,10 +43,7 @@ pub(crate) fn report_deletion(
     user: &User,
     settings: &NoticeSettings,
 ) -> Result<(), Stop> {
-    let fact = Fact {
-        time_ms: books.time_ms,
-        ..policy::fact(SecurityEvent::Deleted)
-    };
+    let fact = Fact { time_ms: books.time_ms, ..policy::fact(SecurityEvent::Deleted) };
     for contact in all_contacts(settings).filter(|each| is_reachable(each)) {
         let Some(id) = make_room(books, NOTICES_MAX)? else {
             return count_dropped(books);
@@ -73,16 +70,13 @@ pub(crate) fn tell(books: &mut Draft<'_>, user: &User, mut fact: Fact) -> Result
     }
     change_settings(books, user.id, |books, settings| {
         if kind == NoticeKind::Security && has_security(books)? {
-            let contacts = settings
-                .contacts
-                .iter_mut()
-                .chain(&mut settings.former_contacts);
-            return contacts
-                .filter(|each| is_reachable(each))
-                .try_for_each(|contact| match is_guaranteed {
+            let contacts = settings.contacts.iter_mut().chain(&mut settings.former_contacts);
+            return contacts.filter(|each| is_reachable(each)).try_for_each(|contact| {
+                match is_guaranteed {
                     true => post_alone(books, user.id, contact, &fact),
                     false => post(books, user.id, contact, kind, &fact),
-                });
+                }
+            });
         }
         let worker = fact.worker.as_deref();
         let is_wanted = switch(settings, kind, &fact.miner, Some(fact.group_id), worker).is_on;
@@ -134,10 +128,7 @@ fn post_alone(
     let Some(id) = make_room(ledger, NOTICES_MAX + RESERVED_MAX)? else {
         return count_dropped(ledger);
     };
-    let notice = Notice {
-        coin: fact.coin,
-        ..blank(ledger, id, user_id, contact, fact.kind())
-    };
+    let notice = Notice { coin: fact.coin, ..blank(ledger, id, user_id, contact, fact.kind()) };
     merge(ledger, notice, fact)
 }
 
@@ -157,10 +148,7 @@ fn post(
     // Amounts of different coins must not be added.
     let slot = i32::from(kind) | (fact.coin.cast_signed() << 16);
     let newest = contact.newest_notices.get(&slot);
-    let due_at_ms = match (
-        newest.map_or(Ok(None), |id| books.view().notice(*id))?,
-        kind,
-    ) {
+    let due_at_ms = match (newest.map_or(Ok(None), |id| books.view().notice(*id))?, kind) {
         (Some(open), _) if is_waiting(&open) && open.tries == 0 => return merge(books, open, fact),
         (Some(last), NoticeKind::PayoutSent) => {
             now_ms.max(last.changed_at_ms.saturating_add(HOUR_MS))
@@ -176,11 +164,7 @@ fn post(
         return count_dropped(books);
     };
     contact.newest_notices.insert(slot, id);
-    let notice = Notice {
-        due_at_ms,
-        coin: fact.coin,
-        ..blank(books, id, user_id, contact, kind)
-    };
+    let notice = Notice { due_at_ms, coin: fact.coin, ..blank(books, id, user_id, contact, kind) };
     merge(books, notice, fact)
 }
 
@@ -226,9 +210,7 @@ fn quota_of(kind: NoticeKind, channel: Channel) -> Quota {
 fn make_room(books: &mut Draft<'_>, places: u64) -> Result<Option<u64>, Stop> {
     let outbox = books.view().outbox()?;
     if outbox.notices >= NOTICES_MAX {
-        let ended = books
-            .view()
-            .page(key::notices_ended(), 1, |_, notice| Ok(notice.number))?;
+        let ended = books.view().page(key::notices_ended(), 1, |_, notice| Ok(notice.number))?;
         match ended.first() {
             Some(oldest) => replace(books, *oldest, None)?,
             None if outbox.notices >= places => return Ok(None),
@@ -251,11 +233,7 @@ pub(crate) fn replace(books: &mut Draft<'_>, id: u64, after: Option<&Notice>) ->
     let waiting = |notice: Option<&Notice>| u64::from(notice.is_some_and(is_waiting));
     change_totals(books, |outbox| {
         outbox.last_id = outbox.last_id.max(id);
-        outbox.notices = recounted(
-            outbox.notices,
-            before.is_some().into(),
-            after.is_some().into(),
-        );
+        outbox.notices = recounted(outbox.notices, before.is_some().into(), after.is_some().into());
         outbox.waiting = recounted(outbox.waiting, waiting(before), waiting(after));
     })
 }
@@ -283,9 +261,7 @@ pub(super) fn change_totals(
 }
 
 pub(super) fn count_dropped(books: &mut Draft<'_>) -> Result<(), Stop> {
-    change_totals(books, |outbox| {
-        outbox.dropped = outbox.dropped.saturating_add(1)
-    })
+    change_totals(books, |outbox| outbox.dropped = outbox.dropped.saturating_add(1))
 }
 
 /// Ends a notice without sending it.

@@ -55,11 +55,7 @@ fn concerns(user: &User, fact: &Fact) -> bool {
 }
 
 fn tidied(fact: &Fact, coin: u32) -> Result<Fact, Rejection> {
-    require(
-        KINDS.contains(&fact.kind()),
-        "kind",
-        "is not a type that can be reported",
-    )?;
+    require(KINDS.contains(&fact.kind()), "kind", "is not a type that can be reported")?;
     let fits = fact.miner.len() <= ADDRESS_BYTES_MAX && fact.worker().len() <= WORKER_BYTES_MAX;
     require(
         fits,
@@ -97,18 +93,9 @@ fn begin(books: &mut Draft<'_>, finding: &Finding, fact: Option<Fact>) -> Result
         0 => KEEP_MAX_MS,
         keep_ms => keep_ms.min(KEEP_MAX_MS),
     });
-    let report = Report {
-        key: finding.key.clone(),
-        fact,
-        raised_at_ms: now_ms,
-        until_ms,
-        coin,
-    };
+    let report = Report { key: finding.key.clone(), fact, raised_at_ms: now_ms, until_ms, coin };
     books.put(key, &report);
-    books.put(
-        key::report_end(until_ms, user_id, &subject),
-        &Reference { number: user_id },
-    );
+    books.put(key::report_end(until_ms, user_id, &subject), &Reference { number: user_id });
     recount(books, user_id, 0, 1)?;
     Ok(true)
 }
@@ -130,9 +117,7 @@ fn remove(books: &mut Draft<'_>, user_id: u64, report: &Report) -> Result<(), St
 }
 
 fn recount(books: &mut Draft<'_>, user_id: u64, gone: u64, come: u64) -> Result<(), Stop> {
-    change_totals(books, |outbox| {
-        outbox.reports = recounted(outbox.reports, gone, come)
-    })?;
+    change_totals(books, |outbox| outbox.reports = recounted(outbox.reports, gone, come))?;
     change_settings(books, user_id, |_, settings| {
         settings.reports = recounted(settings.reports, gone, come);
         Ok(())
@@ -140,11 +125,9 @@ fn recount(books: &mut Draft<'_>, user_id: u64, gone: u64, come: u64) -> Result<
 }
 
 pub(crate) fn forget_old(books: &mut Draft<'_>, limit: usize) -> Result<(), Stop> {
-    let over = books
-        .view()
-        .page(key::report_ends_until(books.time_ms), limit, |key, user| {
-            Ok((user.number, key::subject_of_report_end(key).to_vec()))
-        })?;
+    let over = books.view().page(key::report_ends_until(books.time_ms), limit, |key, user| {
+        Ok((user.number, key::subject_of_report_end(key).to_vec()))
+    })?;
     for (user_id, subject) in over {
         end(books, user_id, &subject)?;
     }

@@ -49,13 +49,9 @@ pub fn switch(
         }
     }
     let narrowest_first = || rules.iter().rev().flatten();
-    let percent = narrowest_first()
-        .map(|rule| rule.percent)
-        .find(|percent| *percent > 0);
+    let percent = narrowest_first().map(|rule| rule.percent).find(|percent| *percent > 0);
     Switch {
-        is_on: narrowest_first()
-            .next()
-            .map_or(is_on_by_default(kind), |rule| rule.is_on),
+        is_on: narrowest_first().next().map_or(is_on_by_default(kind), |rule| rule.is_on),
         percent: match kind {
             NoticeKind::LowWork => percent.unwrap_or(50),
             NoticeKind::Refusals => percent.unwrap_or(5),
@@ -84,11 +80,7 @@ pub(crate) fn set(
     user: &User,
     command: &SetNoticeRules,
 ) -> Result<(), Stop> {
-    check_count(
-        "switches",
-        command.set.len().max(command.remove.len()),
-        RULES_MAX,
-    )?;
+    check_count("switches", command.set.len().max(command.remove.len()), RULES_MAX)?;
     let groups = books.view().groups(user.id)?;
     let is_same = |a: &NoticeRule, b: &NoticeRule| a.kind == b.kind && scope(a) == scope(b);
     change_settings(books, user.id, |books, settings| {
@@ -155,11 +147,7 @@ fn check_rule(
     groups: &[Group],
     rule: &NoticeRule,
 ) -> Result<(), Stop> {
-    require(
-        KINDS.contains(&rule.kind()),
-        "kind",
-        "is not a configurable notification type",
-    )?;
+    require(KINDS.contains(&rule.kind()), "kind", "is not a configurable notification type")?;
     require(rule.percent <= 100, "percent", "must be at most 100")?;
     match scope(rule) {
         ("", None, 0) => Ok(()),

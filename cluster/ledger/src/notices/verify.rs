@@ -50,10 +50,7 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     for (id, (counted, reports)) in users {
         scan.check_equal("L10", || format!("reports of user {id}"), counted, reports);
         if load(scan.state, &key::user(id))?.is_none() {
-            scan.report(
-                "L10",
-                format!("user {id} was deleted but still has notifications"),
-            );
+            scan.report("L10", format!("user {id} was deleted but still has notifications"));
         }
     }
     scan.check_equal("L10", || "notification totals".into(), kept, found);

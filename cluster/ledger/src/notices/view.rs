@@ -16,9 +16,7 @@ use crate::state::Direction;
 impl LedgerView<'_> {
     /// Contacts, switches and quiet hours of a user.
     pub fn notice_settings(&self, user_id: u64) -> Result<NoticeSettings> {
-        let mut settings = self
-            .load(key::notice_settings(user_id))?
-            .unwrap_or_default();
+        let mut settings = self.load(key::notice_settings(user_id))?.unwrap_or_default();
         drop_expired(&mut settings, self.time_ms()?);
         Ok(settings)
     }
@@ -37,9 +35,7 @@ impl LedgerView<'_> {
             }
             if settings.contacts.iter().any(is_on) {
                 let id = key::number_after_kind(key).ok_or_else(|| damaged("user key"))?;
-                let user = self
-                    .user(id)?
-                    .filter(|user| user.state() == UserState::Active);
+                let user = self.user(id)?.filter(|user| user.state() == UserState::Active);
                 found.extend(user.map(|user| (user, settings)));
             }
             Ok(ControlFlow::Continue(()))
@@ -59,9 +55,7 @@ impl LedgerView<'_> {
 
     /// Notices that wait and are due, the longest due first.
     pub fn due_notices(&self, now_ms: u64, limit: usize) -> Result<Vec<Notice>> {
-        self.page(key::notices_due_until(now_ms), limit, |_, id| {
-            self.notice_at(id)
-        })
+        self.page(key::notices_due_until(now_ms), limit, |_, id| self.notice_at(id))
     }
 
     /// Notices of a user, newest first, below the id `before`.
@@ -89,23 +83,17 @@ impl LedgerView<'_> {
     /// Ids of notices that need not be kept any more.
     pub(crate) fn old_notices(&self, now_ms: u64, limit: usize) -> Result<Vec<u64>> {
         let mut ids = Vec::new();
-        each(
-            self.state,
-            key::notices(),
-            Direction::Ascending,
-            |_, notice| {
-                if ids.len() >= limit || now_ms.saturating_sub(notice.raised_at_ms) < KEPT_MS {
-                    return Ok(ControlFlow::Break(()));
-                }
-                ids.push(notice.id);
-                Ok(ControlFlow::Continue(()))
-            },
-        )?;
+        each(self.state, key::notices(), Direction::Ascending, |_, notice| {
+            if ids.len() >= limit || now_ms.saturating_sub(notice.raised_at_ms) < KEPT_MS {
+                return Ok(ControlFlow::Break(()));
+            }
+            ids.push(notice.id);
+            Ok(ControlFlow::Continue(()))
+        })?;
         Ok(ids)
     }
 
     fn notice_at(&self, id: Reference) -> Result<Notice> {
-        self.notice(id.number)?
-            .ok_or_else(|| damaged("indexed notification"))
+        self.notice(id.number)?.ok_or_else(|| damaged("indexed notification"))
     }
 }

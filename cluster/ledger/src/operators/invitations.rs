@@ -40,12 +40,8 @@ pub(crate) fn change(ledger: &mut Draft<'_>, command: &ChangeInvitation) -> Resu
         }
     };
     save(ledger, open);
-    let managed = row::UserManaged {
-        user_id: 0,
-        name: command.name.clone(),
-        action: action.into(),
-        role,
-    };
+    let managed =
+        row::UserManaged { user_id: 0, name: command.name.clone(), action: action.into(), role };
     let change = row::audit::Change::UserManaged(managed);
     audit(ledger, &command.reason, change)?;
     Ok(Outcome::Done)

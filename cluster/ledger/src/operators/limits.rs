@@ -40,10 +40,11 @@ impl LedgerView<'_> {
         }
         Ok(match body {
             Body::SetPrice(_) if !self.is_price_set_in_panel()? => Some(invalid("price", problem)),
-            Body::ChangeSettings(ChangeSettings {
-                settings: Some(wanted),
-                ..
-            }) if version >= ACCESS_VERSION => settings_restriction(self, present, wanted)?,
+            Body::ChangeSettings(ChangeSettings { settings: Some(wanted), .. })
+                if version >= ACCESS_VERSION =>
+            {
+                settings_restriction(self, present, wanted)?
+            }
             _ => None,
         })
     }

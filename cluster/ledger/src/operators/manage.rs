@@ -47,21 +47,12 @@ pub fn action_name(action: UserAction) -> &'static str {
 
 pub(crate) fn create(books: &mut Draft<'_>, command: &CreateUser) -> Result<Outcome, Stop> {
     check_reason(&command.reason)?;
-    if let Some(mut user) = life::new(
-        books,
-        command.user_id,
-        &command.name,
-        &command.sealed_password,
-    )? {
+    if let Some(mut user) =
+        life::new(books, command.user_id, &command.name, &command.sealed_password)?
+    {
         set_role(books, &mut user, command.role, false)?;
         store::save(books, &user)?;
-        keep(
-            books,
-            &user,
-            Role::None,
-            UserAction::Created,
-            &command.reason,
-        )?;
+        keep(books, &user, Role::None, UserAction::Created, &command.reason)?;
     }
     Ok(Outcome::Done)
 }
@@ -143,14 +134,9 @@ pub(super) fn set_role(
     let role =
         Role::try_from(role).map_err(|_| invalid("role", "is not supported by this version"))?;
     if role == Role::None {
-        user.credentials
-            .retain(|each| each.kind() != CredentialKind::PanelSession);
+        user.credentials.retain(|each| each.kind() != CredentialKind::PanelSession);
     } else if user.role() == Role::None {
-        check_total(
-            "operators",
-            count(books.state(), key::operators())? + 1,
-            OPERATORS_MAX,
-        )?;
+        check_total("operators", count(books.state(), key::operators())? + 1, OPERATORS_MAX)?;
     }
     // Who can open the admin socket controls the node anyway.
     if !is_from_panel {
@@ -192,12 +178,8 @@ pub(crate) fn keep(
         Role::None => String::new(),
         _ => user.name.clone(),
     };
-    let managed = row::UserManaged {
-        user_id: user.id,
-        name,
-        action: action.into(),
-        role: user.role,
-    };
+    let managed =
+        row::UserManaged { user_id: user.id, name, action: action.into(), role: user.role };
     let change = row::audit::Change::UserManaged(managed);
     books.in_coin(CoinId::DEFAULT, |draft| Ok(audit(draft, reason, change)?))
 }

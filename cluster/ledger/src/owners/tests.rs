@@ -15,11 +15,7 @@ struct World {
 impl World {
     /// A pool for which "a" has worked.
     fn new() -> Self {
-        let mut world = Self {
-            base: MemoryState::default(),
-            index: 0,
-            now_ms: 1_000,
-        };
+        let mut world = Self { base: MemoryState::default(), index: 0, now_ms: 1_000 };
         world.run(change_settings(sample_settings()));
         world.run(credit_shares(1, vec![sample_share("a", 1, 100)]));
         world
@@ -27,10 +23,7 @@ impl World {
 
     fn run(&mut self, body: Body) -> Outcome {
         self.index += 1;
-        let entry = EntryContext {
-            index: self.index,
-            term: 1,
-        };
+        let entry = EntryContext { index: self.index, term: 1 };
         let mut state = Overlay::new(&self.base);
         let outcome = apply(&mut state, entry, &compose("test", self.now_ms, body)).unwrap();
         let changes = state.into_changes();
@@ -57,11 +50,7 @@ impl World {
 
     /// What every cluster comes to once all its programs are new.
     fn finalize(&mut self, version: u32) {
-        let finalize = FinalizeVersion {
-            version,
-            reason: "test".into(),
-            term: 1,
-        };
+        let finalize = FinalizeVersion { version, reason: "test".into(), term: 1 };
         let outcome = self.run(Body::FinalizeVersion(finalize));
         assert_eq!(outcome, Outcome::Done);
     }
@@ -80,10 +69,7 @@ impl World {
 }
 
 fn hide() -> ChangeByOwner {
-    ChangeByOwner {
-        is_hidden: Some(true),
-        ..ChangeByOwner::default()
-    }
+    ChangeByOwner { is_hidden: Some(true), ..ChangeByOwner::default() }
 }
 
 #[test]
@@ -127,11 +113,7 @@ fn a_challenge_opens_one_session_also_when_that_was_closed() {
     assert_eq!(world.open(2, 1), used);
     world.close(1);
     assert_eq!(world.open(2, 1), used);
-    assert_eq!(
-        world.open(1, 1),
-        used,
-        "a closed session does not open again"
-    );
+    assert_eq!(world.open(1, 1), used, "a closed session does not open again");
 }
 
 #[test]
@@ -183,10 +165,8 @@ fn what_is_absent_stays_and_what_is_wrong_changes_nothing() {
         ..ChangeByOwner::default()
     };
     assert_eq!(world.change(1, both), Outcome::Done);
-    let scheme = ChangeByOwner {
-        scheme: Some(Scheme::Unspecified.into()),
-        ..ChangeByOwner::default()
-    };
+    let scheme =
+        ChangeByOwner { scheme: Some(Scheme::Unspecified.into()), ..ChangeByOwner::default() };
     assert_eq!(world.change(1, scheme), Outcome::Done);
     let terms = |world: &World| {
         world.view(|view| {
@@ -197,17 +177,11 @@ fn what_is_absent_stays_and_what_is_wrong_changes_nothing() {
     assert_eq!(terms(&world), (least + 5, Scheme::Unspecified));
     let half_wrong = ChangeByOwner {
         payout_threshold_atomic: Some(0),
-        label: Some(WorkerLabel {
-            worker: "nobody".into(),
-            label: "x".into(),
-        }),
+        label: Some(WorkerLabel { worker: "nobody".into(), label: "x".into() }),
         ..hide()
     };
     let outcome = world.change(1, half_wrong);
-    assert!(matches!(
-        outcome,
-        Outcome::Rejected(Rejection::UnknownWorker { .. })
-    ));
+    assert!(matches!(outcome, Outcome::Rejected(Rejection::UnknownWorker { .. })));
     assert_eq!(terms(&world), (least + 5, Scheme::Unspecified));
     assert!(!world.view(|view| view.is_hidden("a").unwrap()));
 }
@@ -217,24 +191,12 @@ fn labels_are_set_shown_and_taken_away() {
     let mut world = World::new();
     world.open(1, 1);
     let label = |world: &mut World, label: &str| {
-        let label = WorkerLabel {
-            worker: "w".into(),
-            label: label.into(),
-        };
-        world.change(
-            1,
-            ChangeByOwner {
-                label: Some(label),
-                ..ChangeByOwner::default()
-            },
-        )
+        let label = WorkerLabel { worker: "w".into(), label: label.into() };
+        world.change(1, ChangeByOwner { label: Some(label), ..ChangeByOwner::default() })
     };
     assert_eq!(label(&mut world, "Cellar, left"), Outcome::Done);
     let labels = |world: &World| world.view(|view| view.worker_labels("a", 10).unwrap());
-    assert_eq!(
-        labels(&world),
-        [("w".to_owned(), "Cellar, left".to_owned())]
-    );
+    assert_eq!(labels(&world), [("w".to_owned(), "Cellar, left".to_owned())]);
     for wrong in ["two\nlines", &"x".repeat(65)] {
         assert!(matches!(label(&mut world, wrong), Outcome::Rejected(_)));
     }
@@ -263,10 +225,7 @@ fn tokens_are_made_and_revoked_for_the_owners_own_address_only() {
         (gate.is_required, gate.tokens.len())
     };
     assert_eq!(gate(&world), (true, 1));
-    let revoke = ChangeByOwner {
-        revoked_token_id: vec![7; 8],
-        ..ChangeByOwner::default()
-    };
+    let revoke = ChangeByOwner { revoked_token_id: vec![7; 8], ..ChangeByOwner::default() };
     assert_eq!(world.change(1, revoke), Outcome::Done);
     assert_eq!(gate(&world), (true, 0));
 }
@@ -275,10 +234,7 @@ fn tokens_are_made_and_revoked_for_the_owners_own_address_only() {
 fn whoever_has_got_hold_of_a_session_cannot_keep_its_owner_from_undoing_and_ending_it() {
     let mut world = World::new();
     world.finalize(3);
-    let show = || ChangeByOwner {
-        is_hidden: Some(false),
-        ..ChangeByOwner::default()
-    };
+    let show = || ChangeByOwner { is_hidden: Some(false), ..ChangeByOwner::default() };
     // All that can be open at a time are stolen, and used up.
     for stolen in 1..=8 {
         assert_eq!(world.open(stolen, stolen), Outcome::Done);
@@ -313,11 +269,7 @@ fn whoever_signs_out_properly_can_sign_in_again() {
     }
     let sessions_max = SESSIONS_KEPT_MAX;
     let full = Outcome::Rejected(Rejection::TooManyOwnerSessions { sessions_max });
-    assert_eq!(
-        world.open(65, 65),
-        full,
-        "used texts are remembered, so many"
-    );
+    assert_eq!(world.open(65, 65), full, "used texts are remembered, so many");
     world.now_ms += 1_000;
     assert_eq!(world.open(65, 65), Outcome::Done);
 }
@@ -336,10 +288,7 @@ fn since_version_3_what_somebody_calls_something_is_what_one_sees_of_it() {
         ..ChangeByOwner::default()
     };
     let label = |label: &str| ChangeByOwner {
-        label: Some(WorkerLabel {
-            worker: "w".into(),
-            label: label.into(),
-        }),
+        label: Some(WorkerLabel { worker: "w".into(), label: label.into() }),
         ..ChangeByOwner::default()
     };
     world.open(1, 1);
@@ -350,16 +299,9 @@ fn since_version_3_what_somebody_calls_something_is_what_one_sees_of_it() {
     }
     world.finalize(3);
     for (text, number) in spoiled.into_iter().zip(20..) {
-        for change in [
-            token(text, "", number),
-            token("", text, number),
-            label(text),
-        ] {
+        for change in [token(text, "", number), token("", text, number), label(text)] {
             let outcome = world.change(1, change);
-            assert!(
-                matches!(outcome, Outcome::Rejected(_)),
-                "{text:?}: {outcome:?}"
-            );
+            assert!(matches!(outcome, Outcome::Rejected(_)), "{text:?}: {outcome:?}");
         }
     }
     assert_eq!(world.change(1, token("garage", "rig", 30)), Outcome::Done);

@@ -26,10 +26,7 @@ pub(crate) fn abandon(books: &mut Draft<'_>, command: &AbandonPayout) -> Result<
     let id = command.payout_id;
     check_reason(&command.reason)?;
     let payout = match find(books, id)? {
-        row::Payout {
-            end: Some(End::Abandoned(_)),
-            ..
-        } => return Ok(Outcome::Done),
+        row::Payout { end: Some(End::Abandoned(_)), .. } => return Ok(Outcome::Done),
         _ => open(books, id)?,
     };
     if payout.variants == 0 {

@@ -210,11 +210,7 @@ pub(crate) fn reject(books: &mut Draft<'_>, command: &RejectPayout) -> Result<Ou
     });
     events::payout_failed(books, &payout)?;
     give_back(books, payout, end, &command.reason)?;
-    pause_for(
-        books,
-        format!("payout {id} was rejected: {}", command.reason),
-        false,
-    )?;
+    pause_for(books, format!("payout {id} was rejected: {}", command.reason), false)?;
     let change = row::audit::Change::PayoutRejected(id);
     audit(books, &command.reason, change)?;
     Ok(Outcome::Done)

@@ -72,11 +72,7 @@ fn book(books: &mut Draft<'_>, payout: &row::Payout, fee_atomic: u64) -> Result<
     let is_only_one = open_ids(&books.get_or_default(&key::payout_head())?).len() == 1;
     let subject = Subject::Payout(payout.id);
     books.begin_entry(EntryKind::PayoutConfirmed, subject, "");
-    for (payee, borne) in payout
-        .payees
-        .iter()
-        .zip(fees_of_payees(payout, fee_atomic)?)
-    {
+    for (payee, borne) in payout.payees.iter().zip(fees_of_payees(payout, fee_atomic)?) {
         let back = payee.debit_atomic - payee.transfer_atomic - borne;
         let mut open = books.open_miner(&payee.address)?;
         for (to, amount) in [
@@ -114,10 +110,8 @@ pub(super) fn fees_of_payees(payout: &row::Payout, fee_atomic: u64) -> Result<Ve
 /// left. There are fewer of them than payees that bear a part, and none gets more than it bore.
 fn give_back(payees: &[Payee], budget: u64, unused: u64) -> Vec<u64> {
     let parts = payees.iter().map(|p| p.debit_atomic - p.transfer_atomic);
-    let mut back: Vec<u64> = parts
-        .clone()
-        .map(|part| share_of(unused, part.into(), budget.into()))
-        .collect();
+    let mut back: Vec<u64> =
+        parts.clone().map(|part| share_of(unused, part.into(), budget.into())).collect();
     let mut left = unused - back.iter().sum::<u64>();
     for (back, part) in back.iter_mut().zip(parts) {
         if left > 0 && *back < part {

@@ -67,11 +67,7 @@ mod tests {
     fn a_day_ends_at_midnight_of_utc() {
         assert_eq!(day_of(86_399_999), 0);
         assert_eq!(day_of(86_400_000), 1);
-        let head = row::PayoutHead {
-            day: 7,
-            day_debit_atomic: 5,
-            ..row::PayoutHead::default()
-        };
+        let head = row::PayoutHead { day: 7, day_debit_atomic: 5, ..row::PayoutHead::default() };
         assert_eq!((taken_on(&head, 7), taken_on(&head, 8)), (5, 0));
     }
 }

@@ -12,12 +12,8 @@ use crate::command::Account;
 use crate::draft::Draft;
 use crate::stop::Stop;
 
-pub(crate) const SOURCES: [Account; 4] = [
-    Account::FeesPplns,
-    Account::FeesSolo,
-    Account::FeesPps,
-    Account::FeesFpps,
-];
+pub(crate) const SOURCES: [Account; 4] =
+    [Account::FeesPplns, Account::FeesSolo, Account::FeesPps, Account::FeesFpps];
 
 /// The pool's fees of all schemes.
 pub(super) fn available_atomic(books: &mut Draft<'_>) -> Result<u64, Stop> {

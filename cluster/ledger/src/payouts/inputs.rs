@@ -86,9 +86,7 @@ fn check_form(draft: &Draft<'_>, inputs: &[Vec<u8>]) -> Result<(), Rejection> {
         let problem = format!("must be at most {INPUTS_MAX} different outputs");
         return Err(invalid("inputs", problem));
     }
-    inputs
-        .iter()
-        .try_for_each(|input| check_hash("inputs", input))
+    inputs.iter().try_for_each(|input| check_hash("inputs", input))
 }
 
 fn check_disjoint(command: &ReservePayout, other: &row::Payout) -> Result<(), Rejection> {
@@ -122,11 +120,7 @@ pub(super) fn check_spend(draft: &Draft<'_>, spend: &ExecutedSpend) -> Result<()
 /// Prepares for recording a transaction that is not in the ledger: ends the open payout whose anchor it
 /// spent, so that its payees are charged from the amounts that were in flight.
 pub(super) fn make_room(draft: &mut Draft<'_>, spend: &ExecutedSpend) -> Result<(), Stop> {
-    let is_spent = |it: &row::Payout| {
-        it.inputs
-            .first()
-            .is_some_and(|it| spend.inputs.contains(it))
-    };
+    let is_spent = |it: &row::Payout| it.inputs.first().is_some_and(|it| spend.inputs.contains(it));
     let (mut spent, others): (Vec<_>, Vec<_>) = all_open(draft)?.into_iter().partition(is_spent);
     // The journal has one entry per command and kind.
     if let [first, second, ..] = &spent[..] {

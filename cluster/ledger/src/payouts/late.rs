@@ -24,22 +24,13 @@ pub(super) fn charge(
 ) -> Result<(), Stop> {
     withdraw_successor(books, payout)?;
     let reason = "executed after it was abandoned";
-    books.begin_entry(
-        EntryKind::PayoutConfirmed,
-        Subject::Payout(payout.id),
-        reason,
-    );
-    for (payee, fee_atomic) in payout
-        .payees
-        .iter()
-        .zip(fees_of_payees(payout, fee_atomic)?)
-    {
+    books.begin_entry(EntryKind::PayoutConfirmed, Subject::Payout(payout.id), reason);
+    for (payee, fee_atomic) in payout.payees.iter().zip(fees_of_payees(payout, fee_atomic)?) {
         let mut open = books.open_miner(&payee.address)?;
         books.lend_up_to(&mut open, payee.transfer_atomic + fee_atomic)?;
-        for (to, amount_atomic) in [
-            (Account::Paid, payee.transfer_atomic),
-            (Account::NetworkFees, fee_atomic),
-        ] {
+        for (to, amount_atomic) in
+            [(Account::Paid, payee.transfer_atomic), (Account::NetworkFees, fee_atomic)]
+        {
             books.transfer_of(&mut open, Account::Mature, to, amount_atomic)?;
         }
         books.close_miner(open)?;
@@ -49,11 +40,7 @@ pub(super) fn charge(
     let covered = of_pool.min(fee_budget::available_atomic(books)?);
     payout.pool_fee_budget_from = fee_budget::set_aside(books, covered)?;
     fee_budget::close(books, payout, covered)?;
-    books.transfer(
-        Account::Reconciled,
-        Account::NetworkFeesPool,
-        of_pool - covered,
-    )?;
+    books.transfer(Account::Reconciled, Account::NetworkFeesPool, of_pool - covered)?;
     books.delete(key::abandoned(payout.id));
     Ok(())
 }

@@ -182,14 +182,12 @@ impl LedgerView<'_> {
     /// A payment counts for a day from its end, because an operator can delay it after its reservation.
     fn counts_until_ms(&self, payment: &UnapprovedPayment) -> ViewResult<u64> {
         let ended_at_ms = match payment.sale_id {
-            0 => self
-                .load(key::payout(payment.payout_id))?
-                .and_then(|payout| match payout.end {
-                    None => Some(u64::MAX),
-                    Some(End::Released(_)) => None,
-                    Some(End::Confirmed(end)) => Some(end.confirmed_at_ms),
-                    Some(End::Abandoned(end)) => Some(end.abandoned_at_ms),
-                }),
+            0 => self.load(key::payout(payment.payout_id))?.and_then(|payout| match payout.end {
+                None => Some(u64::MAX),
+                Some(End::Released(_)) => None,
+                Some(End::Confirmed(end)) => Some(end.confirmed_at_ms),
+                Some(End::Abandoned(end)) => Some(end.abandoned_at_ms),
+            }),
             id => self.sale(id)?.and_then(|sale| match sales::is_open(&sale) {
                 true => Some(u64::MAX),
                 false => (sale.attempts > 0 || sale.is_restored).then_some(sale.changed_at_ms),

@@ -79,26 +79,17 @@ pub(super) fn withdraw(
 /// Refuses what a deposed leader proposed.
 pub(crate) fn check_term(books: &Draft<'_>, proposed: u64) -> Result<(), Rejection> {
     let written = books.entry.term;
-    if proposed == written {
-        Ok(())
-    } else {
-        Err(Rejection::Fenced { proposed, written })
-    }
+    if proposed == written { Ok(()) } else { Err(Rejection::Fenced { proposed, written }) }
 }
 
 pub(super) fn find(books: &Draft<'_>, id: u64) -> Result<row::Payout, Stop> {
-    books
-        .get(&key::payout(id))?
-        .ok_or_else(|| Rejection::PayoutNotOpen(id).into())
+    books.get(&key::payout(id))?.ok_or_else(|| Rejection::PayoutNotOpen(id).into())
 }
 
 /// The IDs of the open payouts, oldest first.
 pub(super) fn open_ids(head: &row::PayoutHead) -> Vec<u64> {
     let oldest = (head.open_id > 0).then_some(head.open_id);
-    oldest
-        .into_iter()
-        .chain(head.later_open_ids.clone())
-        .collect()
+    oldest.into_iter().chain(head.later_open_ids.clone()).collect()
 }
 
 pub(super) fn set_open_ids(head: &mut row::PayoutHead, ids: Vec<u64>) {
@@ -110,10 +101,7 @@ pub(super) fn set_open_ids(head: &mut row::PayoutHead, ids: Vec<u64>) {
 /// The open payouts, oldest first.
 pub(super) fn all_open(books: &Draft<'_>) -> Result<Vec<row::Payout>, Stop> {
     let head = books.get_or_default(&key::payout_head())?;
-    open_ids(&head)
-        .into_iter()
-        .map(|id| find(books, id))
-        .collect()
+    open_ids(&head).into_iter().map(|id| find(books, id)).collect()
 }
 
 /// The payout, if it is open.

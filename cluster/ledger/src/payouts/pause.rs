@@ -30,11 +30,7 @@ pub(crate) fn pause(books: &mut Draft<'_>, command: &PausePayouts) -> Result<Out
         sales::gateway::check_payouts_may_resume(books)?;
         books.delete(key::pause());
     }
-    audit(
-        books,
-        &command.reason,
-        row::audit::Change::Paused(command.paused),
-    )?;
+    audit(books, &command.reason, row::audit::Change::Paused(command.paused))?;
     Ok(Outcome::Done)
 }
 

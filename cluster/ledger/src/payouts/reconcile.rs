@@ -129,11 +129,7 @@ fn check_spend(books: &Draft<'_>, settings: &Settings, spend: &ExecutedSpend) ->
         return Err(invalid("payees", format!("must have 1 to {payees_max} entries")).into());
     }
     let mut seen = BTreeSet::new();
-    for PaidTo {
-        address,
-        amount_atomic,
-    } in &spend.payees
-    {
+    for PaidTo { address, amount_atomic } in &spend.payees {
         check_address(books, "address", address)?;
         if *address == settings.pool_address {
             return Err(invalid("address", "must not be the pool's own address").into());
@@ -179,10 +175,8 @@ fn matching_payout(
     }
     let payout = open(books, head.open_id)?;
     if payout.nonce != spend.nonce {
-        let problem = format!(
-            "must be {}: the open payout's nonce must be reconciled first",
-            payout.nonce
-        );
+        let problem =
+            format!("must be {}: the open payout's nonce must be reconciled first", payout.nonce);
         return Err(invalid("nonce", problem).into());
     }
     if find_variant(books, &payout, &spend.tx_hash)?.is_some() {

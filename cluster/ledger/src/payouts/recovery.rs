@@ -35,25 +35,17 @@ pub(super) fn cover(
     if is_finalized(books, WALLET_VERSION)? {
         sources.push(Account::Bought);
     }
-    sources.insert(
-        if is_restored { 0 } else { sources.len() },
-        Account::Reserve,
-    );
+    sources.insert(if is_restored { 0 } else { sources.len() }, Account::Reserve);
     if is_restored && bonus::was_due_at_restore(books, settings)? {
         sources.insert(0, Account::Bonus);
     }
     books.begin_entry(EntryKind::FundsMoved, Subject::Pool, reason);
     let mut covers = Vec::new();
     for source in sources {
-        let amount_atomic = books
-            .account(Account::Reconciled)?
-            .min(books.account(source)?);
+        let amount_atomic = books.account(Account::Reconciled)?.min(books.account(source)?);
         if amount_atomic > 0 {
             books.transfer(source, Account::Reconciled, amount_atomic)?;
-            covers.push(row::Cover {
-                account: source.into(),
-                amount_atomic,
-            });
+            covers.push(row::Cover { account: source.into(), amount_atomic });
         }
     }
     if !is_restored {

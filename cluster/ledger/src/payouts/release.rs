@@ -16,10 +16,7 @@ pub(crate) fn release(books: &mut Draft<'_>, command: &ReleasePayout) -> Result<
     let id = command.payout_id;
     let payout = match find(books, id)? {
         row::Payout { end: None, .. } => open(books, id)?,
-        row::Payout {
-            end: Some(End::Released(_)),
-            ..
-        } => return Ok(Outcome::Done),
+        row::Payout { end: Some(End::Released(_)), .. } => return Ok(Outcome::Done),
         _ => return Err(Rejection::PayoutNotOpen(id).into()),
     };
     if payout.variants > 0 {

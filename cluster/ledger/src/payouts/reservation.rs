@@ -48,13 +48,7 @@ pub(crate) fn make_reservation(
     }
     let debits = check_payees(settings, &command.payees)?;
     inputs::bind(books, &mut head, command)?;
-    day::take(
-        &mut head,
-        settings,
-        books.time_ms,
-        debits,
-        books.coin.currency,
-    )?;
+    day::take(&mut head, settings, books.time_ms, debits, books.coin.currency)?;
     check_fee_budget(books, settings, command)?;
     let payment = row::UnapprovedPayment {
         payout_id: id,
@@ -65,10 +59,7 @@ pub(crate) fn make_reservation(
     books.begin_entry(EntryKind::PayoutReserved, Subject::Payout(id), "");
     for payee in &command.payees {
         move_to_in_flight(books, payee)?;
-        books.put(
-            key::miner_payout(&payee.address, id),
-            &row::Reference { number: id },
-        );
+        books.put(key::miner_payout(&payee.address, id), &row::Reference { number: id });
     }
     let pool_fee_budget_atomic = command.pool_fee_budget_atomic;
     let pool_fee_budget_from = fee_budget::set_aside(books, pool_fee_budget_atomic)?;
@@ -123,31 +114,21 @@ fn check_sequence(command: &ReservePayout, id: u64, nonce_floor: u64) -> Result<
 }
 
 fn check_order(given: u64, is_next: bool, expected: u64) -> Result<(), Rejection> {
-    if is_next {
-        Ok(())
-    } else {
-        Err(Rejection::PayoutOutOfOrder { given, expected })
-    }
+    if is_next { Ok(()) } else { Err(Rejection::PayoutOutOfOrder { given, expected }) }
 }
 
 /// Returns the sum of the debits.
 fn check_payees(settings: &Settings, payees: &[Payee]) -> Result<u64, Rejection> {
     let payees_max = settings.payout_payees_max;
     if payees.is_empty() || payees.len() as u64 > u64::from(payees_max) {
-        return Err(invalid(
-            "payees",
-            format!("must have 1 to {payees_max} entries"),
-        ));
+        return Err(invalid("payees", format!("must have 1 to {payees_max} entries")));
     }
     let mut debits = 0_u64;
     let mut seen = BTreeSet::new();
     for payee in payees {
         check_payee(settings, payee)?;
         if !seen.insert(&payee.address) {
-            return Err(invalid(
-                "payees",
-                format!("{} is listed twice", payee.address),
-            ));
+            return Err(invalid("payees", format!("{} is listed twice", payee.address)));
         }
         debits = debits
             .checked_add(payee.debit_atomic)
@@ -167,19 +148,16 @@ fn check_fee_budget(
     if !is_fee_borne_by_pool(settings) {
         return match asked_atomic {
             0 => Ok(()),
-            _ => Err(invalid(
-                "pool_fee_budget_atomic",
-                "must be 0: the payees pay the network fee",
-            )
-            .into()),
+            _ => {
+                Err(invalid("pool_fee_budget_atomic", "must be 0: the payees pay the network fee")
+                    .into())
+            }
         };
     }
     let bears = |payee: &&Payee| payee.debit_atomic != payee.transfer_atomic;
     if let Some(payee) = command.payees.iter().find(bears) {
-        let problem = format!(
-            "must equal the debit for {}: the pool pays the network fee",
-            payee.address
-        );
+        let problem =
+            format!("must equal the debit for {}: the pool pays the network fee", payee.address);
         return Err(invalid("transfer_atomic", problem).into());
     }
     let pool_fees_atomic = fee_budget::available_atomic(books)?;

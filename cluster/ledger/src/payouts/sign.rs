@@ -62,17 +62,10 @@ pub(crate) fn sign(books: &mut Draft<'_>, command: &SignPayout) -> Result<Outcom
         return Err(invalid("fee_atomic", problem).into());
     }
     if payout.variants >= VARIANTS_MAX {
-        return Err(invalid(
-            "payout_id",
-            "has reached the limit of 64 variants per payout",
-        )
-        .into());
+        return Err(invalid("payout_id", "has reached the limit of 64 variants per payout").into());
     }
     books.put(key::variant(payout.id, payout.variants.into()), &variant);
-    books.put(
-        key::variant_owner(&command.tx_hash),
-        &row::Reference { number: payout.id },
-    );
+    books.put(key::variant_owner(&command.tx_hash), &row::Reference { number: payout.id });
     payout.variants += 1;
     books.put(key::payout(payout.id), &payout);
     Ok(Outcome::Done)

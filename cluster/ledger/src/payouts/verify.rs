@@ -100,39 +100,17 @@ pub(crate) fn check(
     let in_flight: u128 = sums.in_flight.values().copied().map(u128::from).sum();
     let found = std::mem::take(&mut sums.open);
     scan.check_equal("L5", || "open payouts".into(), open, found);
-    scan.check_equal(
-        "L5",
-        || "open debit".into(),
-        head.open_debit_atomic.into(),
-        in_flight,
-    );
-    for (account, found) in [
-        (Account::Paid, sums.paid),
-        (Account::NetworkFees, sums.network_fees),
-    ] {
+    scan.check_equal("L5", || "open debit".into(), head.open_debit_atomic.into(), in_flight);
+    for (account, found) in [(Account::Paid, sums.paid), (Account::NetworkFees, sums.network_fees)]
+    {
         let kept = amount(accounts, account);
         let found = i128::try_from(found).unwrap_or(i128::MAX);
-        scan.check_equal(
-            "L1",
-            || format!("{account:?} according to payout records"),
-            kept,
-            found,
-        );
+        scan.check_equal("L1", || format!("{account:?} according to payout records"), kept, found);
     }
     check_rules(scan, accounts, &head, &sums)?;
-    scan.check_equal(
-        "L6",
-        || "lowest free nonce".into(),
-        head.nonce_floor,
-        sums.nonce_floor,
-    );
+    scan.check_equal("L6", || "lowest free nonce".into(), head.nonce_floor, sums.nonce_floor);
     scan.check_equal("L10", || "latest payout".into(), head.last_id, sums.last_id);
-    scan.check_equal(
-        "L10",
-        || "number of payouts".into(),
-        totals.payouts,
-        sums.confirmed,
-    );
+    scan.check_equal("L10", || "number of payouts".into(), totals.payouts, sums.confirmed);
     for (address, in_flight) in sums.in_flight {
         let miner = scan.load(key::miner(&address))?;
         let what = || format!("in-flight amount of {address}");
@@ -156,10 +134,7 @@ fn check_inputs(
     }
     for id in &head.executable_abandoned_ids {
         if !abandoned_ids.contains(id) {
-            scan.report(
-                "L10",
-                format!("payout {id} is listed as abandoned, but is not"),
-            );
+            scan.report("L10", format!("payout {id} is listed as abandoned, but is not"));
         }
     }
 }
@@ -205,24 +180,14 @@ fn check_payout(
     })?;
     let id = payout.id;
     let kept = payout.variants as usize;
-    scan.check_equal(
-        "L10",
-        || format!("variants of payout {id}"),
-        kept,
-        variants.len(),
-    );
+    scan.check_equal("L10", || format!("variants of payout {id}"), kept, variants.len());
     for variant in &variants {
         let owner = scan.load(key::variant_owner(&variant.tx_hash))?;
         scan.check_equal("L6", || "payout of a transaction".into(), owner.number, id);
     }
     for payee in &payout.payees {
         let index = scan.load(key::miner_payout(&payee.address, id))?;
-        scan.check_equal(
-            "L10",
-            || format!("payouts of {}", payee.address),
-            index.number,
-            id,
-        );
+        scan.check_equal("L10", || format!("payouts of {}", payee.address), index.number, id);
     }
     check_end(scan, payout, &variants, sums);
     Ok(())
@@ -250,12 +215,7 @@ fn check_end(
             }
         }
         Some(End::Released(_)) => {
-            scan.check_equal(
-                "L6",
-                || format!("variants of cancelled payout {id}"),
-                0,
-                kept,
-            );
+            scan.check_equal("L6", || format!("variants of cancelled payout {id}"), 0, kept);
         }
         Some(End::Abandoned(end)) => {
             if !end.keeps_nonce {
@@ -267,15 +227,8 @@ fn check_end(
             sums.confirmed += 1;
             sums.use_nonce(payout);
             sums.paid += u128::from(pruned.transfer_atomic);
-            sums.paid += payout
-                .payees
-                .iter()
-                .map(|p| u128::from(p.transfer_atomic))
-                .sum::<u128>();
-            match variants
-                .iter()
-                .find(|variant| variant.tx_hash == end.tx_hash)
-            {
+            sums.paid += payout.payees.iter().map(|p| u128::from(p.transfer_atomic)).sum::<u128>();
+            match variants.iter().find(|variant| variant.tx_hash == end.tx_hash) {
                 Some(variant) => {
                     let (of_pool, of_payees) = split_fee(payout, variant.fee_atomic);
                     sums.network_fees += u128::from(of_payees);

@@ -108,10 +108,7 @@ pub struct Payout {
 impl Payout {
     /// The most that its transaction may cost.
     pub fn fee_budget_atomic(&self) -> u64 {
-        let parts = self
-            .payees
-            .iter()
-            .map(|p| p.debit_atomic - p.transfer_atomic);
+        let parts = self.payees.iter().map(|p| p.debit_atomic - p.transfer_atomic);
         parts.fold(self.pool_fee_budget_atomic, u64::saturating_add)
     }
 
@@ -288,11 +285,7 @@ impl LedgerView<'_> {
             needs_two_approvals: payout.needs_two_approvals,
             first_approval: payout.first_approval.map(read_approval),
             pool_fee_budget_atomic: payout.pool_fee_budget_atomic,
-            inputs: payout
-                .inputs
-                .iter()
-                .map(|it| hash(it))
-                .collect::<Result<_>>()?,
+            inputs: payout.inputs.iter().map(|it| hash(it)).collect::<Result<_>>()?,
             reserved_height: payout.reserved_height,
             variants,
             reserved_at_ms: payout.reserved_at_ms,

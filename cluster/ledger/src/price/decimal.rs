@@ -22,9 +22,7 @@ pub fn parse_nano(text: &str) -> Option<u64> {
     digits
         .chain(std::iter::repeat(b'0'))
         .take(usize::try_from(length).unwrap_or(0))
-        .try_fold(0_u64, |value, digit| {
-            value.checked_mul(10)?.checked_add(u64::from(digit - b'0'))
-        })
+        .try_fold(0_u64, |value, digit| value.checked_mul(10)?.checked_add(u64::from(digit - b'0')))
 }
 
 /// Formats billionths as an exact decimal without trailing zeros.
@@ -58,9 +56,7 @@ mod tests {
 
     #[test]
     fn malformed_and_oversized_numbers_are_rejected() {
-        for text in [
-            "", "-1", "+1", ".", "1.", "1,5", "NaN", "1e", "1e11", "1e999", "1.2.3",
-        ] {
+        for text in ["", "-1", "+1", ".", "1.", "1,5", "NaN", "1e", "1e11", "1e999", "1.2.3"] {
             assert_eq!(parse_nano(text), None, "{text}");
         }
         assert_eq!(parse_nano(&"0".repeat(65)), None);

@@ -20,10 +20,7 @@ pub(super) fn swing(incomes: &[u64], expected_atomic: u64) -> u64 {
     }
     let squares = incomes.iter().map(|income| u128::from(*income).pow(2));
     let squares = squares.fold(0, u128::saturating_add);
-    let sum = incomes
-        .iter()
-        .map(|income| u128::from(*income))
-        .sum::<u128>();
+    let sum = incomes.iter().map(|income| u128::from(*income)).sum::<u128>();
     u64::try_from(squares.div_ceil(sum.max(1))).unwrap_or(u64::MAX)
 }
 
@@ -64,11 +61,7 @@ pub(super) fn ruin_per_million(
     margin_per_million: u32,
 ) -> u32 {
     if swing_atomic == 0 {
-        return if held_atomic > 0 && margin_per_million > 0 {
-            0
-        } else {
-            MILLION
-        };
+        return if held_atomic > 0 && margin_per_million > 0 { 0 } else { MILLION };
     }
     // The exponent to the base 2, in 2^-32.
     let exponent = U256::from(2 * u64::from(margin_per_million)) * U256::from(held_atomic);
@@ -155,12 +148,9 @@ mod tests {
     #[test]
     fn required_reserve_is_that_of_the_literature() {
         let block = 1_000_000;
-        for (fee_bps, at_a_thousandth, at_a_millionth) in [
-            (50, 690, 1_381),
-            (100, 345, 690),
-            (200, 172, 345),
-            (500, 69, 138),
-        ] {
+        for (fee_bps, at_a_thousandth, at_a_millionth) in
+            [(50, 690, 1_381), (100, 345, 690), (200, 172, 345), (500, 69, 138)]
+        {
             for (per_million, blocks) in [(1_000, at_a_thousandth), (1, at_a_millionth)] {
                 let required = required_atomic(block, 100 * fee_bps, per_million).unwrap();
                 assert!(required / block == blocks, "{fee_bps}: {required}");
@@ -174,10 +164,7 @@ mod tests {
         for per_million in [1_u32, 50, 1_000, 100_000] {
             let required = required_atomic(33_000_000, 10_000, per_million).unwrap();
             let ruin = ruin_per_million(required, 33_000_000, 10_000);
-            assert!(
-                ruin.abs_diff(per_million) <= 1 + per_million / 1_000,
-                "{ruin}"
-            );
+            assert!(ruin.abs_diff(per_million) <= 1 + per_million / 1_000, "{ruin}");
         }
         assert_eq!(ruin_per_million(0, 1, 10_000), MILLION);
         assert_eq!(ruin_per_million(u64::MAX, 1, MILLION), 0);
@@ -205,11 +192,7 @@ mod tests {
         assert_eq!(margin_per_million(&of(3, 1_000), 200), 0);
         // 1 - 0.95 / 0.97.
         assert_eq!(margin_per_million(&of(3, 1_000), 500), 20_618);
-        assert_eq!(
-            margin_per_million(&of(0, 1_100), 200),
-            20_000,
-            "no more than the fee"
-        );
+        assert_eq!(margin_per_million(&of(0, 1_100), 200), 20_000, "no more than the fee");
         assert_eq!(margin_per_million(&of(100, 0), 200), 0);
         let few = row::ReserveIncomes {
             amounts_atomic: vec![0; INCOMES_MIN - 1],

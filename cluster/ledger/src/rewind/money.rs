@@ -23,12 +23,8 @@ pub(super) fn rewind(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     rewrite_one(books, key::reserve(), |it| now.cap(&mut it.changed_at_ms))?;
     rewrite_one(books, key::prices(), |it| price::expire_all(it, now.0))?;
     rewrite_one(books, key::recovery(), |it| now.cap_day(&mut it.until_day))?;
-    rewrite_one(books, key::fee_payments(), |it| {
-        now.cap_day(&mut it.next_day)
-    })?;
-    rewrite(books, key::holds_after(None), |it| {
-        now.cap(&mut it.since_ms)
-    })?;
+    rewrite_one(books, key::fee_payments(), |it| now.cap_day(&mut it.next_day))?;
+    rewrite(books, key::holds_after(None), |it| now.cap(&mut it.since_ms))?;
     Ok(())
 }
 

@@ -91,11 +91,7 @@ fn account(user: &mut row::User, now: Now) {
         cap_delay(end_ms, now);
     }
     let locks = user.password_locks.iter_mut().map(|it| &mut it.lock);
-    let others = [
-        &mut user.password_lock,
-        &mut user.code_lock,
-        &mut user.panel_code_lock,
-    ];
+    let others = [&mut user.password_lock, &mut user.code_lock, &mut user.panel_code_lock];
     for lock in locks.chain(others).flatten() {
         now.shift(&mut lock.since_ms, &mut lock.until_ms);
     }

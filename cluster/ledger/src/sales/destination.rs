@@ -55,11 +55,7 @@ pub(crate) fn set(
     check_bytes("sealed", &command.sealed, SEALED_BYTES_MAX)?;
     let coin = coin_of(ledger, user, miner);
     let terms = ledger.view().in_coin(coin, |it| it.gateway_settings())?;
-    require(
-        is_offered(&terms, provider),
-        "provider",
-        "is not offered by this pool",
-    )?;
+    require(is_offered(&terms, provider), "provider", "is not offered by this pool")?;
     let effective_at_ms = Subject::Payee.effective_at_ms(ledger, user)?;
     let (user_id, needs_signature) = (user.id, is_finalized(ledger, ACCESS_VERSION)?);
     let is_same = |known: &Destination| known.id == command.destination_id;
@@ -70,10 +66,7 @@ pub(crate) fn set(
         id: command.destination_id,
         provider: command.provider,
         sealed: command.sealed.clone(),
-        pending: effective_at_ms.map(|until_ms| Pending {
-            until_ms,
-            session_id,
-        }),
+        pending: effective_at_ms.map(|until_ms| Pending { until_ms, session_id }),
         set_at_ms: ledger.time_ms,
         ..Destination::default()
     });
@@ -248,10 +241,7 @@ pub(super) fn review_restored(ledger: &mut Draft<'_>, kept_until_ms: u64) -> Res
 fn wait_again(ledger: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), Stop> {
     let until_ms = ledger.time_ms.saturating_add(policy::DELAY_MS);
     if let Some(Some(destination)) = slot(user, miner) {
-        destination.pending = Some(Pending {
-            until_ms,
-            session_id: 0,
-        });
+        destination.pending = Some(Pending { until_ms, session_id: 0 });
     }
     let event = SecurityEvent::DestinationRestored;
     report(ledger, user, event, miner, Some(until_ms))

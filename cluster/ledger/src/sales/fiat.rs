@@ -8,11 +8,7 @@ pub const WHOLE_CURRENCIES: [&str; 19] = [
 
 /// The decimals of amounts in a currency: 0 or 2. Stored amounts depend on it, so it never changes.
 pub fn fiat_decimals(currency: &str) -> u32 {
-    if WHOLE_CURRENCIES.contains(&currency) {
-        0
-    } else {
-        2
-    }
+    if WHOLE_CURRENCIES.contains(&currency) { 0 } else { 2 }
 }
 
 /// An amount as a decimal number: "12.34".
@@ -33,10 +29,7 @@ pub fn parse_fiat(text: &str, currency: &str) -> Option<u64> {
     let text = text.trim();
     let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
     let is_digits = |part: &str| !part.is_empty() && part.bytes().all(|it| it.is_ascii_digit());
-    let (significant, width) = (
-        fraction.trim_end_matches('0'),
-        fiat_decimals(currency) as usize,
-    );
+    let (significant, width) = (fraction.trim_end_matches('0'), fiat_decimals(currency) as usize);
     if !is_digits(whole) || !is_digits(fraction) || significant.len() > width {
         return None;
     }

@@ -113,11 +113,7 @@ pub(crate) fn reconcile(
     let provider = known_provider(command.provider)?;
     let (now_ms, title) = (ledger.time_ms, provider_title(provider));
     let is_past = command.since_ms <= command.until_ms && command.until_ms <= now_ms;
-    require(
-        is_past,
-        "until_ms",
-        "must be between since_ms and the present",
-    )?;
+    require(is_past, "until_ms", "must be between since_ms and the present")?;
     // No text may keep a difference from pausing the gateway, so the lines are cut to size.
     let line = |text: &String| {
         let text = shown(text);
@@ -130,28 +126,15 @@ pub(crate) fn reconcile(
     if !differences.is_empty() && !gateway.is_paused {
         let reason = "the ledger and the provider's records differ";
         set_pause(&mut gateway, Some(reason), now_ms);
-        record_audit(
-            ledger,
-            "reconcile_gateway",
-            format!("{title} paused"),
-            reason,
-        )?;
+        record_audit(ledger, "reconcile_gateway", format!("{title} paused"), reason)?;
     } else if differences.is_empty() && gateway.must_reconcile && covers_loss {
         (gateway.must_reconcile, gateway.holds_payouts) = (false, false);
         (gateway.lost_since_ms, gateway.lost_until_ms) = (0, 0);
         gateway.waived_until_ms = 0;
         let reason = "the ledger and the provider's records agree";
-        record_audit(
-            ledger,
-            "reconcile_gateway",
-            format!("{title} reconciled"),
-            reason,
-        )?;
+        record_audit(ledger, "reconcile_gateway", format!("{title} reconciled"), reason)?;
     }
-    gateway.reconciliation = Some(ReconcileGateway {
-        differences,
-        ..*command
-    });
+    gateway.reconciliation = Some(ReconcileGateway { differences, ..*command });
     gateway.reconciled_at_ms = now_ms;
     ledger.put(key::gateway_of(provider), &gateway);
     Ok(Outcome::Done)

@@ -38,10 +38,7 @@ pub(super) fn new_key(ledger: &Draft<'_>, sale: &Sale) -> Result<String> {
     let unique = hex(&blake3::derive_key("raftpool sale key: unique", &input)[..8]);
     let prefix = ledger.view().sale_key_prefix()?;
     let address = address_tag(sale.miner.as_bytes());
-    Ok(format!(
-        "{prefix}{address}-{:x}-{unique}",
-        sale.amount_atomic
-    ))
+    Ok(format!("{prefix}{address}-{:x}-{unique}", sale.amount_atomic))
 }
 
 /// The address's tag and the amount.

@@ -55,9 +55,7 @@ impl LedgerView<'_> {
         };
         let age_ms = now_ms.saturating_sub(sale.first_attempt_ms);
         Ok(match sale.state() {
-            SaleState::Reserved => self
-                .obstacle(sale, now_ms)?
-                .map_or(attempt, SaleStep::Cancel),
+            SaleState::Reserved => self.obstacle(sale, now_ms)?.map_or(attempt, SaleStep::Cancel),
             SaleState::Sending if age_ms >= retry_window_ms(sale.provider()) => SaleStep::GiveUp,
             SaleState::Sending => attempt,
             SaleState::Sent => SaleStep::Poll,

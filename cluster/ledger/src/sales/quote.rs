@@ -138,10 +138,7 @@ impl Market {
         let kept_bps = WHOLE_BPS.saturating_sub(self.terms.spread_bps);
         let rate = u128::from(basis_points(price_nano, kept_bps));
         let nano_per_minor = NANO / 10_u64.pow(fiat_decimals(&self.terms.currency));
-        (
-            rate,
-            u128::from(self.one_atomic) * u128::from(nano_per_minor),
-        )
+        (rate, u128::from(self.one_atomic) * u128::from(nano_per_minor))
     }
 }
 
@@ -191,18 +188,12 @@ impl LedgerView<'_> {
         let (terms, now_ms, provider) = (&market.terms, market.now_ms, destination.provider());
         let obstacles = [
             (!is_offered(terms, provider), NoSale::NotOffered),
-            (
-                pending_until_ms(destination.pending, now_ms).is_some(),
-                NoSale::Pending,
-            ),
+            (pending_until_ms(destination.pending, now_ms).is_some(), NoSale::Pending),
             (awaits_signature(destination), NoSale::Unsigned),
             (self.are_sales_paused(provider)?, NoSale::Paused),
             (self.load(key::hold(miner))?.is_some(), NoSale::Held),
             (market.unsettled.contains(miner), NoSale::Open),
-            (
-                market.is_waiting || now_ms < destination.next_sale_ms,
-                NoSale::Waiting,
-            ),
+            (market.is_waiting || now_ms < destination.next_sale_ms, NoSale::Waiting),
         ];
         if let Some((_, why)) = obstacles.into_iter().find(|it| it.0) {
             return Ok(Err(why));

@@ -105,10 +105,7 @@ pub(crate) fn settle(
     }
     refund.settled_at_ms = ledger.time_ms;
     let credited = ledger.coin.currency.amount(refund.credited_atomic);
-    let summary = format!(
-        "refund of {amount} of {} settled with {credited}",
-        describe(&sale)
-    );
+    let summary = format!("refund of {amount} of {} settled with {credited}", describe(&sale));
     sale.refunds.push(refund);
     save(ledger, &sale)?;
     ledger.delete(key::refunded_sale(sale.id));

@@ -23,16 +23,11 @@ const OPEN_WITH_RECORDED_MAX: usize = 4_096;
 
 /// Changes nothing in a coin that has never had a gateway.
 pub(crate) fn begin(ledger: &mut Draft<'_>, kept_until_ms: u64, reason: &str) -> Result<(), Stop> {
-    let (terms, open) = (
-        ledger.view().gateway_settings()?,
-        ledger.view().open_sales()?,
-    );
+    let (terms, open) = (ledger.view().gateway_settings()?, ledger.view().open_sales()?);
     for provider in PROVIDERS {
         if is_offered(&terms, provider) || ledger.get(&key::gateway_of(provider))?.is_some() {
             let own = open.iter().filter(|sale| sale.provider() == provider);
-            let since_ms = own
-                .map(|it| it.reserved_at_ms)
-                .fold(kept_until_ms, u64::min);
+            let since_ms = own.map(|it| it.reserved_at_ms).fold(kept_until_ms, u64::min);
             require_reconciliation(ledger, provider, since_ms, reason)?;
         }
     }
@@ -85,17 +80,9 @@ fn check(ledger: &Draft<'_>, command: &RecordSale) -> Result<(), Stop> {
     let open = ledger.view().sales_head()?.open_ids.len();
     for (is_valid, field, problem) in [
         (gateway.is_paused, "provider", "must be paused first"),
-        (
-            is_currency(&command.currency),
-            "currency",
-            "must be a three-letter code",
-        ),
+        (is_currency(&command.currency), "currency", "must be a three-letter code"),
         (command.net_minor > 0, "net_minor", "must be above 0"),
-        (
-            !command.provider_id.is_empty(),
-            "provider_id",
-            "must not be empty",
-        ),
+        (!command.provider_id.is_empty(), "provider_id", "must not be empty"),
         (
             matches!(command.state(), Sent | Paid | Returned),
             "state",

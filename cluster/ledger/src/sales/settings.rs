@@ -95,11 +95,7 @@ pub(crate) fn check(settings: &Settings) -> Result<(), Rejection> {
     }
     let at_most = "must be at most 2000 (20%)";
     for (is_valid, field, problem) in [
-        (
-            terms.spread_bps <= CHARGE_BPS_MAX,
-            "gateway.spread_bps",
-            at_most,
-        ),
+        (terms.spread_bps <= CHARGE_BPS_MAX, "gateway.spread_bps", at_most),
         (terms.fee_bps <= CHARGE_BPS_MAX, "gateway.fee_bps", at_most),
         (
             fee_minor(terms, terms.min_minor) < terms.min_minor,

@@ -109,11 +109,7 @@ pub(super) fn enter(
 
 /// The ID of the sale that a journal entry records. If one command changed several, it is the last.
 pub(super) fn sale_id_of(entry: &JournalEntry) -> Option<u64> {
-    let kinds = [
-        EntryKind::SaleReserved,
-        EntryKind::SalePaid,
-        EntryKind::SaleReturned,
-    ];
+    let kinds = [EntryKind::SaleReserved, EntryKind::SalePaid, EntryKind::SaleReturned];
     let id = entry.reason.strip_prefix(ENTRY_REASON)?.parse().ok();
     id.filter(|_| kinds.contains(&entry.kind))
 }
@@ -158,11 +154,7 @@ fn check_room(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop> {
         left_atomic = left_atomic.saturating_sub(ledger.account(account)?);
     }
     let fits = amount_atomic <= left_atomic;
-    Ok(require(
-        fits,
-        "amount_atomic",
-        "exceeds the maximum supply",
-    )?)
+    Ok(require(fits, "amount_atomic", "exceeds the maximum supply")?)
 }
 
 /// If the pool has withdrawn what it bought, its fees replace it. Before version 12, the rest is an

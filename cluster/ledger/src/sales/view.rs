@@ -36,11 +36,7 @@ impl LedgerView<'_> {
     /// The sum of the sales of the day (UTC) of `now_ms`, before fees.
     pub fn sales_taken_minor(&self, now_ms: u64) -> Result<u64> {
         let head = self.sales_head()?;
-        Ok(if head.day >= day_of(now_ms) {
-            head.day_minor
-        } else {
-            0
-        })
+        Ok(if head.day >= day_of(now_ms) { head.day_minor } else { 0 })
     }
 
     /// The destination of an address, pending or not, with the ID of the account that owns it.
@@ -108,9 +104,7 @@ impl LedgerView<'_> {
 
     pub(super) fn addresses_with_destination(&self) -> Result<Vec<String>> {
         let range = key::destination_users(self.coin_id());
-        self.page(range, usize::MAX, |found, _| {
-            text(key::text_after_number(found))
-        })
+        self.page(range, usize::MAX, |found, _| text(key::text_after_number(found)))
     }
 
     pub(super) fn sales_head(&self) -> Result<SalesHead> {

@@ -18,10 +18,7 @@ struct Ever {
 
 pub(crate) fn check(scan: &mut Scan<'_>, totals: &row::Totals) -> Result<(), StateError> {
     let ever = Ever {
-        work: Work {
-            shares: totals.shares,
-            work: wide(&totals.work)?,
-        },
+        work: Work { shares: totals.shares, work: wide(&totals.work)? },
         rejects: totals.rejects.clone(),
     };
     let mut spans = check_owner(scan, Owner::Pool, totals.running.as_ref(), &ever)?;
@@ -34,12 +31,7 @@ pub(crate) fn check(scan: &mut Scan<'_>, totals: &row::Totals) -> Result<(), Sta
         spans += check_miner(scan, address, miner)?;
     }
     let all = count_keys(scan.state, key::spans())?;
-    scan.check_equal(
-        "L10",
-        || "time series intervals by owner".into(),
-        all,
-        spans,
-    );
+    scan.check_equal("L10", || "time series intervals by owner".into(), all, spans);
     Ok(())
 }
 
@@ -52,19 +44,13 @@ fn check_miner(scan: &mut Scan<'_>, address: &str, miner: &row::Miner) -> Result
     })?;
     let (mut spans, mut rejects) = (0, Rejects::new());
     for (name, worker) in workers {
-        let work = Work {
-            shares: worker.shares,
-            work: wide(&worker.work)?,
-        };
+        let work = Work { shares: worker.shares, work: wide(&worker.work)? };
         count(&mut rejects, &worker.rejects);
         let (running, rejects) = (worker.running, worker.rejects);
         let owner = Owner::Worker(miner.number, &name);
         spans += check_owner(scan, owner, running.as_ref(), &Ever { work, rejects })?;
     }
-    let work = Work {
-        shares: miner.shares,
-        work: wide(&miner.work)?,
-    };
+    let work = Work { shares: miner.shares, work: wide(&miner.work)? };
     let (owner, ever) = (Owner::Miner(miner.number), Ever { work, rejects });
     Ok(spans + check_owner(scan, owner, miner.running.as_ref(), &ever)?)
 }

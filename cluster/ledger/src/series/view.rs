@@ -65,9 +65,7 @@ impl LedgerView<'_> {
         let miner = self.load(key::miner(address))?.unwrap_or_default();
         let worker = self.load(key::worker(address, name))?;
         let owner = Owner::Worker(miner.number, name);
-        worker
-            .map(|worker| self.whole_series(owner, worker.running, query))
-            .transpose()
+        worker.map(|worker| self.whole_series(owner, worker.running, query)).transpose()
     }
 
     /// When the pool's work in the interval `span` began; none unless its current run of work began
@@ -120,10 +118,7 @@ impl LedgerView<'_> {
             before_ms,
         };
         let run = self.series(owner, running, query)?;
-        let shares = run
-            .iter()
-            .map(|part| part.shares)
-            .fold(0, u64::saturating_add);
+        let shares = run.iter().map(|part| part.shares).fold(0, u64::saturating_add);
         Ok((shares == span.shares).then_some(since_ms))
     }
 
@@ -140,18 +135,13 @@ impl LedgerView<'_> {
         let first = wanted.max(step.oldest_at(self.time_ms()?));
         let end = query.before_ms.div_ceil(step.length_ms());
         let mut rows = self.newest_spans(owner, step, first, end)?;
-        if let Some(row::RunningSpan {
-            span: Some(now), ..
-        }) = &running
-        {
+        if let Some(row::RunningSpan { span: Some(now), .. }) = &running {
             let start_ms = running.as_ref().map_or(0, series::start_of);
             add_running(&mut rows, step.number_at(start_ms), now, first..end)?;
         }
         let oldest = rows.len().saturating_sub(SPANS_MAX);
         let spans = rows.drain(oldest..);
-        spans
-            .map(|(number, row)| read_span(step, number, row))
-            .collect()
+        spans.map(|(number, row)| read_span(step, number, row)).collect()
     }
 
     /// The oldest first.

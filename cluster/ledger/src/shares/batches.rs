@@ -19,11 +19,9 @@ const BITMAP_BYTES: usize = (WINDOW / 8) as usize;
 
 /// Marks a batch as applied; false when it was applied before.
 pub(crate) fn admit(books: &mut Draft<'_>, batch: &BatchId) -> Result<bool, Stop> {
-    for (field, number) in [
-        ("node_id", batch.node_id),
-        ("epoch", batch.epoch),
-        ("sequence", batch.sequence),
-    ] {
+    for (field, number) in
+        [("node_id", batch.node_id), ("epoch", batch.epoch), ("sequence", batch.sequence)]
+    {
         if number == 0 {
             return Err(invalid(field, "must be at least 1").into());
         }
@@ -39,15 +37,10 @@ pub(crate) fn admit(books: &mut Draft<'_>, batch: &BatchId) -> Result<bool, Stop
         .into());
     }
     if batch.epoch > node.epoch {
-        node = row::Node {
-            epoch: batch.epoch,
-            ..Default::default()
-        };
+        node = row::Node { epoch: batch.epoch, ..Default::default() };
     }
     if batch.sequence.saturating_add(WINDOW) <= node.highest {
-        let BatchId {
-            node_id, sequence, ..
-        } = *batch;
+        let BatchId { node_id, sequence, .. } = *batch;
         return Err(Rejection::OldSequence { node_id, sequence }.into());
     }
     if !mark(&mut node, batch.sequence) {

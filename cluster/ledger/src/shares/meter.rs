@@ -11,11 +11,7 @@ pub(crate) fn add(meter: &mut Meter, now_ms: u64, work: u64) {
     let minute = now_ms / MINUTE_MS;
     let passed = minute.saturating_sub(meter.newest_minute);
     if meter.work.is_empty() || passed >= BUCKETS as u64 {
-        *meter = Meter {
-            newest_minute: minute,
-            since_ms: now_ms,
-            work: vec![0],
-        };
+        *meter = Meter { newest_minute: minute, since_ms: now_ms, work: vec![0] };
     } else {
         for _ in 0..passed {
             meter.work.insert(0, 0);
@@ -33,17 +29,9 @@ pub(crate) fn hashrate(meter: &Meter, now_ms: u64) -> u64 {
     let minute = now_ms / MINUTE_MS;
     let age = minute.saturating_sub(meter.newest_minute);
     let counted = (BUCKETS as u64).saturating_sub(age) as usize;
-    let work: u128 = meter
-        .work
-        .iter()
-        .take(counted)
-        .copied()
-        .map(u128::from)
-        .sum();
+    let work: u128 = meter.work.iter().take(counted).copied().map(u128::from).sum();
     let start_ms = minute.saturating_sub(BUCKETS as u64 - 1) * MINUTE_MS;
-    let elapsed_ms = now_ms
-        .saturating_sub(start_ms.max(meter.since_ms))
-        .max(MINUTE_MS);
+    let elapsed_ms = now_ms.saturating_sub(start_ms.max(meter.since_ms)).max(MINUTE_MS);
     u64::try_from(work * 1_000 / u128::from(elapsed_ms)).unwrap_or(u64::MAX)
 }
 
@@ -62,11 +50,7 @@ mod tests {
             add(&mut meter, now, 500);
         }
         assert!(meter.work.len() <= BUCKETS);
-        assert!(
-            (499..=501).contains(&hashrate(&meter, now)),
-            "{}",
-            hashrate(&meter, now)
-        );
+        assert!((499..=501).contains(&hashrate(&meter, now)), "{}", hashrate(&meter, now));
     }
 
     #[test]

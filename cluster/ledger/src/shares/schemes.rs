@@ -71,11 +71,7 @@ struct Till {
 
 impl<'a> Desk<'a> {
     pub(crate) fn new(settings: &'a Settings) -> Self {
-        Self {
-            settings,
-            preferred: BTreeMap::new(),
-            reserve: None,
-        }
+        Self { settings, preferred: BTreeMap::new(), reserve: None }
     }
 
     /// The scheme and payment of a share.
@@ -175,12 +171,7 @@ impl<'a> Desk<'a> {
         match till.left.checked_sub(cost) {
             Some(left) => {
                 till.left = left;
-                Ok(Some(Booked {
-                    work,
-                    scheme,
-                    payment,
-                    fee,
-                }))
+                Ok(Some(Booked { work, scheme, payment, fee }))
             }
             None => {
                 till.row.is_exhausted = true;
@@ -229,12 +220,7 @@ impl Till {
 }
 
 fn unpaid(work: Work<'_>, scheme: Scheme) -> Booked<'_> {
-    Booked {
-        work,
-        scheme,
-        payment: 0,
-        fee: 0,
-    }
+    Booked { work, scheme, payment: 0, fee: 0 }
 }
 
 #[cfg(test)]
@@ -245,10 +231,7 @@ mod tests {
     fn a_share_earns_its_part_of_a_block_to_the_fraction_of_a_unit() {
         let unit = 1_u128 << 64;
         assert_eq!(payment(SCORE_OF_A_BLOCK, 30_000_000, 0), 30_000_000 * unit);
-        assert_eq!(
-            payment(SCORE_OF_A_BLOCK, 30_000_000, 100),
-            29_700_000 * unit
-        );
+        assert_eq!(payment(SCORE_OF_A_BLOCK, 30_000_000, 100), 29_700_000 * unit);
         assert_eq!(payment(SCORE_OF_A_BLOCK / 4, 3, 0), 3 * unit / 4);
         assert_eq!(payment(1, 1, 0), 1);
         assert_eq!(payment(1, 1, 1), 0);

@@ -50,10 +50,7 @@ fn work_of<'a>(share: &'a Share, coin: &CoinParams) -> Result<Work<'a>, Rejectio
     let network_difficulty = network_difficulty(&share.network_difficulty)?;
     let score = score(share.difficulty, network_difficulty);
     if score > BLOCKS_PER_SHARE_MAX * SCORE_OF_A_BLOCK {
-        return Err(invalid(
-            "difficulty",
-            "must be at most 2^32 times the network difficulty",
-        ));
+        return Err(invalid("difficulty", "must be at most 2^32 times the network difficulty"));
     }
     if share.expected_reward_atomic > coin.expected_income_max_atomic {
         let most = coin.currency.amount(coin.expected_income_max_atomic);
@@ -84,10 +81,7 @@ pub(crate) fn network_difficulty(bytes: &[u8]) -> Result<u128, Rejection> {
     if digits.len() > size_of::<u128>() {
         return Err(invalid("network_difficulty", "must be below 2^128"));
     }
-    match digits
-        .iter()
-        .fold(0, |number, byte| number << 8 | u128::from(*byte))
-    {
+    match digits.iter().fold(0, |number, byte| number << 8 | u128::from(*byte)) {
         0 => Err(invalid("network_difficulty", "must be above 0")),
         difficulty => Ok(difficulty),
     }
@@ -111,12 +105,7 @@ mod tests {
         assert_eq!(network_difficulty(&[0; 40]).unwrap_err(), zero());
         assert_eq!(network_difficulty(&[]).unwrap_err(), zero());
         assert_eq!(network_difficulty(&[0xff; 16]).unwrap(), u128::MAX);
-        assert!(
-            network_difficulty(&[0xff; 17])
-                .unwrap_err()
-                .to_string()
-                .contains("2^128")
-        );
+        assert!(network_difficulty(&[0xff; 17]).unwrap_err().to_string().contains("2^128"));
     }
 
     fn zero() -> Rejection {

@@ -37,11 +37,7 @@ pub(super) fn open_worker<'a>(
         None if miner.workers >= WORKERS_PER_MINER_MAX => ("", load("")?),
         known => (name, known),
     };
-    Ok(OpenWorker {
-        name,
-        is_new: known.is_none(),
-        worker: known.unwrap_or_default(),
-    })
+    Ok(OpenWorker { name, is_new: known.is_none(), worker: known.unwrap_or_default() })
 }
 
 pub(super) fn close_worker(
@@ -95,13 +91,7 @@ pub(super) fn report(books: &mut Draft<'_>, reports: &[WorkerReport]) -> Result<
     }
     let mut totals = books.get_or_default(&key::totals())?;
     count(&mut totals.rejects, &pool);
-    series::book(
-        books,
-        Owner::Pool,
-        &mut totals.running,
-        Work::default(),
-        &pool,
-    )?;
+    series::book(books, Owner::Pool, &mut totals.running, Work::default(), &pool)?;
     books.put(key::totals(), &totals);
     Ok(())
 }

@@ -60,10 +60,7 @@ pub(crate) fn adopt(
     };
     block.weights_total = wide_bytes(total);
     blocks::store_maturing(books, &block)?;
-    let adopted = row::BlockConfirmed {
-        hash: stray.hash,
-        amount_atomic: stray.amount_atomic,
-    };
+    let adopted = row::BlockConfirmed { hash: stray.hash, amount_atomic: stray.amount_atomic };
     audit(books, &command.reason, Change::BlockAdopted(adopted))?;
     Ok(Outcome::Done)
 }
@@ -114,11 +111,10 @@ fn borrow_weights(books: &mut Draft<'_>, from: u64, to: u64) -> Result<u128, Sto
         from => weights::copy(books, from, to)?,
     };
     match total {
-        0 => Err(invalid(
-            "weights_block_number",
-            "does not refer to a block with PPLNS weights",
-        )
-        .into()),
+        0 => {
+            Err(invalid("weights_block_number", "does not refer to a block with PPLNS weights")
+                .into())
+        }
         total => Ok(total),
     }
 }
@@ -130,10 +126,7 @@ impl LedgerView<'_> {
     /// # Errors
     /// When the state cannot be read.
     pub fn weights_nearest(&self, time_ms: u64) -> ViewResult<Option<WeightsSource>> {
-        let source = |block_number, time_ms| WeightsSource {
-            block_number,
-            time_ms,
-        };
+        let source = |block_number, time_ms| WeightsSource { block_number, time_ms };
         let mut sources = Vec::from_iter(self.window_time_ms()?.map(|at| source(0, at)));
         let mut left = BLOCKS_KEPT;
         let blocks = key::blocks_below(None);
@@ -148,12 +141,10 @@ impl LedgerView<'_> {
                 && weights::total(&block)? > 0;
             sources.extend(has_weights.then(|| source(block.number, block.found_at_ms)));
             left -= 1;
-            Ok(
-                match left == 0 || has_weights && block.found_at_ms <= time_ms {
-                    true => ControlFlow::Break(()),
-                    false => ControlFlow::Continue(()),
-                },
-            )
+            Ok(match left == 0 || has_weights && block.found_at_ms <= time_ms {
+                true => ControlFlow::Break(()),
+                false => ControlFlow::Continue(()),
+            })
         })?;
         let distance = |source: &WeightsSource| source.time_ms.abs_diff(time_ms);
         Ok(sources.into_iter().min_by_key(distance))

@@ -25,10 +25,7 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
         let block = scan.load(key::block(reference.number))?;
         if reference.number > 0 && !matches!(block.end, Some(End::Orphaned(_))) {
             let number = block.number;
-            scan.report(
-                "L10",
-                format!("block {number} is both recorded and listed as stray"),
-            );
+            scan.report("L10", format!("block {number} is both recorded and listed as stray"));
         }
     }
     Ok(())

@@ -52,10 +52,7 @@ impl LedgerView<'_> {
     /// How many stray blocks there are.
     pub fn stray_counts(&self) -> Result<StrayCounts> {
         let head = self.load(key::stray_blocks_head())?.unwrap_or_default();
-        Ok(StrayCounts {
-            kept: head.count,
-            unacknowledged: head.unacknowledged,
-        })
+        Ok(StrayCounts { kept: head.count, unacknowledged: head.unacknowledged })
     }
 
     /// One stray block.

@@ -49,9 +49,7 @@ impl LedgerView<'_> {
         let settings: Settings = self.settings()?.unwrap_or_default();
         let own = self.load(key::preferences(miner))?;
         let hold = self.load(key::hold(miner))?;
-        let preferred_by = own
-            .as_ref()
-            .map(|own| (own.author.clone(), own.changed_at_ms));
+        let preferred_by = own.as_ref().map(|own| (own.author.clone(), own.changed_at_ms));
         let own = own.unwrap_or_default();
         let own_threshold_atomic = own.payout_threshold_atomic;
         Ok(Terms {
@@ -67,9 +65,7 @@ impl LedgerView<'_> {
     /// Addresses that are held, in order of address, after `after`.
     pub fn holds(&self, after: Option<&str>, limit: usize) -> Result<Vec<Hold>> {
         let range = key::holds_after(after);
-        self.page(range, limit, |key, hold| {
-            Ok(read_hold(text(key::text_after_kind(key))?, hold))
-        })
+        self.page(range, limit, |key, hold| Ok(read_hold(text(key::text_after_kind(key))?, hold)))
     }
 
     /// Who may be paid when the pool's threshold is `threshold_atomic`: miners whose balance
@@ -150,10 +146,5 @@ impl LedgerView<'_> {
 }
 
 fn read_hold(miner: String, hold: row::Hold) -> Hold {
-    Hold {
-        miner,
-        reason: hold.reason,
-        since_ms: hold.since_ms,
-        author: hold.author,
-    }
+    Hold { miner, reason: hold.reason, since_ms: hold.since_ms, author: hold.author }
 }

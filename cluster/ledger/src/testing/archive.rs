@@ -62,10 +62,7 @@ impl MemoryArchive {
         while let Some(body) = cluster::read(cluster, |state| {
             self.next_command(&LedgerView::new(&CoinState::new(state, coin)))
         })? {
-            let command = Command {
-                coin: coin.field(),
-                ..compose("test", 0, body)
-            };
+            let command = Command { coin: coin.field(), ..compose("test", 0, body) };
             if let Outcome::Rejected(rejection) = cluster.propose_now(command)?.outcome {
                 return Err(rejection.to_string().into());
             }

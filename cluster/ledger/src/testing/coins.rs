@@ -26,10 +26,7 @@ pub fn sample_coin() -> CoinDefinition {
 
 /// [`sample_settings`] within the limits of [`sample_coin`].
 pub fn sample_coin_settings() -> Settings {
-    Settings {
-        payout_payees_max: 15,
-        ..sample_settings()
-    }
+    Settings { payout_payees_max: 15, ..sample_settings() }
 }
 
 /// Adds a coin with its first settings.

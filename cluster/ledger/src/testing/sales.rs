@@ -67,11 +67,7 @@ pub fn confirm_destination(miner: &str, destination_id: u64) -> Body {
 
 /// Reserves a sale.
 pub fn reserve_sale(sale_id: u64, miner: &str) -> Body {
-    Body::ReserveSale(ReserveSale {
-        term: 1,
-        sale_id,
-        miner: miner.into(),
-    })
+    Body::ReserveSale(ReserveSale { term: 1, sale_id, miner: miner.into() })
 }
 
 /// Approves a sale.
@@ -82,11 +78,7 @@ pub fn approve_sale(sale_id: u64) -> Body {
 
 /// Announces a call to the provider.
 pub fn attempt_sale(sale_id: u64, attempt: u32) -> Body {
-    Body::AttemptSale(AttemptSale {
-        term: 1,
-        sale_id,
-        attempt,
-    })
+    Body::AttemptSale(AttemptSale { term: 1, sale_id, attempt })
 }
 
 /// A result for the provider's payment `P`. A failure counts against the destination.

@@ -55,27 +55,14 @@ pub fn change_settings(settings: Settings) -> Body {
 
 /// A batch of the first epoch of node 1.
 pub fn credit_shares(sequence: u64, shares: Vec<Share>) -> Body {
-    let batch = Some(BatchId {
-        node_id: 1,
-        epoch: 1,
-        sequence,
-    });
-    Body::CreditShares(CreditShares {
-        batch,
-        shares,
-        workers: Vec::new(),
-    })
+    let batch = Some(BatchId { node_id: 1, epoch: 1, sequence });
+    Body::CreditShares(CreditShares { batch, shares, workers: Vec::new() })
 }
 
 /// A found block.
 pub fn record_block(hash: [u8; 32], height: u64, share: Share) -> Body {
     let hash = hash.to_vec();
-    Body::RecordBlock(RecordBlock {
-        hash,
-        height,
-        share: Some(share),
-        ..RecordBlock::default()
-    })
+    Body::RecordBlock(RecordBlock { hash, height, share: Some(share), ..RecordBlock::default() })
 }
 
 /// A block's settlement.
@@ -90,9 +77,7 @@ pub fn settle_block(hash: [u8; 32], amount_atomic: u64, topoheight: u64) -> Body
 
 /// The next step of handing a settled block out.
 pub fn distribute_block(hash: [u8; 32]) -> Body {
-    Body::DistributeBlock(DistributeBlock {
-        hash: hash.to_vec(),
-    })
+    Body::DistributeBlock(DistributeBlock { hash: hash.to_vec() })
 }
 
 /// Moves money between two accounts that are no miner's.
@@ -129,9 +114,5 @@ pub fn revoke_token(miner: &str, token: &str) -> Body {
 
 /// Sets whether an address requires a token.
 pub fn require_token(miner: &str, is_required: bool) -> Body {
-    Body::RequireToken(RequireToken {
-        miner: miner.into(),
-        is_required,
-        reason: "test".into(),
-    })
+    Body::RequireToken(RequireToken { miner: miner.into(), is_required, reason: "test".into() })
 }

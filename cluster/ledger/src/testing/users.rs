@@ -14,11 +14,7 @@ const SEALED: &[u8] = b"\0\0\0\x01sealed";
 
 /// Lets every command of this program be used.
 pub fn finalize_version(term: u64) -> Body {
-    Body::FinalizeVersion(FinalizeVersion {
-        version: COMMAND_VERSION,
-        reason: "test".into(),
-        term,
-    })
+    Body::FinalizeVersion(FinalizeVersion { version: COMMAND_VERSION, reason: "test".into(), term })
 }
 
 /// A credential that lasts as long as its kind may.
@@ -60,10 +56,7 @@ pub fn create_user(user_id: u64, name: &str, role: Role) -> Body {
 pub fn log_in(user_id: u64, kind: CredentialKind, session: &str) -> Body {
     Body::LogIn(LogIn {
         user_id,
-        proof: Some(Proof {
-            has_password: true,
-            ..Proof::default()
-        }),
+        proof: Some(Proof { has_password: true, ..Proof::default() }),
         session: Some(sample_credential(kind, session)),
     })
 }
@@ -80,42 +73,25 @@ pub fn as_operator(session: &str, body: Body) -> Body {
 
 /// An operator's change of a user.
 pub fn manage_user(user_id: u64, action: Action) -> Body {
-    Body::ManageUser(ManageUser {
-        user_id,
-        reason: "test".into(),
-        action: Some(action),
-    })
+    Body::ManageUser(ManageUser { user_id, reason: "test".into(), action: Some(action) })
 }
 
 /// Follows an address.
 pub fn follow_address(session: &str, miner: &str) -> Body {
-    let follow = FollowAddress {
-        miner: miner.into(),
-        label: String::new(),
-    };
+    let follow = FollowAddress { miner: miner.into(), label: String::new() };
     as_user(session, Change::FollowAddress(follow))
 }
 
 /// A group whose prefixes hold for every address.
 pub fn make_group(session: &str, id: u64, name: &str, prefixes: &[&str]) -> Body {
-    let prefix = |text: &&str| Prefix {
-        miner: String::new(),
-        text: (*text).into(),
-    };
-    let group = Group {
-        id,
-        name: name.into(),
-        prefixes: prefixes.iter().map(prefix).collect(),
-    };
+    let prefix = |text: &&str| Prefix { miner: String::new(), text: (*text).into() };
+    let group = Group { id, name: name.into(), prefixes: prefixes.iter().map(prefix).collect() };
     as_user(session, Change::MakeGroup(group))
 }
 
 /// Puts workers into a group.
 pub fn place_workers(session: &str, group_id: u64, miner: &str, workers: &[&str]) -> Body {
-    let id = |worker: &&str| WorkerId {
-        miner: miner.into(),
-        worker: (*worker).into(),
-    };
+    let id = |worker: &&str| WorkerId { miner: miner.into(), worker: (*worker).into() };
     let change = ChangeWorkers {
         workers: workers.iter().map(id).collect(),
         place: Some(Place::GroupId(group_id)),
@@ -150,15 +126,8 @@ pub fn confirm_contact(user_id: u64, contact_id: u64) -> Body {
 
 /// Switches a kind for the whole account.
 pub fn switch_notices(session: &str, kind: NoticeKind, is_on: bool) -> Body {
-    let rule = NoticeRule {
-        kind: kind.into(),
-        is_on,
-        ..NoticeRule::default()
-    };
-    let rules = SetNoticeRules {
-        set: vec![rule],
-        ..SetNoticeRules::default()
-    };
+    let rule = NoticeRule { kind: kind.into(), is_on, ..NoticeRule::default() };
+    let rules = SetNoticeRules { set: vec![rule], ..SetNoticeRules::default() };
     as_user(session, Change::SetNoticeRules(rules))
 }
 

@@ -28,13 +28,7 @@ pub(super) struct Watch {
 
 impl Watchers {
     pub(super) fn new(index: u64, leadership: Leadership) -> Self {
-        Self {
-            present: Mutex::new(Present {
-                index,
-                leadership,
-                wakers: Vec::new(),
-            }),
-        }
+        Self { present: Mutex::new(Present { index, leadership, wakers: Vec::new() }) }
     }
 
     pub(super) fn applied(&self, index: u64) {
@@ -50,11 +44,7 @@ impl Watchers {
     }
 
     pub(super) fn subscribe(self: &Arc<Self>) -> Watch {
-        Watch {
-            watchers: Arc::clone(self),
-            index: None,
-            leadership: None,
-        }
+        Watch { watchers: Arc::clone(self), index: None, leadership: None }
     }
 
     fn lock(&self) -> MutexGuard<'_, Present> {
@@ -85,15 +75,9 @@ impl Stream for Watch {
         }
         if self.index != Some(present.index) {
             self.index = Some(present.index);
-            return Poll::Ready(Some(ClusterEvent::Applied {
-                index: present.index,
-            }));
+            return Poll::Ready(Some(ClusterEvent::Applied { index: present.index }));
         }
-        if !present
-            .wakers
-            .iter()
-            .any(|waker| waker.will_wake(context.waker()))
-        {
+        if !present.wakers.iter().any(|waker| waker.will_wake(context.waker())) {
             present.wakers.push(context.waker().clone());
         }
         Poll::Pending

@@ -23,10 +23,7 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
         Ok(())
     })?;
     for owner in misplaced {
-        scan.report(
-            "L10",
-            format!("a token of {owner} is stored under the wrong ID"),
-        );
+        scan.report("L10", format!("a token of {owner} is stored under the wrong ID"));
     }
     let mut rules = Vec::new();
     scan.each(key::token_rules_after(None), |key, rule| {

@@ -125,9 +125,7 @@ impl Gate {
         }
         match &token.worker {
             Some(only) if only != worker => Err(TokenProblem::OtherWorker(only.clone())),
-            _ => Ok(Admission::ByToken {
-                expires_at_ms: token.expires_at_ms,
-            }),
+            _ => Ok(Admission::ByToken { expires_at_ms: token.expires_at_ms }),
         }
     }
 
@@ -153,13 +151,9 @@ impl LedgerView<'_> {
         let Some(rule) = self.load(key::token_rule(address))? else {
             return Ok(Gate::default());
         };
-        let tokens = self.page(key::tokens_of(address), usize::MAX, |_, token| {
-            read_token(token)
-        })?;
-        Ok(Gate {
-            is_required: rule.is_required,
-            tokens,
-        })
+        let tokens =
+            self.page(key::tokens_of(address), usize::MAX, |_, token| read_token(token))?;
+        Ok(Gate { is_required: rule.is_required, tokens })
     }
 
     /// Addresses that have tokens or require one, in order of address, after `after`.
@@ -218,34 +212,21 @@ mod tests {
                 token(3, None, Some(100)),
             ],
         };
-        let forever = Ok(Admission::ByToken {
-            expires_at_ms: None,
-        });
+        let forever = Ok(Admission::ByToken { expires_at_ms: None });
         assert_eq!(gate.admit("rig", None, 0), Err(TokenProblem::Missing));
         assert_eq!(gate.admit("rig", Some(&[1; 32]), 0), forever);
-        assert_eq!(
-            gate.admit("rig", Some(&[9; 32]), 0),
-            Err(TokenProblem::Unknown)
-        );
+        assert_eq!(gate.admit("rig", Some(&[9; 32]), 0), Err(TokenProblem::Unknown));
         let mut nearly = [1; 32];
         nearly[31] = 0;
-        assert_eq!(
-            gate.admit("rig", Some(&nearly), 0),
-            Err(TokenProblem::Unknown)
-        );
+        assert_eq!(gate.admit("rig", Some(&nearly), 0), Err(TokenProblem::Unknown));
         assert_eq!(gate.admit("rig", Some(&[2; 32]), 0), forever);
         assert_eq!(
             gate.admit("other", Some(&[2; 32]), 0),
             Err(TokenProblem::OtherWorker("rig".into()))
         );
-        let until = Ok(Admission::ByToken {
-            expires_at_ms: Some(100),
-        });
+        let until = Ok(Admission::ByToken { expires_at_ms: Some(100) });
         assert_eq!(gate.admit("rig", Some(&[3; 32]), 99), until);
-        assert_eq!(
-            gate.admit("rig", Some(&[3; 32]), 100),
-            Err(TokenProblem::Expired)
-        );
+        assert_eq!(gate.admit("rig", Some(&[3; 32]), 100), Err(TokenProblem::Expired));
         gate.is_required = false;
         assert_eq!(gate.admit("rig", None, 0), Ok(Admission::Open));
         assert_eq!(

@@ -58,9 +58,7 @@ pub(crate) fn owns(user: &User, miner: &str) -> bool {
 }
 
 pub(crate) fn check_followed(user: &User, miner: &str) -> Result<(), UserRejection> {
-    followed(user, miner)
-        .map(drop)
-        .ok_or_else(|| UserRejection::NotFollowed(miner.to_owned()))
+    followed(user, miner).map(drop).ok_or_else(|| UserRejection::NotFollowed(miner.to_owned()))
 }
 
 pub(super) fn follow(
@@ -127,16 +125,9 @@ pub(super) fn own(
     let effective_at_ms = Subject::Ownership.effective_at_ms(books, user)?;
     let address = entry(books, user, miner)?;
     address.is_owned = true;
-    address.pending = effective_at_ms.map(|until_ms| Pending {
-        until_ms,
-        session_id,
-    });
-    let fact = policy::fact_of(
-        SecurityEvent::OwnershipGained,
-        books.coin.id,
-        miner,
-        effective_at_ms,
-    );
+    address.pending = effective_at_ms.map(|until_ms| Pending { until_ms, session_id });
+    let fact =
+        policy::fact_of(SecurityEvent::OwnershipGained, books.coin.id, miner, effective_at_ms);
     policy::report(books, user, fact)
 }
 

@@ -21,17 +21,11 @@ use crate::{Outcome, UserRejection, groups, operators};
 
 /// The command by which the bearer of a credential changes something.
 pub fn by_user(credential_hash: &[u8], change: Change) -> Body {
-    Body::ByUser(ByUser {
-        credential_hash: credential_hash.to_vec(),
-        change: Some(change),
-    })
+    Body::ByUser(ByUser { credential_hash: credential_hash.to_vec(), change: Some(change) })
 }
 
 pub(crate) fn change(books: &mut Draft<'_>, command: &ByUser) -> Result<Outcome, Stop> {
-    let change = command
-        .change
-        .as_ref()
-        .ok_or_else(|| invalid("change", "is missing"))?;
+    let change = command.change.as_ref().ok_or_else(|| invalid("change", "is missing"))?;
     let (mut user, credential) = credentials::bearer(books, &command.credential_hash)?;
     let subject = Subject::of(books, &user, change)?;
     admit(books, &user, &credential, change, subject)?;
@@ -55,10 +49,7 @@ pub(crate) fn needs_version_6(command: &ByUser) -> bool {
 
 /// Whether it concerns a payment destination.
 pub(crate) fn needs_version_11(command: &ByUser) -> bool {
-    matches!(
-        command.change,
-        Some(Change::SetDestination(_) | Change::RemoveDestination(_))
-    )
+    matches!(command.change, Some(Change::SetDestination(_) | Change::RemoveDestination(_)))
 }
 
 /// What a change needs.
@@ -79,10 +70,7 @@ fn admit(
     subject: Option<Subject>,
 ) -> Result<(), Stop> {
     let (need, quota) = match (subject, change) {
-        (Some(subject), _) => (
-            Need::StepUp,
-            subject.rule().is_counted.then_some(GUARDED_CHANGES),
-        ),
+        (Some(subject), _) => (Need::StepUp, subject.rule().is_counted.then_some(GUARDED_CHANGES)),
         (None, Change::Touch(_)) => return Ok(()),
         (
             None,

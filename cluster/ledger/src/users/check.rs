@@ -23,9 +23,7 @@ pub(crate) fn check_name(name: &str) -> Result<(), Rejection> {
     let is_letter = |each: char| each.is_ascii_lowercase() || each.is_ascii_digit();
     let is_good = (3..=32).contains(&name.len())
         && name.starts_with(is_letter)
-        && name
-            .chars()
-            .all(|each| is_letter(each) || "._-".contains(each));
+        && name.chars().all(|each| is_letter(each) || "._-".contains(each));
     let problem = "must be 3 to 32 characters from a-z, 0-9, '.', '_' and '-', starting with a \
         letter or digit";
     require(is_good, "name", problem)
@@ -41,11 +39,7 @@ pub(crate) fn check_id(field: &'static str, id: u64) -> Result<(), Rejection> {
 
 pub(crate) fn check_label(field: &'static str, label: &str) -> Result<(), Rejection> {
     let problem = "must be a single line of at most 64 bytes, without invisible characters";
-    require(
-        label.len() <= LABEL_BYTES_MAX && is_plain(label),
-        field,
-        problem,
-    )
+    require(label.len() <= LABEL_BYTES_MAX && is_plain(label), field, problem)
 }
 
 pub(crate) fn check_bytes(field: &'static str, bytes: &[u8], max: usize) -> Result<(), Rejection> {
@@ -70,7 +64,5 @@ pub(crate) fn check_count(
 
 /// The same for what a record counts.
 pub(crate) fn check_total(what: &'static str, count: u64, max: u64) -> Result<(), UserRejection> {
-    (count <= max)
-        .then_some(())
-        .ok_or(UserRejection::TooMany { what, max })
+    (count <= max).then_some(()).ok_or(UserRejection::TooMany { what, max })
 }

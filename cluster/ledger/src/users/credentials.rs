@@ -50,10 +50,7 @@ pub fn is_stepped_up(credential: &Credential, now_ms: u64) -> bool {
 }
 
 pub(crate) fn is_session(credential: &Credential) -> bool {
-    matches!(
-        credential.kind(),
-        CredentialKind::Session | CredentialKind::PanelSession
-    )
+    matches!(credential.kind(), CredentialKind::Session | CredentialKind::PanelSession)
 }
 
 /// Who a command comes from. The use is noted in the user, whom the caller saves.
@@ -69,8 +66,7 @@ pub(crate) fn bearer(books: &Draft<'_>, hash: &[u8]) -> Result<(User, Credential
 
 /// Ends the sessions of both kinds, but for that of one id.
 pub(crate) fn end_sessions(user: &mut User, kept: Option<u64>) {
-    user.credentials
-        .retain(|each| !is_session(each) || Some(each.id) == kept);
+    user.credentials.retain(|each| !is_session(each) || Some(each.id) == kept);
 }
 
 pub(super) fn open_session(
@@ -80,11 +76,7 @@ pub(super) fn open_session(
 ) -> Result<(), Stop> {
     let mut session = checked(books, user, new)?;
     require(is_session(&session), "kind", "must be a session")?;
-    require(
-        new.expires_at_ms > 0,
-        "expires_at_ms",
-        "is required for a session",
-    )?;
+    require(new.expires_at_ms > 0, "expires_at_ms", "is required for a session")?;
     let life_ms = match (new.kind(), user.role()) {
         (CredentialKind::PanelSession, Role::None) => {
             return Err(UserRejection::RoleNeeded(Role::Viewer).into());
@@ -96,9 +88,7 @@ pub(super) fn open_session(
     session.proved_at_ms = books.time_ms;
     let same = || user.credentials.iter().filter(|each| each.kind == new.kind);
     if same().count() >= SESSIONS_MAX {
-        let idlest = same()
-            .min_by_key(|each| each.used_at_ms)
-            .map(|each| each.id);
+        let idlest = same().min_by_key(|each| each.used_at_ms).map(|each| each.id);
         user.credentials.retain(|each| Some(each.id) != idlest);
     }
     user.credentials.push(session);
@@ -112,11 +102,7 @@ pub(super) fn make(
     new: &NewCredential,
 ) -> Result<(), Stop> {
     let is_link = new.kind() == CredentialKind::ReadLink;
-    require(
-        is_link || new.kind() == CredentialKind::ApiToken,
-        "kind",
-        "must be a token or link",
-    )?;
+    require(is_link || new.kind() == CredentialKind::ApiToken, "kind", "must be a token or link")?;
     if has(user, new) {
         return Ok(());
     }
@@ -134,9 +120,7 @@ pub(super) fn make(
 
 /// Whether it was made before, by a command whose answer was lost.
 pub(super) fn has(user: &User, new: &NewCredential) -> bool {
-    user.credentials
-        .iter()
-        .any(|each| each.hash == new.hash && each.kind == new.kind)
+    user.credentials.iter().any(|each| each.hash == new.hash && each.kind == new.kind)
 }
 
 /// The record of a new credential; those that are over make room.

@@ -38,12 +38,7 @@ pub(crate) fn register(
         Registration::Approved => UserState::Pending,
         Registration::Closed => return Err(UserRejection::RegistrationClosed.into()),
     };
-    let Some(mut user) = new(
-        books,
-        command.user_id,
-        &command.name,
-        &command.sealed_password,
-    )?
+    let Some(mut user) = new(books, command.user_id, &command.name, &command.sealed_password)?
     else {
         return Ok(Outcome::Done);
     };
@@ -116,10 +111,7 @@ pub(super) fn leave(books: &mut Draft<'_>, user: &User) -> Result<(), Stop> {
 /// Looks at the users whose turn it is. A deletion may be large, so it ends the step.
 pub(crate) fn review(books: &mut Draft<'_>) -> Result<(), Stop> {
     let now_ms = books.time_ms;
-    for mut user in books
-        .view()
-        .users_in(key::user_reviews_until(now_ms), REVIEWED_MAX)?
-    {
+    for mut user in books.view().users_in(key::user_reviews_until(now_ms), REVIEWED_MAX)? {
         let idle_at_ms = idle_at_ms(books, &user)?;
         // A suspended user cannot be active, and deletion would end the suspension.
         let is_kept = user.state() == UserState::Suspended && has_security(books)?;

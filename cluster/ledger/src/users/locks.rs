@@ -127,8 +127,7 @@ pub(crate) fn note_failure(
 }
 
 fn locked_until_ms(lock: Option<Lock>, now_ms: u64) -> Option<u64> {
-    lock.map(|lock| lock.until_ms)
-        .filter(|until_ms| *until_ms > now_ms)
+    lock.map(|lock| lock.until_ms).filter(|until_ms| *until_ms > now_ms)
 }
 
 fn is_over(lock: &Lock, now_ms: u64) -> bool {
@@ -144,17 +143,12 @@ fn is_live(entry: &SourceLock, now_ms: u64) -> bool {
 fn counted_as(user: &User, source: GuessSource, now_ms: u64) -> GuessSource {
     let live = user.password_locks.iter().filter(|it| is_live(it, now_ms));
     let guessing = live.filter_map(|it| it.source);
-    let guessing: Vec<_> = guessing
-        .filter(|it| it.is_panel == source.is_panel)
-        .collect();
+    let guessing: Vec<_> = guessing.filter(|it| it.is_panel == source.is_panel).collect();
     let has_own = guessing.len() < SOURCES_MAX
         || guessing.contains(&source)
         || user.known_sources.contains(&source.id)
         || user.credentials.iter().any(|it| it.id == source.id);
-    GuessSource {
-        id: if has_own { source.id } else { 0 },
-        ..source
-    }
+    GuessSource { id: if has_own { source.id } else { 0 }, ..source }
 }
 
 fn password_lock(user: &mut User, source: Option<GuessSource>, now_ms: u64) -> &mut Option<Lock> {
@@ -186,10 +180,7 @@ fn fail(
     delay_max_ms: u64,
 ) -> Result<&mut Lock, UserRejection> {
     check_unlocked(*lock, now_ms)?;
-    let lock = lock.get_or_insert(Lock {
-        since_ms: now_ms,
-        ..Lock::default()
-    });
+    let lock = lock.get_or_insert(Lock { since_ms: now_ms, ..Lock::default() });
     if let Some(doublings) = lock.failures.checked_sub(FREE_FAILURES) {
         let delay_ms = 2_u64.saturating_pow(doublings).saturating_mul(1_000);
         lock.until_ms = now_ms.saturating_add(delay_ms.min(delay_max_ms));

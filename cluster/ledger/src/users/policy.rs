@@ -53,10 +53,7 @@ impl Subject {
             Self::SecondFactors | Self::Contacts | Self::Ownership | Self::Payee => (true, true),
             Self::Tokens | Self::Terms => (false, true),
         };
-        Rule {
-            is_delayed,
-            is_counted,
-        }
+        Rule { is_delayed, is_counted }
     }
 
     /// The subject of a user's change; none when it is not sensitive.
@@ -138,13 +135,11 @@ pub(super) fn count_session(ledger: &Draft<'_>, user: &mut User) -> Result<(), S
 fn is_being_set_up(books: &Draft<'_>, user: &User) -> Result<bool, Stop> {
     let settings = books.view().notice_settings(user.id)?;
     let mut contacts = settings.contacts.iter().chain(&settings.former_contacts);
-    Ok(
-        books.time_ms.saturating_sub(user.registered_at_ms) < SETUP_MS
-            && user.sessions_opened < 2
-            && contacts.all(|it| it.state() == ContactState::Unconfirmed)
-            && user.former_addresses.is_empty()
-            && !user.addresses.iter().any(|it| it.is_owned),
-    )
+    Ok(books.time_ms.saturating_sub(user.registered_at_ms) < SETUP_MS
+        && user.sessions_opened < 2
+        && contacts.all(|it| it.state() == ContactState::Unconfirmed)
+        && user.former_addresses.is_empty()
+        && !user.addresses.iter().any(|it| it.is_owned))
 }
 
 /// When a change takes full effect; none when it has.
@@ -154,11 +149,7 @@ pub fn pending_until_ms(pending: Option<Pending>, now_ms: u64) -> Option<u64> {
 }
 
 pub(crate) fn fact(event: SecurityEvent) -> Fact {
-    Fact {
-        kind: NoticeKind::Security.into(),
-        security: event.into(),
-        ..Fact::default()
-    }
+    Fact { kind: NoticeKind::Security.into(), security: event.into(), ..Fact::default() }
 }
 
 /// The same about an address.

@@ -17,10 +17,7 @@ pub fn has_second_factor(user: &User) -> bool {
 }
 
 pub(crate) fn log_in(books: &mut Draft<'_>, command: &LogIn) -> Result<Outcome, Stop> {
-    let session = command
-        .session
-        .as_ref()
-        .ok_or_else(|| invalid("session", "is missing"))?;
+    let session = command.session.as_ref().ok_or_else(|| invalid("session", "is missing"))?;
     let proof = command.proof.as_ref().ok_or(UserRejection::ProofRefused)?;
     let mut user = store::find(books, command.user_id)?;
     if credentials::has(&user, session) {
@@ -32,11 +29,8 @@ pub(crate) fn log_in(books: &mut Draft<'_>, command: &LogIn) -> Result<Outcome, 
     user.active_at_ms = books.time_ms;
     locks::remember(&mut user, proof.source);
     store::save(books, &user)?;
-    let mut fact = Fact {
-        kind: NoticeKind::NewLogIn.into(),
-        text: session.label.clone(),
-        ..Fact::default()
-    };
+    let mut fact =
+        Fact { kind: NoticeKind::NewLogIn.into(), text: session.label.clone(), ..Fact::default() };
     if has_security(books)? {
         fact.sealed_origin.clone_from(&session.sealed_origin);
     }
@@ -51,11 +45,7 @@ pub(super) fn prove(user: &mut User, proof: &Proof, now_ms: u64) -> Result<(), U
     }
     if proof.has_password {
         locks::pass_password(user, proof.source, now_ms)?;
-    } else if !proof
-        .passkey
-        .as_ref()
-        .is_some_and(|used| used.is_user_verified)
-    {
+    } else if !proof.passkey.as_ref().is_some_and(|used| used.is_user_verified) {
         return Err(UserRejection::ProofRefused);
     }
     prove_second_factor(user, proof, now_ms)
@@ -82,11 +72,7 @@ pub(super) fn prove_second_factor(
             return Err(UserRejection::ProofRefused);
         }
         let former = user.former_factors.as_mut();
-        for codes in former
-            .map(|it| &mut it.recovery_code_hashes)
-            .into_iter()
-            .chain([codes])
-        {
+        for codes in former.map(|it| &mut it.recovery_code_hashes).into_iter().chain([codes]) {
             codes.retain(|code| *code != proof.recovery_code_hash);
         }
         is_proved = true;
@@ -95,16 +81,11 @@ pub(super) fn prove_second_factor(
         use_passkey(user, used)?;
         is_proved = true;
     }
-    is_proved
-        .then_some(())
-        .ok_or(UserRejection::SecondFactorNeeded)
+    is_proved.then_some(()).ok_or(UserRejection::SecondFactorNeeded)
 }
 
 fn use_passkey(user: &mut User, used: &PasskeyUse) -> Result<(), UserRejection> {
-    let known = user
-        .passkeys
-        .iter_mut()
-        .find(|each| each.credential_id == used.credential_id);
+    let known = user.passkeys.iter_mut().find(|each| each.credential_id == used.credential_id);
     let known = known.ok_or(UserRejection::ProofRefused)?;
     // Passkeys that are synchronized between devices always say 0.
     let is_copy = known.sign_count > 0 && used.sign_count <= known.sign_count;

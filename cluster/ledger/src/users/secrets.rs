@@ -54,17 +54,12 @@ pub(crate) fn reset_password(
     store::check_active(&user)?;
     check_no_operator(books, &user)?;
     securing::restore_factors(&mut user, now_ms);
-    prove_second_factor(
-        &mut user,
-        &command.proof.clone().unwrap_or_default(),
-        now_ms,
-    )?;
+    prove_second_factor(&mut user, &command.proof.clone().unwrap_or_default(), now_ms)?;
     if has_security {
         securing::recover(books, &mut user, &command.sealed_password)?;
     } else {
         set_password(books, &mut user, &command.sealed_password, None)?;
-        user.credentials
-            .retain(|each| each.kind() != CredentialKind::ApiToken);
+        user.credentials.retain(|each| each.kind() != CredentialKind::ApiToken);
     }
     store::save(books, &user)?;
     Ok(Outcome::Done)
@@ -139,16 +134,10 @@ pub(super) fn add_passkey(
     check_label("label", &new.label)?;
     let is_host = new.relying_party.len() <= 253 && is_plain(&new.relying_party);
     require(is_host, "relying_party", "must be a host name")?;
-    if let Some(known) = user
-        .passkeys
-        .iter()
-        .find(|each| each.credential_id == new.credential_id)
-    {
+    if let Some(known) = user.passkeys.iter().find(|each| each.credential_id == new.credential_id) {
         // Other recovery codes must not be shown as if they had been kept.
-        let has_codes = new
-            .recovery_codes
-            .iter()
-            .all(|codes| codes.hashes == user.recovery_code_hashes);
+        let has_codes =
+            new.recovery_codes.iter().all(|codes| codes.hashes == user.recovery_code_hashes);
         return match known.public_key == new.public_key && has_codes {
             true => Ok(()),
             false => Err(UserRejection::Exists("passkey").into()),
@@ -173,12 +162,8 @@ pub(super) fn remove_passkey(
     user: &mut User,
     id: &[u8],
 ) -> Result<(), Stop> {
-    let place = user
-        .passkeys
-        .iter()
-        .position(|each| each.credential_id == id);
-    user.passkeys
-        .remove(place.ok_or(UserRejection::Unknown("passkey"))?);
+    let place = user.passkeys.iter().position(|each| each.credential_id == id);
+    user.passkeys.remove(place.ok_or(UserRejection::Unknown("passkey"))?);
     factors_changed(books, user, None)
 }
 

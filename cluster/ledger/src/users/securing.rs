@@ -123,9 +123,7 @@ fn restore_addresses(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), Stop
     for FormerAddress { miner, coin, .. } in std::mem::take(&mut user.former_addresses) {
         let owner = ledger.get(&key::owning_user(&miner))?;
         if owner.is_none_or(|owner| owner.number == user.id) {
-            ledger.in_coin(CoinId::new(coin), |draft| {
-                addresses::restore(draft, user, &miner)
-            })?;
+            ledger.in_coin(CoinId::new(coin), |draft| addresses::restore(draft, user, &miner))?;
         }
     }
     Ok(())
@@ -156,10 +154,7 @@ pub(super) fn cancel_pending(
         Ok(())
     })?;
     for address in &mut user.addresses {
-        has_any |= address
-            .destination
-            .take_if(|it| is_cancelled(it.pending))
-            .is_some();
+        has_any |= address.destination.take_if(|it| is_cancelled(it.pending)).is_some();
     }
     let owned = user.addresses.iter().filter(|it| it.is_owned);
     let pending = owned.filter(|it| is_cancelled(it.pending));

@@ -9,10 +9,7 @@ use crate::key::{self, Key};
 use crate::stop::Stop;
 
 pub(crate) fn find(books: &Draft<'_>, id: u64) -> Result<User, Stop> {
-    Ok(books
-        .view()
-        .user(id)?
-        .ok_or(UserRejection::Unknown("account"))?)
+    Ok(books.view().user(id)?.ok_or(UserRejection::Unknown("account"))?)
 }
 
 pub(crate) fn check_active(user: &User) -> Result<(), UserRejection> {
@@ -63,15 +60,8 @@ pub(crate) fn recounted(count: u64, gone: u64, come: u64) -> u64 {
 
 /// Every key by which a user is found.
 pub(super) fn index_keys(user: &User) -> Vec<Key<Reference>> {
-    let mut keys = vec![
-        key::user_name(&user.name),
-        key::user_review(user.review_at_ms, user.id),
-    ];
-    keys.extend(
-        user.credentials
-            .iter()
-            .map(|each| key::credential(&each.hash)),
-    );
+    let mut keys = vec![key::user_name(&user.name), key::user_review(user.review_at_ms, user.id)];
+    keys.extend(user.credentials.iter().map(|each| key::credential(&each.hash)));
     for address in &user.addresses {
         keys.push(key::follower(&address.miner, user.id));
         keys.extend(address.is_owned.then(|| key::owning_user(&address.miner)));
@@ -88,9 +78,7 @@ pub(super) fn sealing_keys(user: &User) -> Vec<u32> {
     let sealed = [&user.sealed_password[..], &user.sealed_totp[..]];
     let former = user.former_factors.iter().map(|it| &it.sealed_totp[..]);
     let destinations = user.addresses.iter().flat_map(|it| &it.destination);
-    let all = former
-        .chain(sealed)
-        .chain(destinations.map(|it| &it.sealed[..]));
+    let all = former.chain(sealed).chain(destinations.map(|it| &it.sealed[..]));
     all.filter_map(sealing_key).collect()
 }
 

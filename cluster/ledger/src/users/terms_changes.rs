@@ -36,9 +36,7 @@ pub(crate) fn record(ledger: &mut Draft<'_>, command: &ChangeByOwner) -> Result<
     let after = AddressTerms {
         payout_threshold_atomic: threshold_atomic.unwrap_or(before.payout_threshold_atomic),
         scheme: command.scheme.unwrap_or(before.scheme),
-        is_token_required: command
-            .is_token_required
-            .unwrap_or(before.is_token_required),
+        is_token_required: command.is_token_required.unwrap_or(before.is_token_required),
     };
     let token = command.token.as_ref();
     let created_token_id = match token.and_then(|it| it.token_hash.get(..TOKEN_ID_BYTES)) {
@@ -81,9 +79,7 @@ pub(super) fn revert(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), Stop
             None => user.former_addresses.iter().any(|it| it.miner == miner),
         };
         if is_own {
-            ledger.in_coin(CoinId::new(coin), |draft| {
-                revert_address(draft, &miner, &changes)
-            })?;
+            ledger.in_coin(CoinId::new(coin), |draft| revert_address(draft, &miner, &changes))?;
         }
     }
     Ok(())

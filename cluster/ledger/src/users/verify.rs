@@ -9,10 +9,7 @@ use crate::{StateError, key, notices, sales};
 
 pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     let kept = scan.load(key::user_totals())?;
-    let mut found = UserTotals {
-        generation: kept.generation,
-        ..UserTotals::default()
-    };
+    let mut found = UserTotals { generation: kept.generation, ..UserTotals::default() };
     let (mut wanted, mut sealed) = (Vec::new(), Vec::new());
     scan.each(key::users(), |_, user| {
         found.users += 1;

@@ -83,13 +83,11 @@ impl LedgerView<'_> {
 
     pub(crate) fn users_in(&self, index: Range<Reference>, limit: usize) -> Result<Vec<User>> {
         self.page(index, limit, |_, user| {
-            self.user(user.number)?
-                .ok_or_else(|| damaged("indexed user"))
+            self.user(user.number)?.ok_or_else(|| damaged("indexed user"))
         })
     }
 
     fn user_at(&self, key: Key<Reference>) -> Result<Option<User>> {
-        self.load(key)?
-            .map_or(Ok(None), |user| self.user(user.number))
+        self.load(key)?.map_or(Ok(None), |user| self.user(user.number))
     }
 }

@@ -13,10 +13,7 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     };
     let (version, index) = (record.version, record.index);
     if version <= FIRST_COMMAND_VERSION || version > COMMAND_VERSION || index > head.index {
-        scan.report(
-            "L12",
-            format!("version {version} was finalized at index {index}"),
-        );
+        scan.report("L12", format!("version {version} was finalized at index {index}"));
     }
     Ok(())
 }

@@ -23,12 +23,7 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
         Ok(())
     })?;
     let total: u128 = entries.values().sum();
-    scan.check_equal(
-        "L8",
-        || "window total".into(),
-        wide(&window.total_score)?,
-        total,
-    );
+    scan.check_equal("L8", || "window total".into(), wide(&window.total_score)?, total);
     scan.check_equal("L8", || "miners in the window".into(), sums, entries);
     let expected: Vec<u64> = (window.first_entry..window.next_entry).collect();
     scan.check_equal("L8", || "window entries".into(), expected, numbers);

@@ -26,9 +26,7 @@ impl LedgerView<'_> {
     /// When the state cannot be read.
     pub fn window(&self, after: Option<u64>, limit: usize) -> Result<Vec<WindowEntry>> {
         let window = self.load(key::window())?.unwrap_or_default();
-        let first = after
-            .map_or(0, |number| number.saturating_add(1))
-            .max(window.first_entry);
+        let first = after.map_or(0, |number| number.saturating_add(1)).max(window.first_entry);
         let range = key::window_entries_from(first);
         self.page(range, limit, |key, entry| {
             Ok(WindowEntry {

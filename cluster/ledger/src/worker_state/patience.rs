@@ -36,11 +36,7 @@ pub fn patience_ms(spans: &[Span], over_ms: u64, difficulty: u64) -> u64 {
 /// Judges by the day before the worker's last share, in hours, which are kept longer than a day.
 pub(super) fn of_worker(view: &LedgerView<'_>, address: &str, worker: &Worker) -> Result<u64> {
     let series = |step, since_ms, before_ms| -> Result<Vec<Span>> {
-        let query = SeriesQuery {
-            step,
-            since_ms,
-            before_ms,
-        };
+        let query = SeriesQuery { step, since_ms, before_ms };
         let spans = view.worker_series(address, &worker.name, query)?;
         let spans = spans.into_iter().flatten();
         Ok(spans.filter(|span| span.shares > 0).collect())
@@ -94,11 +90,7 @@ mod tests {
     const HOUR_MS: u64 = 3_600_000;
 
     fn span(shares: u64, difficulty: u64) -> Span {
-        Span {
-            shares,
-            work: u128::from(shares) * u128::from(difficulty),
-            ..Span::default()
-        }
+        Span { shares, work: u128::from(shares) * u128::from(difficulty), ..Span::default() }
     }
 
     #[test]

@@ -122,10 +122,7 @@ impl Party {
             "FollowAddress" => change_of(follow_address("", &miner)),
             "UnfollowAddress" => Change::UnfollowAddress(miner),
             "OwnAddress" => Change::OwnAddress(self.pool.sign(wallet)),
-            "SetReferrer" => Change::SetReferrer(SetReferrer {
-                code: CODE.into(),
-                payee: miner,
-            }),
+            "SetReferrer" => Change::SetReferrer(SetReferrer { code: CODE.into(), payee: miner }),
             "SetDestination" => {
                 let ids = [self.pool.destination_id(&miner), self.pool.books.index];
                 their_destination(&miner, self.pick(&ids))
@@ -142,14 +139,11 @@ impl Party {
                 Change::MakeCredential(sample_credential(CredentialKind::ApiToken, &text))
             }
             "SetPassword" => Change::SetPassword(secret),
-            "SetTotp" => Change::SetTotp(SetTotp {
-                sealed_secret: secret,
-                ..SetTotp::default()
-            }),
+            "SetTotp" => Change::SetTotp(SetTotp { sealed_secret: secret, ..SetTotp::default() }),
             "RemoveTotp" => Change::RemoveTotp(true),
-            "SetRecoveryCodes" => Change::SetRecoveryCodes(RecoveryCodes {
-                hashes: vec![hash("code")],
-            }),
+            "SetRecoveryCodes" => {
+                Change::SetRecoveryCodes(RecoveryCodes { hashes: vec![hash("code")] })
+            }
             "AddPasskey" => Change::AddPasskey(AddPasskey {
                 credential_id: secret.clone(),
                 public_key: secret,
@@ -203,11 +197,7 @@ impl Party {
                 reason,
                 until_ms,
             }),
-            "LiftBan" => Body::LiftBan(LiftBan {
-                miner: "a".into(),
-                worker: "w".into(),
-                reason,
-            }),
+            "LiftBan" => Body::LiftBan(LiftBan { miner: "a".into(), worker: "w".into(), reason }),
             "ImposeBan" => Body::ImposeBan(ImposeBan {
                 miner: "b".into(),
                 reason,
@@ -374,11 +364,7 @@ pub fn reverse_move(index: u64) -> Body {
 }
 
 pub fn pause_payouts(paused: bool) -> Body {
-    Body::PausePayouts(PausePayouts {
-        paused,
-        reason: "test".into(),
-        ..PausePayouts::default()
-    })
+    Body::PausePayouts(PausePayouts { paused, reason: "test".into(), ..PausePayouts::default() })
 }
 
 pub fn approve_payout(payout_id: u64) -> Body {

@@ -124,10 +124,7 @@ impl Party {
         party.register();
         if let Holding::Operator(role) = holding {
             assert!(party.pool.run(create_user(OPERATOR, "ann", role)));
-            let totp = SetTotp {
-                sealed_secret: THEIRS.to_vec(),
-                ..SetTotp::default()
-            };
+            let totp = SetTotp { sealed_secret: THEIRS.to_vec(), ..SetTotp::default() };
             assert!(party.change(OPERATOR, Change::SetTotp(totp)));
         }
         party.wait(3 * DAY_MS);
@@ -219,12 +216,7 @@ impl Party {
             Change::UnfollowAddress(REMOVED_WALLET.into())
         } else {
             let (id, mailbox) = (REMOVED_MAILBOX, pool.unique());
-            pool.run(add_contact(
-                &session,
-                id,
-                Channel::Email,
-                mailbox.as_bytes(),
-            ));
+            pool.run(add_contact(&session, id, Channel::Email, mailbox.as_bytes()));
             pool.run(confirm_contact(HOLDER, id));
             Change::RemoveContact(id)
         };
@@ -318,13 +310,8 @@ impl Party {
         let held = self.sessions.get(&(user_id, kind));
         let (held, now_ms) = (held.cloned().unwrap_or_default(), self.pool.books.now_ms);
         let found = self.pool.books.view().authenticate(&hash(&held), now_ms);
-        let is_fresh = found
-            .unwrap()
-            .is_some_and(|it| is_stepped_up(&it.1, now_ms));
-        let (may_log_in, new) = (
-            user_id != HOLDER || self.knows_password(),
-            self.pool.unique(),
-        );
+        let is_fresh = found.unwrap().is_some_and(|it| is_stepped_up(&it.1, now_ms));
+        let (may_log_in, new) = (user_id != HOLDER || self.knows_password(), self.pool.unique());
         if is_fresh || !may_log_in || !self.pool.log_in(user_id, kind, &new) {
             return held;
         }
@@ -361,13 +348,11 @@ impl Party {
         let mut wallets = WALLETS.into_iter().chain([REMOVED_WALLET]);
         let mut mailboxes = MAILBOXES.into_iter().chain([REMOVED_MAILBOX]);
         let password = self.secret();
-        mailboxes.any(|id| {
-            self.pool
-                .reset(user_id, By::ContactId(id), password.clone())
-        }) || wallets.any(|wallet| {
-            let by = By::Address(self.pool.sign(wallet));
-            self.pool.reset(user_id, by, password.clone())
-        })
+        mailboxes.any(|id| self.pool.reset(user_id, By::ContactId(id), password.clone()))
+            || wallets.any(|wallet| {
+                let by = By::Address(self.pool.sign(wallet));
+                self.pool.reset(user_id, by, password.clone())
+            })
     }
 
     pub fn regain(&mut self) {
@@ -380,25 +365,16 @@ impl Party {
     pub fn register(&mut self) -> bool {
         let session = self.pool.unique();
         let is_accepted = self.pool.run(register_user(OWN, "party", &session));
-        let follow = FollowAddress {
-            miner: WALLETS[0].into(),
-            label: String::new(),
-        };
+        let follow = FollowAddress { miner: WALLETS[0].into(), label: String::new() };
         self.change(OWN, Change::FollowAddress(follow));
-        let referrer = SetReferrer {
-            code: CODE.into(),
-            payee: WALLETS[0].into(),
-        };
+        let referrer = SetReferrer { code: CODE.into(), payee: WALLETS[0].into() };
         self.change(OWN, Change::SetReferrer(referrer));
         is_accepted
     }
 
     /// Submits one solo share of the lowest difficulty, which earns nothing.
     pub fn mine(&mut self, wallet: &str) {
-        let share = Share {
-            scheme: Scheme::Solo.into(),
-            ..sample_share(wallet, 1, 1_000)
-        };
+        let share = Share { scheme: Scheme::Solo.into(), ..sample_share(wallet, 1, 1_000) };
         let sequence = self.pool.books.index;
         self.pool.run(credit_shares(sequence, vec![share]));
     }

@@ -160,22 +160,11 @@ fn reverse_own_debit(party: &mut Party) {
 fn return_paid_sales(party: &mut Party) {
     prepare_sellers(party);
     for wallet in WALLETS {
-        party.operate(move_of(
-            Account::Deposits,
-            Account::Mature,
-            wallet,
-            9 * COIN,
-        ));
+        party.operate(move_of(Account::Deposits, Account::Mature, wallet, 9 * COIN));
         party.wait(2 * DAY_MS);
     }
     for wallet in WALLETS {
-        for sale in party
-            .pool
-            .books
-            .view()
-            .miner_sales(wallet, None, 1)
-            .unwrap()
-        {
+        for sale in party.pool.books.view().miner_sales(wallet, None, 1).unwrap() {
             party.operate(resolve_sale(sale.id, SaleState::Paid, SaleState::Returned));
         }
     }

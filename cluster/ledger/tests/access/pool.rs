@@ -83,10 +83,7 @@ fn intended_settings(has_beneficiary: bool) -> Settings {
         bonus: has_beneficiary.then(BonusRules::default),
         ..Incentives::default()
     };
-    let gateway = GatewaySettings {
-        approval_above_minor: 1_000,
-        ..sample_gateway()
-    };
+    let gateway = GatewaySettings { approval_above_minor: 1_000, ..sample_gateway() };
     Settings {
         pplns_fee_bps: fee_bps,
         solo_fee_bps: fee_bps,
@@ -191,10 +188,7 @@ impl Pool {
             challenge: session_hash[..16].to_vec(),
             expires_at_ms: self.books.now_ms + 30 * MINUTE_MS,
         }));
-        AddressProof {
-            miner: miner.into(),
-            owner_session_hash: session_hash,
-        }
+        AddressProof { miner: miner.into(), owner_session_hash: session_hash }
     }
 
     pub fn own(&mut self, session: &str, miner: &str) {

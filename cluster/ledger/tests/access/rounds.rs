@@ -162,11 +162,7 @@ impl Pool {
             let debit_atomic = balance_atomic.min(left_atomic);
             if debit_atomic >= threshold_atomic {
                 left_atomic -= debit_atomic;
-                payees.push(Payee {
-                    address,
-                    debit_atomic,
-                    transfer_atomic: debit_atomic,
-                });
+                payees.push(Payee { address, debit_atomic, transfer_atomic: debit_atomic });
             }
         }
         let reservation = ReservePayout {
@@ -227,12 +223,7 @@ impl Pool {
     }
 
     fn receive(&mut self, miner: String, amount_atomic: u64, is_fiat: bool) {
-        self.receipts.push(Receipt {
-            time_ms: self.books.now_ms,
-            miner,
-            amount_atomic,
-            is_fiat,
-        });
+        self.receipts.push(Receipt { time_ms: self.books.now_ms, miner, amount_atomic, is_fiat });
     }
 }
 

@@ -72,17 +72,11 @@ fn alter_pool(it: &mut Settings, field: &str, choice: usize) {
 fn alter_incentives(it: &mut Incentives, field: &str, choice: usize) {
     let bps = [0, 8_000][choice];
     match field {
-        "tiers" => it.tiers.push(FeeTier {
-            rebate_bps: bps,
-            ..FeeTier::default()
-        }),
+        "tiers" => it.tiers.push(FeeTier { rebate_bps: bps, ..FeeTier::default() }),
         "address_rebates_bps" => it.address_rebates_bps = [("x0".into(), bps)].into(),
         "referral_bps" => it.referral_bps = bps,
         "bonus" => {
-            it.bonus = Some(BonusRules {
-                fee_part_bps: bps,
-                ..BonusRules::default()
-            });
+            it.bonus = Some(BonusRules { fee_part_bps: bps, ..BonusRules::default() });
         }
         _ => panic!("add values for the incentive {field}"),
     }

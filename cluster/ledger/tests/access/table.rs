@@ -27,15 +27,9 @@ pub static BLANKS: LazyLock<BTreeMap<&str, Body>> = LazyLock::new(|| {
     let cases = [
         Body::PausePayouts(pause(false)),
         Body::PausePayouts(pause(true)),
-        Body::SettleBlock(SettleBlock {
-            reason: "test".into(),
-            ..SettleBlock::default()
-        }),
+        Body::SettleBlock(SettleBlock { reason: "test".into(), ..SettleBlock::default() }),
         pause_gateway(Provider::Paypal, true),
-        Body::PauseGateway(PauseGateway {
-            until_reconciled: true,
-            ..PauseGateway::default()
-        }),
+        Body::PauseGateway(PauseGateway { until_reconciled: true, ..PauseGateway::default() }),
         resolve_sale(0, SaleState::Reserved, SaleState::Returned),
         sample_price("USD", 1, 0),
         // An empty address would equal a payee that is not set.
@@ -114,8 +108,7 @@ fn exactly_the_rows_that_say_so_move_funds() {
         let changes = overlay.into_changes();
         state.commit(changes);
         let row = row_of(command.body.as_ref().unwrap());
-        pool.effects
-            .extend(observe(row, &before, &accounts(&state)));
+        pool.effects.extend(observe(row, &before, &accounts(&state)));
     }
     for path in PATHS.iter().filter(|path| path.effect >= Effect::Transfer) {
         assert!(pool.effects.contains(&(path.name, path.effect)), "{path:?}");
@@ -140,11 +133,7 @@ fn use_rare_paths(pool: &mut Pool) {
     assert!(pool.run(note_refund(sale.id, 100)));
     assert!(pool.run(settle_refund(sale.id, 100, Account::Bought)));
     let next_id = sale.id + 1;
-    assert!(pool.run(resolve_sale(
-        next_id,
-        SaleState::Reserved,
-        SaleState::Returned
-    )));
+    assert!(pool.run(resolve_sale(next_id, SaleState::Reserved, SaleState::Returned)));
 
     let share = |number| sample_share(&format!("m{number}"), 1, 1_000);
     let shares = (0..=MINERS_PER_STEP).map(share).collect();
@@ -157,23 +146,14 @@ fn use_rare_paths(pool: &mut Pool) {
 /// The holder's read-only link, API token, old and fresh session, and a session of the wallet.
 fn credentials(pool: &mut Pool) -> [Vec<u8>; 5] {
     assert!(pool.log_in(HOLDER, CredentialKind::Session, "old"));
-    for (kind, text) in [
-        (CredentialKind::ReadLink, "link"),
-        (CredentialKind::ApiToken, "token"),
-    ] {
+    for (kind, text) in [(CredentialKind::ReadLink, "link"), (CredentialKind::ApiToken, "token")] {
         let change = Change::MakeCredential(sample_credential(kind, text));
         assert!(pool.run(as_user("old", change)));
     }
     pool.books.now_ms += HOUR_MS;
     assert!(pool.log_in(HOLDER, CredentialKind::Session, "fresh"));
     let wallet = pool.sign("a").owner_session_hash;
-    [
-        hash("link"),
-        hash("token"),
-        hash("old"),
-        hash("fresh"),
-        wallet,
-    ]
+    [hash("link"), hash("token"), hash("old"), hash("fresh"), wallet]
 }
 
 #[test]
@@ -194,10 +174,9 @@ fn each_credential_makes_the_changes_of_the_table_and_no_others() {
         let is_admitted = |credential: Vec<u8>| {
             let body = owner_change(path.name, "a", &credential, true);
             let body = body.unwrap_or_else(|| match BLANKS[path.name].clone() {
-                Body::ByUser(command) => Body::ByUser(ByUser {
-                    credential_hash: credential,
-                    ..command
-                }),
+                Body::ByUser(command) => {
+                    Body::ByUser(ByUser { credential_hash: credential, ..command })
+                }
                 other => panic!("{other:?} carries no credential"),
             });
             let is_by_user = matches!(body, Body::ByUser(_));

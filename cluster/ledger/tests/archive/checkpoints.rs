@@ -119,10 +119,7 @@ fn a_checkpoint_follows_pruning_and_survives_late_changes_and_a_restore() {
     }
     resume(&backup, Some(&checkpoint));
 
-    let reopen = Body::ReopenBlock(ReopenBlock {
-        hash: vec![3; 32],
-        reason: "test".into(),
-    });
+    let reopen = Body::ReopenBlock(ReopenBlock { hash: vec![3; 32], reason: "test".into() });
     for body in [confirm(2), reopen, settle_block([3; 32], 500_000, 3)] {
         let outcome = pool.books.run(body);
         assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");

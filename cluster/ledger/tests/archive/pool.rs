@@ -18,11 +18,7 @@ pub struct Pool {
 }
 
 pub fn keeping(history_days: u32) -> Settings {
-    Settings {
-        history_days,
-        payout_payees_max: 15,
-        ..settings(rules())
-    }
+    Settings { history_days, payout_payees_max: 15, ..settings(rules()) }
 }
 
 impl Pool {
@@ -201,22 +197,12 @@ fn journal(view: &LedgerView<'_>) -> Vec<String> {
 }
 
 fn of_miner(view: &LedgerView<'_>, miner: &str) -> [String; 7] {
-    let days = SeriesQuery {
-        step: Step::Day,
-        since_ms: 0,
-        before_ms: u64::MAX,
-    };
+    let days = SeriesQuery { step: Step::Day, since_ms: 0, before_ms: u64::MAX };
     let lines = view.statement(miner, None, ALL).unwrap();
     let before = lines.get(lines.len() * 2 / 3).map(|(entry, _)| entry.index);
     let year = view.statement_days(miner, 0, u64::MAX).unwrap();
-    let total: i64 = year
-        .values()
-        .filter_map(|it| it.amounts.get(&Account::Mature))
-        .sum();
-    assert_eq!(
-        total as u64,
-        view.miner(miner).unwrap().unwrap().balance_atomic
-    );
+    let total: i64 = year.values().filter_map(|it| it.amounts.get(&Account::Mature)).sum();
+    assert_eq!(total as u64, view.miner(miner).unwrap().unwrap().balance_atomic);
     let payouts = view.miner_payouts(miner, Some(5), 3).unwrap();
     [
         format!("{lines:?} {year:?}"),

@@ -9,11 +9,7 @@ use crate::users::books::*;
 
 fn addresses(books: &Books) -> [Vec<String>; 2] {
     let user = books.user();
-    let of = |coin: CoinId| {
-        addresses_in(&user, coin)
-            .map(|it| it.miner.clone())
-            .collect()
-    };
+    let of = |coin: CoinId| addresses_in(&user, coin).map(|it| it.miner.clone()).collect();
     [of(FIRST), of(SECOND)]
 }
 
@@ -95,20 +91,13 @@ fn an_operator_approves_in_each_coin_and_a_suspension_withdraws_both_approvals()
         books.done(log_in(id, CredentialKind::PanelSession, name));
     }
     let approved = |books: &Books| {
-        both(books, |view| {
-            Ok(view
-                .payout(1)?
-                .is_some_and(|it| it.first_approval.is_some()))
-        })
+        both(books, |view| Ok(view.payout(1)?.is_some_and(|it| it.first_approval.is_some())))
     };
     books.author = "cashier".into();
     for (coin, expected) in [(FIRST, [true, false]), (SECOND, [true, true])] {
         books.coin = coin;
         books.reserve(1);
-        let approve = Body::ApprovePayout(ApprovePayout {
-            payout_id: 1,
-            reason: "test".into(),
-        });
+        let approve = Body::ApprovePayout(ApprovePayout { payout_id: 1, reason: "test".into() });
         books.done(as_operator("cashier", approve));
         assert_eq!(approved(&books), expected);
     }
@@ -172,10 +161,7 @@ fn one_referral_code_earns_a_commission_in_each_coin() {
     books.done(sign_payee(1, "a", "x"));
     for (coin, miner, reward) in [(FIRST, "c", 100_000_000), (SECOND, "y", 600_000_000_000)] {
         books.coin = coin;
-        let share = Share {
-            referral_code: "farmcode".into(),
-            ..sample_share(miner, 1, 100)
-        };
+        let share = Share { referral_code: "farmcode".into(), ..sample_share(miner, 1, 100) };
         solo_block(&mut books, 1, share, reward);
     }
     books.pass(DAY_MS);

@@ -5,10 +5,7 @@ use raftpool_ledger::command::{BrandLink, BrandLinks, SetBranding};
 use raftpool_ledger::testing::SAMPLE_COIN;
 
 pub fn story() -> Vec<Body> {
-    let link = BrandLink {
-        label: "Support".into(),
-        url: "mailto:help@acme.example".into(),
-    };
+    let link = BrandLink { label: "Support".into(), url: "mailto:help@acme.example".into() };
     vec![Body::SetBranding(SetBranding {
         reason: "golden".into(),
         name: Some("Acme Hash".into()),

@@ -23,10 +23,7 @@ pub fn story(first_index: u64) -> Vec<Body> {
         fee_atomic: 10,
         block_hash: vec![91; 32],
         topoheight: 900,
-        payees: vec![PaidTo {
-            address: "z".into(),
-            amount_atomic: 690,
-        }],
+        payees: vec![PaidTo { address: "z".into(), amount_atomic: 690 }],
         ..ExecutedSpend::default()
     };
     let reconcile = ReconcilePayouts {
@@ -35,12 +32,8 @@ pub fn story(first_index: u64) -> Vec<Body> {
         stable_height: 0,
         reason: reason(),
     };
-    let report = ReportBlock {
-        hash: vec![92; 32],
-        height: 800,
-        topoheight: 800,
-        amount_atomic: 1_000,
-    };
+    let report =
+        ReportBlock { hash: vec![92; 32], height: 800, topoheight: 800, amount_atomic: 1_000 };
     let adopt = AdoptBlock {
         hash: vec![92; 32],
         scheme: Scheme::Solo.into(),
@@ -51,19 +44,12 @@ pub fn story(first_index: u64) -> Vec<Body> {
         reason: reason(),
     };
     vec![
-        Body::FinalizeVersion(FinalizeVersion {
-            version: 4,
-            reason: reason(),
-            term: 1,
-        }),
+        Body::FinalizeVersion(FinalizeVersion { version: 4, reason: reason(), term: 1 }),
         adjust(Account::Deposits, Account::Mature, 500),
         pause(true),
         Body::ReconcilePayouts(reconcile),
         pause(false),
-        Body::ReverseMove(ReverseMove {
-            index: first_index + 1,
-            reason: reason(),
-        }),
+        Body::ReverseMove(ReverseMove { index: first_index + 1, reason: reason() }),
         Body::ReportBlock(report),
         Body::AdoptBlock(adopt),
         settle_block([92; 32], 1_000, 800),

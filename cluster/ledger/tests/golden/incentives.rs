@@ -12,16 +12,8 @@ pub const STEP: Body = Body::CreditMiners(CreditMiners {});
 pub fn story() -> Vec<Body> {
     let rules = Incentives {
         tiers: vec![
-            FeeTier {
-                hashrate_min: 0,
-                days_min: 1,
-                rebate_bps: 2_000,
-            },
-            FeeTier {
-                hashrate_min: 5,
-                days_min: 0,
-                rebate_bps: 4_000,
-            },
+            FeeTier { hashrate_min: 0, days_min: 1, rebate_bps: 2_000 },
+            FeeTier { hashrate_min: 5, days_min: 0, rebate_bps: 4_000 },
         ],
         address_rebates_bps: [("b".into(), 3_000), ("c".into(), 2_500)].into(),
         referral_bps: 1_000,
@@ -33,15 +25,9 @@ pub fn story() -> Vec<Body> {
             pot_min_atomic: 10,
         }),
     };
-    let referrer = SetReferrer {
-        code: "goldcode".into(),
-        payee: "b".into(),
-    };
+    let referrer = SetReferrer { code: "goldcode".into(), payee: "b".into() };
     vec![
-        change_settings(Settings {
-            incentives: Some(Box::new(rules)),
-            ..settings()
-        }),
+        change_settings(Settings { incentives: Some(Box::new(rules)), ..settings() }),
         move_funds(Account::Deposits, Account::Bonus, 5_000),
         register_user(4, "referrer", "first"),
         follow_address("first", "b"),
@@ -59,10 +45,7 @@ pub fn story() -> Vec<Body> {
             referral_code: "goldcode".into(),
             ..ChangeByOwner::default()
         }),
-        credit_shares(
-            2,
-            vec![share("a", Scheme::Pps, 33), share("b", Scheme::Fpps, 33)],
-        ),
+        credit_shares(2, vec![share("a", Scheme::Pps, 33), share("b", Scheme::Fpps, 33)]),
         record_block([11; 32], 90, share("a", Scheme::Pplns, 10)),
         record_block([12; 32], 91, share("c", Scheme::Solo, 10)),
         settle_block([11; 32], 100_007, 100),

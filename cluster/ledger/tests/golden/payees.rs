@@ -8,10 +8,7 @@ use raftpool_ledger::testing::*;
 
 /// Follows the move to another wallet.
 pub fn story() -> Vec<Body> {
-    let incentives = Incentives {
-        referral_bps: 1_000,
-        ..Incentives::default()
-    };
+    let incentives = Incentives { referral_bps: 1_000, ..Incentives::default() };
     // Minutes pass between commands, so each sensitive change needs a new session.
     let log_in = |session| log_in(145, CredentialKind::Session, session);
     let choose = |session, payee: &str| {

@@ -45,24 +45,11 @@ fn lost_sale() -> Sale {
 
 pub fn story(before: &[Body]) -> Vec<Body> {
     let now_ms = time_after(before);
-    let gateway = GatewaySettings {
-        approval_above_minor: 0,
-        ..sample_gateway()
-    };
-    let proof = AddressProof {
-        miner: SELLER.into(),
-        owner_session_hash: vec![11; 32],
-    };
+    let gateway = GatewaySettings { approval_above_minor: 0, ..sample_gateway() };
+    let proof = AddressProof { miner: SELLER.into(), owner_session_hash: vec![11; 32] };
     vec![
-        Body::FinalizeVersion(FinalizeVersion {
-            version: 11,
-            reason: "golden".into(),
-            term: 1,
-        }),
-        change_settings(Settings {
-            gateway: Some(gateway.into()),
-            ..sample_settings()
-        }),
+        Body::FinalizeVersion(FinalizeVersion { version: 11, reason: "golden".into(), term: 1 }),
+        change_settings(Settings { gateway: Some(gateway.into()), ..sample_settings() }),
         to_seller(Account::Deposits, 10_000_000_000),
         Body::OpenOwnerSession(OpenOwnerSession {
             miner: SELLER.into(),

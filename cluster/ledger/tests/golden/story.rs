@@ -29,39 +29,20 @@ pub fn story() -> Vec<Body> {
     story.extend(super::corrections::story(story.len() as u64 + 1));
     story.extend([
         super::incentives::STEP,
-        Body::FinalizeVersion(FinalizeVersion {
-            version: 5,
-            reason: reason(),
-            term: 1,
-        }),
-        Body::RewindTime(RewindTime {
-            time_ms: 86_400_000,
-            reason: reason(),
-        }),
+        Body::FinalizeVersion(FinalizeVersion { version: 5, reason: reason(), term: 1 }),
+        Body::RewindTime(RewindTime { time_ms: 86_400_000, reason: reason() }),
     ]);
     story.extend(super::users::story_of_version_6());
     story.extend(import());
-    story.push(Body::FinalizeVersion(FinalizeVersion {
-        version: 8,
-        reason: reason(),
-        term: 1,
-    }));
+    story.push(Body::FinalizeVersion(FinalizeVersion { version: 8, reason: reason(), term: 1 }));
     story.extend(super::users::invitations());
     story.extend(super::price::story());
     story.extend(operator_bans());
     story.extend(super::pool_fees::story());
     story.extend(super::branding::story());
-    story.push(Body::FinalizeVersion(FinalizeVersion {
-        version: 9,
-        reason: reason(),
-        term: 1,
-    }));
+    story.push(Body::FinalizeVersion(FinalizeVersion { version: 9, reason: reason(), term: 1 }));
     story.push(add_coin(sample_coin(), sample_coin_settings()));
-    story.push(Body::FinalizeVersion(FinalizeVersion {
-        version: 10,
-        reason: reason(),
-        term: 1,
-    }));
+    story.push(Body::FinalizeVersion(FinalizeVersion { version: 10, reason: reason(), term: 1 }));
     story.push(change_settings(Settings {
         history_days: 365,
         history_forever: true,
@@ -113,11 +94,7 @@ fn import() -> Vec<Body> {
             is_undo,
         })
     };
-    let finalize = Body::FinalizeVersion(FinalizeVersion {
-        version: 7,
-        reason: reason(),
-        term: 1,
-    });
+    let finalize = Body::FinalizeVersion(FinalizeVersion { version: 7, reason: reason(), term: 1 });
     vec![finalize, import(&["b", "new"], false), import(&["b"], true)]
 }
 
@@ -175,10 +152,7 @@ fn work() -> Vec<Body> {
         miner: "a".into(),
         worker: "w".into(),
         difficulty: 77,
-        rejects: vec![RejectCount {
-            reason: RejectReason::Stale.into(),
-            count: 3,
-        }],
+        rejects: vec![RejectCount { reason: RejectReason::Stale.into(), count: 3 }],
     };
     let shares = vec![
         sample_share("a", 40, 100),
@@ -187,10 +161,9 @@ fn work() -> Vec<Body> {
         share("c", Scheme::Solo, 5),
     ];
     let batch = match credit_shares(1, shares) {
-        Body::CreditShares(batch) => Body::CreditShares(CreditShares {
-            workers: vec![report],
-            ..batch
-        }),
+        Body::CreditShares(batch) => {
+            Body::CreditShares(CreditShares { workers: vec![report], ..batch })
+        }
         other => other,
     };
     vec![
@@ -223,10 +196,7 @@ fn blocks() -> Vec<Body> {
             topoheight: 34,
             amount_atomic: 9_999,
         }),
-        Body::AcknowledgeBlock(AcknowledgeBlock {
-            hash: hash(5),
-            reason: reason(),
-        }),
+        Body::AcknowledgeBlock(AcknowledgeBlock { hash: hash(5), reason: reason() }),
     ]
 }
 
@@ -257,20 +227,13 @@ fn sign(payout_id: u64, byte: u8) -> Body {
 }
 
 fn pause(paused: bool) -> Body {
-    Body::PausePayouts(PausePayouts {
-        paused,
-        reason: reason(),
-        ..PausePayouts::default()
-    })
+    Body::PausePayouts(PausePayouts { paused, reason: reason(), ..PausePayouts::default() })
 }
 
 fn payouts() -> Vec<Body> {
     vec![
         reserve(1, 2_000),
-        Body::ApprovePayout(ApprovePayout {
-            payout_id: 1,
-            reason: reason(),
-        }),
+        Body::ApprovePayout(ApprovePayout { payout_id: 1, reason: reason() }),
         sign(1, 8),
         Body::ConfirmPayout(ConfirmPayout {
             payout_id: 1,
@@ -289,35 +252,21 @@ fn payouts() -> Vec<Body> {
 }
 
 fn payouts_by_hand() -> Vec<Body> {
-    let borne_by_pool = Settings {
-        network_fee_payer: NetworkFeePayer::Pool.into(),
-        ..settings()
-    };
+    let borne_by_pool = Settings { network_fee_payer: NetworkFeePayer::Pool.into(), ..settings() };
     vec![
         reserve(3, 600),
-        Body::RejectPayout(RejectPayout {
-            payout_id: 3,
-            reason: reason(),
-        }),
+        Body::RejectPayout(RejectPayout { payout_id: 3, reason: reason() }),
         pause(false),
         reserve(4, 700),
         sign(4, 10),
         pause(true),
-        Body::AbandonPayout(AbandonPayout {
-            payout_id: 4,
-            reason: reason(),
-            keeps_nonce: false,
-        }),
+        Body::AbandonPayout(AbandonPayout { payout_id: 4, reason: reason(), keeps_nonce: false }),
         pause(false),
         change_settings(borne_by_pool),
         Body::ReservePayout(ReservePayout {
             payout_id: 5,
             nonce: 12,
-            payees: vec![Payee {
-                address: "a".into(),
-                debit_atomic: 800,
-                transfer_atomic: 800,
-            }],
+            payees: vec![Payee { address: "a".into(), debit_atomic: 800, transfer_atomic: 800 }],
             pool_fee_budget_atomic: 30,
             term: 1,
             ..ReservePayout::default()
@@ -335,11 +284,7 @@ fn people() -> Vec<Body> {
         })
     };
     vec![
-        Body::HoldAddress(HoldAddress {
-            miner: "c".into(),
-            is_held: true,
-            reason: reason(),
-        }),
+        Body::HoldAddress(HoldAddress { miner: "c".into(), is_held: true, reason: reason() }),
         Body::SetMinerPreferences(SetMinerPreferences {
             miner: "b".into(),
             payout_threshold_atomic: 1_500,
@@ -352,11 +297,7 @@ fn people() -> Vec<Body> {
         revoke_token("a", "rpt_other"),
         ban("a"),
         ban("b"),
-        Body::LiftBan(LiftBan {
-            miner: "b".into(),
-            worker: "w".into(),
-            reason: reason(),
-        }),
+        Body::LiftBan(LiftBan { miner: "b".into(), worker: "w".into(), reason: reason() }),
     ]
 }
 
@@ -382,10 +323,7 @@ fn by_owner() -> Vec<Body> {
             scheme: Some(Scheme::Solo.into()),
             is_hidden: Some(true),
             is_token_required: Some(false),
-            label: Some(WorkerLabel {
-                worker: "w".into(),
-                label: "Cellar, left".into(),
-            }),
+            label: Some(WorkerLabel { worker: "w".into(), label: "Cellar, left".into() }),
             ..ChangeByOwner::default()
         }),
         change(ChangeByOwner {
@@ -396,24 +334,15 @@ fn by_owner() -> Vec<Body> {
             })),
             ..ChangeByOwner::default()
         }),
-        change(ChangeByOwner {
-            revoked_token_id: vec![9; 8],
-            ..ChangeByOwner::default()
-        }),
-        Body::CloseOwnerSession(CloseOwnerSession {
-            miner: "b".into(),
-            session_hash: vec![1; 32],
-        }),
+        change(ChangeByOwner { revoked_token_id: vec![9; 8], ..ChangeByOwner::default() }),
+        Body::CloseOwnerSession(CloseOwnerSession { miner: "b".into(), session_hash: vec![1; 32] }),
     ]
 }
 
 /// A cluster that was made of a backup, and an owner who signs in once more.
 fn anew() -> Vec<Body> {
     vec![
-        Body::BeginAnew(BeginAnew {
-            version: 3,
-            reason: reason(),
-        }),
+        Body::BeginAnew(BeginAnew { version: 3, reason: reason() }),
         Body::OpenOwnerSession(OpenOwnerSession {
             miner: "b".into(),
             session_hash: vec![3; 32],
@@ -430,11 +359,7 @@ fn anew() -> Vec<Body> {
 }
 
 fn versions() -> Vec<Body> {
-    vec![Body::FinalizeVersion(FinalizeVersion {
-        version: 2,
-        reason: reason(),
-        term: 1,
-    })]
+    vec![Body::FinalizeVersion(FinalizeVersion { version: 2, reason: reason(), term: 1 })]
 }
 
 fn came_back() -> Vec<Body> {
@@ -451,10 +376,7 @@ fn came_back() -> Vec<Body> {
         record_block([7; 32], 9, share("a", Scheme::Pplns, 10)),
         orphan(6),
         orphan(7),
-        Body::ReopenBlock(ReopenBlock {
-            hash: hash(6),
-            reason: reason(),
-        }),
+        Body::ReopenBlock(ReopenBlock { hash: hash(6), reason: reason() }),
         settle_block([6; 32], 10_007, 35),
     ]
 }
@@ -475,10 +397,7 @@ fn reconciled() -> Vec<Body> {
                 fee_atomic: 25,
                 block_hash: hash(12),
                 topoheight: 50,
-                payees: vec![PaidTo {
-                    address: "a".into(),
-                    amount_atomic: 790,
-                }],
+                payees: vec![PaidTo { address: "a".into(), amount_atomic: 790 }],
                 ..ExecutedSpend::default()
             }),
             is_complete: true,

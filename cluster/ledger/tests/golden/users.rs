@@ -12,10 +12,7 @@ pub fn story() -> Vec<Body> {
 
 /// What came with version 6.
 pub fn story_of_version_6() -> Vec<Body> {
-    let source = Some(GuessSource {
-        id: 9,
-        is_panel: false,
-    });
+    let source = Some(GuessSource { id: 9, is_panel: false });
     let resealed = Resealed {
         user_id: 40,
         before: b"\0\0\0\x01secured".to_vec(),
@@ -23,31 +20,18 @@ pub fn story_of_version_6() -> Vec<Body> {
         fingerprint: Vec::new(),
     };
     vec![
-        Body::FinalizeVersion(FinalizeVersion {
-            version: 6,
-            reason: "golden".into(),
-            term: 1,
-        }),
-        change_settings(Settings {
-            payout_approval_above_atomic: Some(1),
-            ..sample_settings()
-        }),
+        Body::FinalizeVersion(FinalizeVersion { version: 6, reason: "golden".into(), term: 1 }),
+        change_settings(Settings { payout_approval_above_atomic: Some(1), ..sample_settings() }),
         Body::HoldAddress(HoldAddress {
             miner: "b".into(),
             is_held: false,
             reason: "golden".into(),
         }),
         create_user(40, "careful", Role::None),
-        Body::NoteFailedLogIn(NoteFailedLogIn {
-            user_id: 40,
-            is_code: false,
-            source,
-        }),
+        Body::NoteFailedLogIn(NoteFailedLogIn { user_id: 40, is_code: false, source }),
         log_in(40, CredentialKind::Session, "careful"),
         as_user("careful", Change::SecureAccount(resealed.before.clone())),
-        Body::Reseal(Reseal {
-            values: vec![resealed],
-        }),
+        Body::Reseal(Reseal { values: vec![resealed] }),
     ]
 }
 
@@ -77,20 +61,11 @@ pub fn invitations() -> Vec<Body> {
 }
 
 fn step_up() -> Body {
-    as_user(
-        "s",
-        Change::StepUp(Proof {
-            has_password: true,
-            ..Proof::default()
-        }),
-    )
+    as_user("s", Change::StepUp(Proof { has_password: true, ..Proof::default() }))
 }
 
 fn account() -> Vec<Body> {
-    let proof = AddressProof {
-        miner: "b".into(),
-        owner_session_hash: vec![3; 32],
-    };
+    let proof = AddressProof { miner: "b".into(), owner_session_hash: vec![3; 32] };
     let link = sample_credential(CredentialKind::ReadLink, "link");
     vec![
         register_user(1, "farm", "s"),
@@ -117,11 +92,7 @@ fn account() -> Vec<Body> {
             by: Some(reset_password::By::ContactId(1)),
             ..ResetPassword::default()
         }),
-        Body::NoteFailedLogIn(NoteFailedLogIn {
-            source: None,
-            user_id: 1,
-            is_code: false,
-        }),
+        Body::NoteFailedLogIn(NoteFailedLogIn { source: None, user_id: 1, is_code: false }),
     ]
 }
 
@@ -132,12 +103,8 @@ fn notices() -> Vec<Body> {
         worker: Some("w".into()),
         ..Fact::default()
     };
-    let finding = Finding {
-        user_id: 1,
-        key: b"silent".to_vec(),
-        fact: Some(fact),
-        ..Finding::default()
-    };
+    let finding =
+        Finding { user_id: 1, key: b"silent".to_vec(), fact: Some(fact), ..Finding::default() };
     let result = NoticeResult {
         notice_id: 1,
         claim_id: 7,
@@ -145,10 +112,7 @@ fn notices() -> Vec<Body> {
         ..NoticeResult::default()
     };
     vec![
-        Body::RaiseNotices(RaiseNotices {
-            term: 1,
-            findings: vec![finding],
-        }),
+        Body::RaiseNotices(RaiseNotices { term: 1, findings: vec![finding] }),
         Body::ClaimNotices(ClaimNotices {
             term: 1,
             claim_id: 7,
@@ -156,16 +120,11 @@ fn notices() -> Vec<Body> {
             lease_ms: 60_000,
             sms_per_day_max: 0,
         }),
-        Body::NoteNotices(NoteNotices {
-            results: vec![result],
-        }),
+        Body::NoteNotices(NoteNotices { results: vec![result] }),
         record_block([10; 32], 70, sample_share("a", 10, 100)),
         settle_block([10; 32], 10_000, 80),
         sweep(),
-        Body::Unsubscribe(Unsubscribe {
-            user_id: 1,
-            contact_id: 1,
-        }),
+        Body::Unsubscribe(Unsubscribe { user_id: 1, contact_id: 1 }),
     ]
 }
 

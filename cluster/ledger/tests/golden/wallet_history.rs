@@ -7,21 +7,11 @@ use raftpool_ledger::testing::sample_settings;
 /// Finalizes command version 12, which it requires.
 pub fn story() -> Vec<Body> {
     vec![
-        Body::FinalizeVersion(FinalizeVersion {
-            version: 12,
-            reason: "golden".into(),
-            term: 1,
-        }),
+        Body::FinalizeVersion(FinalizeVersion { version: 12, reason: "golden".into(), term: 1 }),
         Body::RecordWalletHistory(RecordWalletHistory {
             pool_address: sample_settings().pool_address,
-            start: Some(WalletStart {
-                topoheight: 70,
-                nonce: 3,
-            }),
-            funding: Some(WalletFunding {
-                tx_hash: vec![12; 32],
-                topoheight: 60,
-            }),
+            start: Some(WalletStart { topoheight: 70, nonce: 3 }),
+            funding: Some(WalletFunding { tx_hash: vec![12; 32], topoheight: 60 }),
         }),
     ]
 }

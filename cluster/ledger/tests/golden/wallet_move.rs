@@ -17,9 +17,6 @@ pub fn story() -> Vec<Body> {
             reason: "golden".into(),
             ..ReconcilePayouts::default()
         }),
-        Body::PausePayouts(PausePayouts {
-            reason: "golden".into(),
-            ..PausePayouts::default()
-        }),
+        Body::PausePayouts(PausePayouts { reason: "golden".into(), ..PausePayouts::default() }),
     ]
 }

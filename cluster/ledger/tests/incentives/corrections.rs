@@ -55,10 +55,7 @@ fn pause(paused: bool) -> Body {
 }
 
 fn reverse(index: u64) -> Body {
-    Body::ReverseMove(ReverseMove {
-        index,
-        reason: "typo".into(),
-    })
+    Body::ReverseMove(ReverseMove { index, reason: "typo".into() })
 }
 
 #[test]
@@ -124,11 +121,7 @@ fn a_pot_that_was_paid_out_before_the_restore_is_not_paid_again() {
     }
     let accounts = books.accounts();
     assert_eq!((accounts.bonus_atomic, accounts.reconciled_atomic), (0, 0));
-    assert_eq!(
-        accounts.reserve_atomic,
-        reserve_atomic - 49_000,
-        "b's lost day"
-    );
+    assert_eq!(accounts.reserve_atomic, reserve_atomic - 49_000, "b's lost day");
 }
 
 #[test]
@@ -157,10 +150,7 @@ fn a_rebate_that_was_paid_before_the_restore_is_not_credited_again() {
         books.run_on(MONDAY + 1 + days_until_the_next_run);
         let (miner, accounts) = (books.miner("a"), books.accounts());
         assert_eq!((miner.earned_atomic, miner.balance_atomic), (994_000, 0));
-        assert_eq!(
-            (accounts.reserve_atomic, accounts.fees_pplns_atomic),
-            (reserve_atomic, 6_000)
-        );
+        assert_eq!((accounts.reserve_atomic, accounts.fees_pplns_atomic), (reserve_atomic, 6_000));
     }
 }
 
@@ -224,10 +214,7 @@ fn random_corrections_keep_every_invariant() {
                 }
             }
             let miner = books.miner(miner);
-            assert!(
-                miner.debt_atomic == 0 || miner.balance_atomic == 0,
-                "{miner:?}"
-            );
+            assert!(miner.debt_atomic == 0 || miner.balance_atomic == 0, "{miner:?}");
             with_debt += u32::from(miner.debt_atomic > 0);
         }
     }

@@ -21,10 +21,7 @@ const PERIODS: [(&str, BonusPeriod, u64, u64); 9] = [
 #[test]
 fn a_bonus_is_for_the_days_of_the_calendar_and_paid_after_the_last() {
     for (what, kind, first_day, last_day) in PERIODS {
-        let period = Period {
-            first_day,
-            last_day,
-        };
+        let period = Period { first_day, last_day };
         let mut books = Books::on(first_day - 1, only_bonus(kind, 0, 0));
         books.now_ms += DAY_MS - 1;
         books.mine("before", 1);
@@ -43,10 +40,7 @@ fn a_bonus_is_for_the_days_of_the_calendar_and_paid_after_the_last() {
         books.finish_run();
         let got = ["before", "first", "last", "after"].map(|miner| books.got(miner)[2]);
         assert_eq!(got, [0, 333, 666, 0], "{what}");
-        assert_eq!(
-            books.view().bonus(last_day).unwrap().unwrap().period,
-            period
-        );
+        assert_eq!(books.view().bonus(last_day).unwrap().unwrap().period, period);
         assert_eq!(books.accounts().bonus_atomic, 1);
     }
 }
@@ -71,18 +65,12 @@ fn mark_days_and_least_pot_are_reached_exactly() {
     let mut rules = only_bonus(Week, 1_400, 2);
     rules.bonus.as_mut().unwrap().pot_min_atomic = 720;
     // A hundred in all; half of the average day of 14 is 1.
-    let work = [
-        ("enough", [13, 1]),
-        ("small", [12, 1]),
-        ("uneven", [14, 1]),
-        ("large", [29, 29]),
-    ];
+    let work = [("enough", [13, 1]), ("small", [12, 1]), ("uneven", [14, 1]), ("large", [29, 29])];
     for (pot, wanted) in [(719, [0; 4]), (720, [140, 0, 0, 580])] {
         let mut books = Books::on(SUNDAY - 1, rules.clone());
         books.done(fill_pot(pot));
         for day in 0..2 {
-            work.iter()
-                .for_each(|(miner, days)| books.mine(miner, days[day]));
+            work.iter().for_each(|(miner, days)| books.mine(miner, days[day]));
             books.end_day();
         }
         assert_eq!(work.map(|(miner, _)| books.got(miner)[2]), wanted);
@@ -97,10 +85,7 @@ fn hashrate_is_of_30_days_and_loyalty_of_90() {
         books.mine("a", 30);
         books.end_day();
         let credit = books.credits("a")[0];
-        assert_eq!(
-            (credit.hashrate, credit.loyal_days),
-            (days.min(30).into(), days.min(90))
-        );
+        assert_eq!((credit.hashrate, credit.loyal_days), (days.min(30).into(), days.min(90)));
         let rebate = match days {
             ..30 => 0,
             30..90 => 3_000,
@@ -143,9 +128,7 @@ fn days_without_a_run_are_credited_with_the_next_one_and_so_is_their_bonus() {
     }
     books.mine("a", 500);
     books.finish_run();
-    let [credit] = books.credits("a")[..] else {
-        panic!("one credit for all of them")
-    };
+    let [credit] = books.credits("a")[..] else { panic!("one credit for all of them") };
     assert_eq!((credit.day, credit.fee_atomic), (SUNDAY + 2, 40_000));
     assert_eq!(books.got("a"), [8_000, 0, 3_200]);
     assert_eq!(books.view().open_fees_atomic("a").unwrap(), 500_000);
@@ -186,17 +169,7 @@ fn no_time_of_a_wrong_clock_stops_the_ledger() {
         let mut books = Books::on(0, only_bonus(kind, 0, 0));
         books.done(fill_pot(1_000));
         // The last day of the year 9999 is the 2,932,896th.
-        for day in [
-            0,
-            1,
-            4,
-            31,
-            2_932_896,
-            2_932_897,
-            2_932_930,
-            1 << 31,
-            u64::MAX / DAY_MS,
-        ] {
+        for day in [0, 1, 4, 31, 2_932_896, 2_932_897, 2_932_930, 1 << 31, u64::MAX / DAY_MS] {
             books.run_on(day);
             books.mine("a", 1);
         }

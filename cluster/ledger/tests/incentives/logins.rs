@@ -14,10 +14,7 @@ fn referrers() -> Books {
 }
 
 fn share(miner: &str, code: &str) -> Share {
-    Share {
-        referral_code: code.into(),
-        ..sample_share(miner, 1, 1_000_000)
-    }
+    Share { referral_code: code.into(), ..sample_share(miner, 1, 1_000_000) }
 }
 
 fn referrer_of(books: &Books, miner: &str) -> Option<u64> {
@@ -88,10 +85,7 @@ fn the_owner_replaces_a_code_from_a_login_once_and_in_time() {
     books.credit_all(["a", "b", "c"].map(|miner| share(miner, &name(1))).into());
     books.bind("a", 2);
     books.bind("b", 1);
-    assert_eq!(
-        (referrer_of(&books, "a"), referred(&books)),
-        (Some(2), [2, 1])
-    );
+    assert_eq!((referrer_of(&books, "a"), referred(&books)), (Some(2), [2, 1]));
     for (miner, user) in [("a", 1), ("b", 2)] {
         let again = books.binding(miner, user);
         books.invalid(again, "referral_code");

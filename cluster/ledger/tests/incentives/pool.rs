@@ -17,41 +17,23 @@ pub fn rules() -> Incentives {
     Incentives {
         tiers: vec![tier(2, 0, 4_000), tier(1, 0, 2_000)],
         referral_bps: 1_000,
-        bonus: Some(BonusRules {
-            fee_part_bps: 1_000,
-            ..BonusRules::default()
-        }),
+        bonus: Some(BonusRules { fee_part_bps: 1_000, ..BonusRules::default() }),
         ..Incentives::default()
     }
 }
 
 pub fn tier(hashrate_min: u64, days_min: u32, rebate_bps: u32) -> FeeTier {
-    FeeTier {
-        hashrate_min,
-        days_min,
-        rebate_bps,
-    }
+    FeeTier { hashrate_min, days_min, rebate_bps }
 }
 
 pub fn only_tiers(tiers: &[FeeTier]) -> Incentives {
-    Incentives {
-        tiers: tiers.to_vec(),
-        ..Incentives::default()
-    }
+    Incentives { tiers: tiers.to_vec(), ..Incentives::default() }
 }
 
 /// The operator alone fills its pot.
 pub fn only_bonus(period: BonusPeriod, mark_bps: u32, days_min: u32) -> Incentives {
-    let bonus = BonusRules {
-        period: period.into(),
-        mark_bps,
-        days_min,
-        ..BonusRules::default()
-    };
-    Incentives {
-        bonus: Some(bonus),
-        ..Incentives::default()
-    }
+    let bonus = BonusRules { period: period.into(), mark_bps, days_min, ..BonusRules::default() };
+    Incentives { bonus: Some(bonus), ..Incentives::default() }
 }
 
 pub fn settings(rules: impl Into<Option<Incentives>>) -> Settings {
@@ -183,16 +165,9 @@ impl Books {
     /// All rebates, commissions and bonuses in a miner's statement.
     pub fn got(&self, miner: &str) -> [i64; 3] {
         let lines = self.view().statement(miner, None, usize::MAX).unwrap();
-        [
-            EntryKind::RebatesPaid,
-            EntryKind::CommissionsPaid,
-            EntryKind::BonusPaid,
-        ]
-        .map(|kind| {
+        [EntryKind::RebatesPaid, EntryKind::CommissionsPaid, EntryKind::BonusPaid].map(|kind| {
             let lines = lines.iter().filter(|(entry, _)| entry.kind == kind);
-            lines
-                .filter_map(|(_, line)| line.amounts.get(&Account::Mature))
-                .sum()
+            lines.filter_map(|(_, line)| line.amounts.get(&Account::Mature)).sum()
         })
     }
 
@@ -210,11 +185,7 @@ impl Books {
         let held = self.accounts();
         for (from, to, amount) in [
             (Account::Reserve, Account::FeesPps, held.reserve_atomic),
-            (
-                Account::FeesPplns,
-                Account::Donations,
-                held.fees_pplns_atomic,
-            ),
+            (Account::FeesPplns, Account::Donations, held.fees_pplns_atomic),
         ] {
             if amount > 0 {
                 self.done(move_funds(from, to, amount as u64));

@@ -27,18 +27,11 @@ fn cannot_bind(books: &mut Books, miner: &str, user: u64) {
 fn rules_are_taken_up_to_each_bound_and_not_beyond() {
     fn by_hand(count: u32, bytes: usize, bps: u32) -> Incentives {
         let rebates = (0..count).map(|number| (format!("{number:0bytes$}"), bps));
-        Incentives {
-            address_rebates_bps: rebates.collect(),
-            ..Incentives::default()
-        }
+        Incentives { address_rebates_bps: rebates.collect(), ..Incentives::default() }
     }
     fn bonus(period: i32, fee_part_bps: u32) -> Incentives {
         Incentives {
-            bonus: Some(BonusRules {
-                period,
-                fee_part_bps,
-                ..BonusRules::default()
-            }),
+            bonus: Some(BonusRules { period, fee_part_bps, ..BonusRules::default() }),
             ..rules()
         }
     }
@@ -49,16 +42,10 @@ fn rules_are_taken_up_to_each_bound_and_not_beyond() {
             books.invalid(set(rules(beyond)), &format!("incentives{field}"));
         }
     };
-    bound(".tiers", 16, |count| {
-        only_tiers(&vec![tier(u64::MAX, 0, 1); count.min(999) as usize])
-    });
+    bound(".tiers", 16, |count| only_tiers(&vec![tier(u64::MAX, 0, 1); count.min(999) as usize]));
     bound(".tiers", 90, |days| only_tiers(&[tier(0, days, 1)]));
-    bound(".address_rebates_bps", 200, |count| {
-        by_hand(count.min(999), 3, 1)
-    });
-    bound(".address_rebates_bps", 128, |bytes| {
-        by_hand(1, bytes.min(999) as usize, 1)
-    });
+    bound(".address_rebates_bps", 200, |count| by_hand(count.min(999), 3, 1));
+    bound(".address_rebates_bps", 128, |bytes| by_hand(1, bytes.min(999) as usize, 1));
     bound(".bonus.period", 1, |period| bonus(period as i32, 0));
     bound(".bonus.days_min", 7, |days| only_bonus(Week, 0, days));
     bound(".bonus.days_min", 28, |days| only_bonus(Month, 0, days));
@@ -66,17 +53,9 @@ fn rules_are_taken_up_to_each_bound_and_not_beyond() {
     bound("", 10_000, |bps| only_tiers(&[tier(0, 0, bps)]));
     bound("", 10_000, |bps| by_hand(1, 3, bps));
     bound("", 9_000, |bps| bonus(0, bps));
-    bound("", 9_000, |referral_bps| Incentives {
-        referral_bps,
-        ..rules()
-    });
+    bound("", 9_000, |referral_bps| Incentives { referral_bps, ..rules() });
     // 40 %, and 20 % of the rest, leave 48 %.
-    let donating = |donation_bps| {
-        change_settings(Settings {
-            donation_bps,
-            ..settings(rules())
-        })
-    };
+    let donating = |donation_bps| change_settings(Settings { donation_bps, ..settings(rules()) });
     books.done(donating(4_800));
     books.invalid(donating(4_801), "incentives");
 }
@@ -91,14 +70,7 @@ fn a_referrer_needs_a_recent_proof_a_code_of_its_own_and_a_payee_that_it_follows
         books.done(follow_address(&session, miner));
     }
     books.invalid(ask("abcdefg8", "pool"), "payee");
-    for code in [
-        "",
-        "abcdefg",
-        &"a".repeat(17),
-        "Abcdefg8",
-        "abcd efg",
-        "abcdefgä",
-    ] {
+    for code in ["", "abcdefg", &"a".repeat(17), "Abcdefg8", "abcd efg", "abcdefgä"] {
         books.invalid(ask(code, "a"), "code");
     }
     books.refused(ask(&name(1), "a"), Exists("referral code"));
@@ -112,10 +84,7 @@ fn a_referrer_needs_a_recent_proof_a_code_of_its_own_and_a_payee_that_it_follows
     books.refused(ask("abcdefg8", "a"), StepUpNeeded);
     books.pass(raftpool_ledger::users::DELAY_MS);
     let referrer = books.view().referrer(3).unwrap().unwrap();
-    assert_eq!(
-        (referrer.code, referrer.payee),
-        ("a".repeat(16), "b".into())
-    );
+    assert_eq!((referrer.code, referrer.payee), ("a".repeat(16), "b".into()));
 }
 
 #[test]
@@ -141,11 +110,7 @@ fn only_its_owner_binds_an_address() {
         })
     };
     books.done(follow_address(&name(2), "a"));
-    for session in [
-        hash("none"),
-        books.sign("b").owner_session_hash,
-        hash(&name(2)),
-    ] {
+    for session in [hash("none"), books.sign("b").owner_session_hash, hash(&name(2))] {
         books.refused(with(session), Rejection::OwnerSessionOver);
     }
     books.own_all(2, &["a"]);
@@ -211,26 +176,16 @@ fn an_operator_cannot_take_what_is_set_aside_nor_a_pot_that_is_announced() {
     books.done(fill_pot(100));
     let ways = |books: &mut Books, way: fn(Account) -> Body| -> Vec<Account> {
         let all = books.accounts().by_account().map(|(account, _)| account);
-        all.into_iter()
-            .filter(|other| books.run(way(*other)) == Outcome::Done)
-            .collect()
+        all.into_iter().filter(|other| books.run(way(*other)) == Outcome::Done).collect()
     };
     assert_eq!(ways(&mut books, |to| move_one(Account::Bonus, to)), []);
     books.done(set(None));
     assert_eq!(
         ways(&mut books, |to| move_one(Account::Bonus, to)),
-        [
-            Account::Deposits,
-            Account::Mature,
-            Account::FeesPplns,
-            Account::Reserve
-        ]
+        [Account::Deposits, Account::Mature, Account::FeesPplns, Account::Reserve]
     );
     assert_eq!(ways(&mut books, |to| move_one(Account::Incentives, to)), []);
-    assert_eq!(
-        ways(&mut books, |from| move_one(from, Account::Incentives)),
-        []
-    );
+    assert_eq!(ways(&mut books, |from| move_one(from, Account::Incentives)), []);
     let lack = Rejection::InsufficientFunds {
         account: "bonus",
         held_atomic: 96,
@@ -246,14 +201,7 @@ fn nothing_of_it_is_there_before_version_3_is_finalized() {
     let mut books = Books::before_version_3();
     let (binding, referrer) = (books.binding("a", 1), set_referrer("s", "abcdefg8", "a"));
     let emptying = move_one(Account::Bonus, Account::Reserve);
-    for body in [
-        &STEP,
-        &set(Incentives::default()),
-        &fill_pot(1),
-        &emptying,
-        &binding,
-        &referrer,
-    ] {
+    for body in [&STEP, &set(Incentives::default()), &fill_pot(1), &emptying, &binding, &referrer] {
         assert_eq!(version_needed(body), 3, "{body:?}");
     }
     assert_eq!(version_needed(&set(None)), 1);

@@ -26,11 +26,7 @@ type Rig = (&'static str, u64);
 
 fn offer() -> Incentives {
     Incentives {
-        tiers: vec![
-            tier(0, 45, 1_500),
-            tier(1_000, 0, 2_000),
-            tier(2_500, 0, 4_000),
-        ],
+        tiers: vec![tier(0, 45, 1_500), tier(1_000, 0, 2_000), tier(2_500, 0, 4_000)],
         address_rebates_bps: [("friend".into(), 5_000)].into(),
         referral_bps: 1_000,
         bonus: Some(BonusRules {
@@ -76,16 +72,15 @@ impl Simulation {
             schemes: schemes.to_vec(),
             own,
         };
-        pool.books
-            .done(Body::PublishNetworkSample(PublishNetworkSample {
-                first_topoheight: 1,
-                last_topoheight: 10,
-                blocks: 10,
-                fees_atomic: 10 * FEES,
-                rewards_atomic: 10 * BLOCK,
-                fees_max_atomic: FEES,
-                unreadable_blocks: 0,
-            }));
+        pool.books.done(Body::PublishNetworkSample(PublishNetworkSample {
+            first_topoheight: 1,
+            last_topoheight: 10,
+            blocks: 10,
+            fees_atomic: 10 * FEES,
+            rewards_atomic: 10 * BLOCK,
+            fees_max_atomic: FEES,
+            unreadable_blocks: 0,
+        }));
         for day in 0..PAST_DAYS {
             let shares = (0..ROUNDS).flat_map(|_| pool.shares()).collect();
             let books = &mut pool.books;
@@ -144,9 +139,7 @@ impl Simulation {
 
     fn forecast(&self) -> Cost {
         let mut forecast = Forecast::new(&settings(offer()), self.books.now_ms);
-        (0..1_000)
-            .find_map(|_| forecast.step(&self.books.view()).unwrap())
-            .unwrap()
+        (0..1_000).find_map(|_| forecast.step(&self.books.view()).unwrap()).unwrap()
     }
 }
 
@@ -166,20 +159,13 @@ fn check_forecast(schemes: &[Scheme], replayed: f64, following: f64) {
         pool.mine(30);
         let (cost, fall) = (pool.forecast(), pool.wealth() - twin.wealth());
         assert!(fall <= cost.at_most_atomic.into());
-        let parts = [
-            cost.rebates_atomic,
-            cost.commissions_atomic,
-            cost.pot_atomic,
-        ];
+        let parts = [cost.rebates_atomic, cost.commissions_atomic, cost.pot_atomic];
         assert!(!parts.contains(&0), "{cost:?}");
         told.push(parts.iter().sum::<u64>() as f64);
         fell.push(fall as f64);
     }
     let worst = |fell: &[f64]| {
-        let errors = fell
-            .iter()
-            .zip(&told)
-            .map(|(fell, told)| (fell / told - 1.0).abs());
+        let errors = fell.iter().zip(&told).map(|(fell, told)| (fell / told - 1.0).abs());
         errors.fold(0.0, f64::max)
     };
     let (same, next) = (worst(&fell), worst(&fell[1..]));
@@ -258,10 +244,7 @@ fn assert_near(found: [f64; 3], wanted: [f64; 3]) {
 
 /// Four rigs of 300 H/s on so many addresses, and `x4` known to the pool.
 fn spread(addresses: usize) -> Vec<Rig> {
-    (0..4)
-        .map(|rig| (OWN[rig % addresses], 300))
-        .chain([("x4", 0)])
-        .collect()
+    (0..4).map(|rig| (OWN[rig % addresses], 300)).chain([("x4", 0)]).collect()
 }
 
 #[test]
@@ -277,12 +260,8 @@ fn splitting_joining_and_referring_oneself_gain_no_more_than_is_stated() {
         assert_near(halves, [15.0, 0.0, halves[2].clamp(bonus, bonus + 0.1)]);
         let quarters = returns("four addresses", scheme, |_| spread(4), |_| {});
         assert_near(quarters, [15.0, 0.0, 0.0]);
-        let joined = returns(
-            "four in an account",
-            scheme,
-            |_| spread(4),
-            |books| books.own_all(3, &OWN),
-        );
+        let joined =
+            returns("four in an account", scheme, |_| spread(4), |books| books.own_all(3, &OWN));
         assert_near(joined, plain);
 
         let refer_himself = |books: &mut Books| {
@@ -312,10 +291,7 @@ fn renting_for_a_day_and_keeping_addresses_warm_gain_nothing() {
         assert_near(returns("rents for a day", scheme, rented, |_| {}), [0.0; 3]);
         let on_warm = |day| [warm(), rented(day)].concat();
         let joined = |books: &mut Books| books.own_all(3, &OWN);
-        assert_near(
-            returns("rents on warm addresses", scheme, on_warm, joined),
-            [0.0; 3],
-        );
+        assert_near(returns("rents on warm addresses", scheme, on_warm, joined), [0.0; 3]);
 
         let on_top = |day| [spread(1), rented(day)].concat();
         let [rebate, ..] = returns("rents on top of his rigs", scheme, on_top, |_| {});
@@ -330,9 +306,6 @@ fn renting_for_a_day_and_keeping_addresses_warm_gain_nothing() {
             let hashrate = if day < PAST_DAYS { 0 } else { 2_000 };
             [warm(), vec![(OWN[day as usize % 4], hashrate)]].concat()
         };
-        assert_near(
-            returns("warm addresses in turn", scheme, in_turn, |_| {}),
-            [0.0; 3],
-        );
+        assert_near(returns("warm addresses in turn", scheme, in_turn, |_| {}), [0.0; 3]);
     }
 }

@@ -39,11 +39,7 @@ fn gaps(mut books: Books) -> Vec<Books> {
         books.done(STEP);
         gaps.push(books.clone());
     }
-    for wanted in [
-        CreditPhase::Rebates,
-        CreditPhase::Commissions,
-        CreditPhase::Bonus,
-    ] {
+    for wanted in [CreditPhase::Rebates, CreditPhase::Commissions, CreditPhase::Bonus] {
         let count = gaps.iter().filter(|books| phase(books) == wanted).count();
         assert!(count >= 2, "{wanted:?} is never interrupted");
     }
@@ -58,11 +54,7 @@ fn phase(books: &Books) -> CreditPhase {
 fn check_undisturbed(books: &Books) {
     for number in 1..=MINERS {
         let commission = if number <= REFERRERS { 2_400 } else { 0 };
-        assert_eq!(
-            books.got(&miner(number)),
-            [6_000, commission, 2_400],
-            "miner {number}"
-        );
+        assert_eq!(books.got(&miner(number)), [6_000, commission, 2_400], "miner {number}");
     }
 }
 
@@ -85,11 +77,7 @@ fn steps_that_are_proposed_again_or_early_change_nothing() {
     books.finish_run();
     books.mine("m1", 30);
     let before = books.state.clone();
-    for now_ms in [
-        books.now_ms,
-        books.now_ms - DAY_MS,
-        books.now_ms + DAY_MS - 1,
-    ] {
+    for now_ms in [books.now_ms, books.now_ms - DAY_MS, books.now_ms + DAY_MS - 1] {
         books.now_ms = now_ms;
         (0..20).for_each(|_| books.done(STEP));
     }
@@ -134,10 +122,7 @@ fn work_during_a_run_belongs_to_the_next_one() {
         check_undisturbed(&books);
         assert_eq!(books.got("new"), [0; 3]);
         books.end_day();
-        assert_eq!(
-            miners.map(|miner| books.got(miner)[0]),
-            [46_000, 46_000, 40_000]
-        );
+        assert_eq!(miners.map(|miner| books.got(miner)[0]), [46_000, 46_000, 40_000]);
         assert_eq!(books.accounts().incentives_atomic, 0);
     }
 }
@@ -168,10 +153,7 @@ fn an_address_that_changes_its_account_during_a_run_lifts_one_account_and_is_pai
             let rebates = [old, &mover, new].map(|miner| books.got(miner)[0]);
             lifted.insert(rebates);
             let bonus = books.view().bonus(SUNDAY).unwrap().unwrap();
-            assert_eq!(
-                (bonus.addresses, bonus.shared_work),
-                (MINERS, bonus.pool_work)
-            );
+            assert_eq!((bonus.addresses, bonus.shared_work), (MINERS, bonus.pool_work));
             assert_eq!(books.got(&mover)[2], books.got("m2")[2]);
         }
     }
@@ -223,18 +205,12 @@ fn the_public_entries_of_rebates_do_not_tell_whose_fees_bring_a_commission() {
         let mut books = crowd();
         books.done(manage_user(1, action));
         books.finish_run();
-        let mut entries = books
-            .view()
-            .journal(JournalQuery::After(None), 1_000)
-            .unwrap();
+        let mut entries = books.view().journal(JournalQuery::After(None), 1_000).unwrap();
         entries.retain(|entry| entry.kind == EntryKind::RebatesPaid);
         assert_eq!(entries.len(), 4);
         entries
     };
-    assert_eq!(
-        entries(Action::Activate(true)),
-        entries(Action::Suspend(true))
-    );
+    assert_eq!(entries(Action::Activate(true)), entries(Action::Suspend(true)));
 }
 
 const SHARERS: u64 = weights::MINERS_PER_STEP as u64 + 6;
@@ -268,10 +244,7 @@ fn a_block_that_is_handed_out_across_midnight_is_credited_on_the_day_of_each_par
         books.end_day();
         for number in 1..=SHARERS {
             let credits = books.credits(&miner(number));
-            let credits: Vec<_> = credits
-                .iter()
-                .map(|it| (it.day, it.rebate_atomic))
-                .collect();
+            let credits: Vec<_> = credits.iter().map(|it| (it.day, it.rebate_atomic)).collect();
             assert_eq!(credits, [(MONDAY + u64::from(number > SHARERS - 6), 400)]);
         }
         let accounts = books.accounts();
@@ -296,10 +269,7 @@ fn rules_that_change_while_a_block_is_handed_out_give_no_more_than_was_kept_for_
         books.done(set(after));
         books.done(distribute_block([1; 32]));
         books.end_day();
-        assert_eq!(
-            [1, SHARERS].map(|number| books.got(&miner(number))[0]),
-            rebates
-        );
+        assert_eq!([1, SHARERS].map(|number| books.got(&miner(number))[0]), rebates);
         assert_eq!(books.accounts().incentives_atomic, 0);
     }
 }

@@ -88,10 +88,7 @@ impl GivingBack {
     }
 
     pub fn note_work(&mut self, miner: &str, now_ms: u64, work: u64) {
-        self.people
-            .first_share_ms
-            .entry(miner.into())
-            .or_insert(now_ms);
+        self.people.first_share_ms.entry(miner.into()).or_insert(now_ms);
         let days = self.work.entry(miner.into()).or_default();
         *days.entry(now_ms / DAY_MS).or_default() += u128::from(work);
     }
@@ -177,11 +174,7 @@ impl GivingBack {
         credit.set_aside_atomic = fees.iter().map(|fee| fee.set_aside).sum();
         let mut left = credit.set_aside_atomic;
 
-        let rebate = self.take(
-            "rebate",
-            part(credit.fee_atomic, credit.rebate_bps),
-            &mut left,
-        );
+        let rebate = self.take("rebate", part(credit.fee_atomic, credit.rebate_bps), &mut left);
         credit.rebate_atomic = rebate;
         run.credited.push((miner.into(), rebate));
         let rest = credit.fee_atomic - rebate;
@@ -226,9 +219,7 @@ impl GivingBack {
         let tiers = rules.tiers.iter().copied();
         let reached =
             tiers.filter(|tier| hashrate >= tier.hashrate_min && loyal_days >= tier.days_min);
-        let best = reached
-            .max_by_key(|tier| tier.rebate_bps)
-            .unwrap_or_default();
+        let best = reached.max_by_key(|tier| tier.rebate_bps).unwrap_or_default();
         let by_hand = rules.address_rebates_bps.get(miner).copied().unwrap_or(0);
         let is_by_tier = best.rebate_bps > by_hand;
         self.see("rebate: by hand", by_hand > best.rebate_bps);
@@ -289,20 +280,14 @@ impl GivingBack {
         for (miner, own) in sharing {
             let bonus = (u128::from(pot) * own / total) as u64;
             self.pot -= bonus;
-            self.see(
-                &format!("bonus: {}", rules.period().as_str_name()),
-                bonus > 0,
-            );
+            self.see(&format!("bonus: {}", rules.period().as_str_name()), bonus > 0);
             run.credited.push((miner, bonus));
         }
     }
 
     /// The work of these addresses on each of so many days up to and with `last`.
     fn days(&self, miners: &[String], last: u64, count: u64) -> Vec<u128> {
-        let known: Vec<_> = miners
-            .iter()
-            .filter_map(|miner| self.work.get(miner))
-            .collect();
+        let known: Vec<_> = miners.iter().filter_map(|miner| self.work.get(miner)).collect();
         let on = |day| known.iter().filter_map(|days| days.get(&day)).sum();
         (0..=last).rev().take(count as usize).map(on).collect()
     }

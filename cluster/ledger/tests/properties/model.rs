@@ -320,9 +320,7 @@ impl Model {
             Body::ChangeByOwner(change) => {
                 let is_known = is_known(&change.miner);
                 let settings = self.settings.as_ref().unwrap();
-                let done = self
-                    .rules
-                    .change(change, is_known, settings, self.time_ms)?;
+                let done = self.rules.change(change, is_known, settings, self.time_ms)?;
                 if !change.referral_code.is_empty() {
                     let people = &mut self.incentives.people;
                     let bound = people.bind(&change.miner, &change.referral_code, self.time_ms);
@@ -376,10 +374,7 @@ impl Model {
         if highest >= 4096 && batch.sequence <= highest - 4096 {
             return None;
         }
-        if !self
-            .batches
-            .insert((batch.node_id, batch.epoch, batch.sequence))
-        {
+        if !self.batches.insert((batch.node_id, batch.epoch, batch.sequence)) {
             return Some("AlreadyCredited".into());
         }
         self.epochs.insert(batch.node_id, batch.epoch);
@@ -420,10 +415,7 @@ impl Model {
             Scheme::Fpps => settings.fpps_offered,
             Scheme::Unspecified => false,
         };
-        let spendable = self
-            .accounts
-            .reserve
-            .saturating_sub(settings.reserve_floor_atomic);
+        let spendable = self.accounts.reserve.saturating_sub(settings.reserve_floor_atomic);
         let mut left = U256::from(spendable) << 64;
         let mut is_looked_at = false;
         let mut accepted = Vec::new();
@@ -514,15 +506,7 @@ impl Model {
     fn book(&mut self, accepted: &[Booked]) {
         let mut order = Vec::new();
         let mut scores: BTreeMap<String, u128> = BTreeMap::new();
-        for Booked {
-            miner,
-            scheme,
-            difficulty,
-            score,
-            payment,
-            fee,
-        } in accepted
-        {
+        for Booked { miner, scheme, difficulty, score, payment, fee } in accepted {
             self.incentives.note_work(miner, self.time_ms, *difficulty);
             self.incentives.see_fee(*scheme, fee >> 64 > 0);
             let money = self.miners.entry(miner.clone()).or_default();
@@ -608,10 +592,7 @@ impl Model {
     }
 
     fn settle(&mut self, command: &SettleBlock) -> Expected {
-        let block = self
-            .blocks
-            .get_mut(&command.hash)
-            .filter(|block| !block.is_final)?;
+        let block = self.blocks.get_mut(&command.hash).filter(|block| !block.is_final)?;
         let amount = command.amount_atomic;
         let came_in = u128::from(self.accounts.came_in());
         if amount == 0 || came_in + u128::from(amount) > u128::from(MAX_SUPPLY) {
@@ -642,9 +623,7 @@ impl Model {
         for (miner, weight) in &block.weights {
             let part = |of: u64| (U256::from(of) * U256::from(*weight) / total).to::<u64>();
             let (own, kept) = (part(fee), part(fee - donation));
-            let set_aside = self
-                .incentives
-                .note_fee(miner, self.time_ms, own, source, kept);
+            let set_aside = self.incentives.note_fee(miner, self.time_ms, own, source, kept);
             self.incentives.see_fee(block.scheme, set_aside > 0);
             *held -= set_aside;
         }
@@ -712,10 +691,8 @@ impl Model {
             return is_same.then(|| "Done".into());
         }
         let is_used = |payout: &Payout| {
-            matches!(
-                payout.end,
-                Some(End::Confirmed(_) | End::Abandoned { keeps_nonce: false })
-            ) && payout.nonce >= command.nonce
+            matches!(payout.end, Some(End::Confirmed(_) | End::Abandoned { keeps_nonce: false }))
+                && payout.nonce >= command.nonce
         };
         if self.paused
             || command.payout_id != self.payouts.len() as u64 + 1
@@ -730,28 +707,19 @@ impl Model {
             payee.address != "pool"
                 && payee.transfer_atomic > 0
                 && payee.transfer_atomic <= payee.debit_atomic
-                && self
-                    .miners
-                    .get(&payee.address)
-                    .is_some_and(|m| m.balance >= payee.debit_atomic)
+                && self.miners.get(&payee.address).is_some_and(|m| m.balance >= payee.debit_atomic)
         };
         if command.payees.is_empty()
             || command.payees.len() > payees_max
             || addresses.len() != command.payees.len()
             || !command.payees.iter().all(is_payable)
-            || !self.rules.allow(
-                command,
-                settings,
-                self.time_ms,
-                self.accounts.fees.values().sum(),
-            )
+            || !self.rules.allow(command, settings, self.time_ms, self.accounts.fees.values().sum())
         {
             return None;
         }
         let debits: u64 = command.payees.iter().map(|p| p.debit_atomic).sum();
-        let needs_approval = settings
-            .payout_approval_above_atomic
-            .is_some_and(|above| debits > above);
+        let needs_approval =
+            settings.payout_approval_above_atomic.is_some_and(|above| debits > above);
         self.rules.take(self.time_ms, debits);
         let pool_budget = self.accounts.draw(command.pool_fee_budget_atomic);
         for payee in &command.payees {
@@ -773,9 +741,7 @@ impl Model {
     }
 
     fn sign(&mut self, command: &SignPayout) -> Expected {
-        let open = self
-            .open()
-            .filter(|open| *open as u64 + 1 == command.payout_id)?;
+        let open = self.open().filter(|open| *open as u64 + 1 == command.payout_id)?;
         let payout = &mut self.payouts[open];
         if let Some(owner) = self.transactions.get(&command.tx_hash) {
             let known = payout.variants.get(&command.tx_hash)?;
@@ -783,11 +749,8 @@ impl Model {
                 *owner == open && known.tx == command.tx && known.fee_atomic == command.fee_atomic;
             return is_same.then(|| "Done".into());
         }
-        let budget: u64 = payout
-            .payees
-            .iter()
-            .map(|payee| payee.debit_atomic - payee.transfer_atomic)
-            .sum();
+        let budget: u64 =
+            payout.payees.iter().map(|payee| payee.debit_atomic - payee.transfer_atomic).sum();
         if self.paused
             || command.fee_atomic > budget + payout.pool_budget_sum()
             || (payout.needs_approval && !payout.is_approved)
@@ -795,17 +758,13 @@ impl Model {
         {
             return None;
         }
-        payout
-            .variants
-            .insert(command.tx_hash.clone(), command.clone());
+        payout.variants.insert(command.tx_hash.clone(), command.clone());
         self.transactions.insert(command.tx_hash.clone(), open);
         Some("Done".into())
     }
 
     fn confirm(&mut self, command: &ConfirmPayout) -> Expected {
-        let payout = self
-            .payouts
-            .get_mut((command.payout_id as usize).checked_sub(1)?)?;
+        let payout = self.payouts.get_mut((command.payout_id as usize).checked_sub(1)?)?;
         match &payout.end {
             Some(End::Confirmed(hash)) if *hash == command.tx_hash => {
                 return Some("Done".into());
@@ -814,11 +773,8 @@ impl Model {
             None => {}
         }
         let fee = payout.variants.get(&command.tx_hash)?.fee_atomic;
-        let budget: u64 = payout
-            .payees
-            .iter()
-            .map(|payee| payee.debit_atomic - payee.transfer_atomic)
-            .sum();
+        let budget: u64 =
+            payout.payees.iter().map(|payee| payee.debit_atomic - payee.transfer_atomic).sum();
         let of_pool = fee.min(payout.pool_budget_sum());
         self.accounts.spend(&payout.pool_budget, of_pool);
         let fee = fee - of_pool;
@@ -928,21 +884,13 @@ impl Model {
             miner.balance = miner.balance + lost - debit_atomic;
             miner.paid += transfer_atomic;
             miner.network_fees += part;
-            payees.push(Payee {
-                address,
-                debit_atomic,
-                transfer_atomic,
-            });
+            payees.push(Payee { address, debit_atomic, transfer_atomic });
         }
         let debits = payees.iter().map(|payee| payee.debit_atomic).sum();
         self.rules.take(self.time_ms, debits);
         let tx_hash = spend.tx_hash.clone();
-        let variant = SignPayout {
-            fee_atomic: spend.fee_atomic,
-            ..SignPayout::default()
-        };
-        self.transactions
-            .insert(tx_hash.clone(), self.payouts.len());
+        let variant = SignPayout { fee_atomic: spend.fee_atomic, ..SignPayout::default() };
+        self.transactions.insert(tx_hash.clone(), self.payouts.len());
         self.payouts.push(Payout {
             nonce: spend.nonce,
             payees,
@@ -1001,24 +949,16 @@ impl Model {
             };
             let address = &miner.address;
             assert_eq!(money, self.miners[address], "{address}");
-            assert_eq!(
-                miner.window_score,
-                window.get(address).copied().unwrap_or(0),
-                "{address}"
-            );
+            assert_eq!(miner.window_score, window.get(address).copied().unwrap_or(0), "{address}");
             let work = self.work.get(address).copied().unwrap_or_default();
             assert_eq!(miner.work, work, "{address}");
         }
         let finalized = view.finalized_version().unwrap().version;
         assert_eq!(finalized, self.finalized_version.max(1));
-        assert_eq!(
-            view.totals().unwrap().window_score,
-            window.values().sum::<u128>()
-        );
+        assert_eq!(view.totals().unwrap().window_score, window.values().sum::<u128>());
         let bans = view.bans(None, 1_000, 0).unwrap().into_iter();
-        let bans: BTreeMap<_, _> = bans
-            .map(|ban| ((ban.miner, ban.worker), ban.until_ms))
-            .collect();
+        let bans: BTreeMap<_, _> =
+            bans.map(|ban| ((ban.miner, ban.worker), ban.until_ms)).collect();
         let mut in_force = self.bans.clone();
         in_force.retain(|_, until_ms| *until_ms > self.time_ms);
         assert_eq!(bans, in_force);
@@ -1028,10 +968,7 @@ impl Model {
         let maturing = self.blocks.iter().filter(|(_, block)| !block.is_final);
         for (hash, block) in maturing.filter(|(_, block)| is_shared(block)) {
             let hash = hash.as_slice().try_into().unwrap();
-            assert_eq!(
-                view.block_shares(&hash, 77_777).unwrap(),
-                block.split(77_777).1
-            );
+            assert_eq!(view.block_shares(&hash, 77_777).unwrap(), block.split(77_777).1);
         }
         self.compare_payouts(view);
         self.compare_lateness(view);
@@ -1042,9 +979,7 @@ impl Model {
         let is_payable =
             |(name, money): &(&String, &Money)| self.rules.is_payable(name, money.balance);
         let expected = self.miners.iter().filter(is_payable);
-        let expected: Vec<_> = expected
-            .map(|(name, m)| (name.clone(), m.balance))
-            .collect();
+        let expected: Vec<_> = expected.map(|(name, m)| (name.clone(), m.balance)).collect();
         assert_eq!(payable, expected);
     }
 
@@ -1052,10 +987,7 @@ impl Model {
     pub fn compare_money(&self, view: &LedgerView<'_>) {
         for miner in view.miners(None, 1_000).unwrap() {
             let address = &miner.address;
-            assert_eq!(
-                miner.balance_atomic, self.miners[address].balance,
-                "{address}"
-            );
+            assert_eq!(miner.balance_atomic, self.miners[address].balance, "{address}");
         }
         self.compare_accounts(view);
     }
@@ -1092,10 +1024,8 @@ impl Model {
             ..Accounts::default()
         };
         assert_eq!(accounts, model);
-        let is_exhausted = view
-            .reserve()
-            .unwrap()
-            .is_some_and(|reserve| reserve.level >= ReserveLevel::Exhausted);
+        let is_exhausted =
+            view.reserve().unwrap().is_some_and(|reserve| reserve.level >= ReserveLevel::Exhausted);
         assert_eq!(is_exhausted, self.till.is_exhausted);
     }
 
@@ -1139,15 +1069,9 @@ impl Model {
     fn compare_payouts(&self, view: &LedgerView<'_>) {
         assert_eq!(view.must_reconcile_payouts().unwrap(), self.must_reconcile);
         assert_eq!(view.payouts_paused().unwrap().is_some(), self.paused);
-        assert_eq!(
-            view.next_payout_id().unwrap(),
-            self.payouts.len() as u64 + 1
-        );
+        assert_eq!(view.next_payout_id().unwrap(), self.payouts.len() as u64 + 1);
         let open = view.open_payout().unwrap();
-        assert_eq!(
-            open.map(|payout| payout.id),
-            self.open().map(|open| open as u64 + 1)
-        );
+        assert_eq!(open.map(|payout| payout.id), self.open().map(|open| open as u64 + 1));
         for (payout, id) in self.payouts.iter().zip(1..) {
             let shown = view.payout(id).unwrap().unwrap();
             assert_eq!(shown.variants.len(), payout.variants.len());
@@ -1176,11 +1100,7 @@ impl Model {
             let is_payee =
                 |payout: &&(&Payout, u64)| payout.0.payees.iter().any(|p| p.address == *address);
             let expected: Vec<(&Payout, u64)> = self.payouts.iter().zip(1..).collect();
-            let expected: Vec<u64> = expected
-                .iter()
-                .filter(is_payee)
-                .map(|each| each.1)
-                .collect();
+            let expected: Vec<u64> = expected.iter().filter(is_payee).map(|each| each.1).collect();
             assert_eq!(ids, expected, "{address}");
         }
     }
@@ -1233,17 +1153,11 @@ impl Block {
         let shared = amount - fee as u64;
         if self.scheme == Scheme::Solo {
             let part = (self.finder.clone(), shared);
-            return (
-                fee as u64,
-                (shared > 0).then_some(part).into_iter().collect(),
-            );
+            return (fee as u64, (shared > 0).then_some(part).into_iter().collect());
         }
         let total: U256 = self.weights.values().copied().map(U256::from).sum();
         let part = |weight: u128| (U256::from(shared) * U256::from(weight) / total).to::<u64>();
-        let parts = self
-            .weights
-            .iter()
-            .map(|(miner, weight)| (miner.clone(), part(*weight)));
+        let parts = self.weights.iter().map(|(miner, weight)| (miner.clone(), part(*weight)));
         (fee as u64, parts.filter(|(_, part)| *part > 0).collect())
     }
 }

@@ -31,9 +31,7 @@ impl Owners {
         let session = (open.miner.clone(), open.session_hash[0], open.challenge[0]);
         let of_miner = || {
             let of_miner = self.used.iter().filter(|(known, _)| known.0 == open.miner);
-            of_miner
-                .filter(|(_, until_ms)| **until_ms > now_ms)
-                .map(|(known, _)| known)
+            of_miner.filter(|(_, until_ms)| **until_ms > now_ms).map(|(known, _)| known)
         };
         let before = of_miner().find(|known| known.2 == session.2);
         let is_again = match before {
@@ -69,9 +67,7 @@ impl Owners {
 
     /// Of everybody.
     pub fn end_all(&mut self) {
-        self.sessions
-            .values_mut()
-            .for_each(|until_ms| *until_ms = 0);
+        self.sessions.values_mut().for_each(|until_ms| *until_ms = 0);
     }
 
     fn open_one(&self, miner: &str, hash: &[u8], now_ms: u64) -> Option<Session> {
@@ -84,8 +80,7 @@ impl Owners {
 
     /// Whether the owner may change something now.
     pub fn may_change(&self, change: &ChangeByOwner, now_ms: u64) -> bool {
-        self.open_one(&change.miner, &change.session_hash, now_ms)
-            .is_some()
+        self.open_one(&change.miner, &change.session_hash, now_ms).is_some()
     }
 
     pub fn hide(&mut self, change: &ChangeByOwner) {

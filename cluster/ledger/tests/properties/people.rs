@@ -40,11 +40,8 @@ impl People {
         match body {
             Body::RegisterUser(new) => drop(self.users.insert(new.user_id, User::default())),
             Body::LogIn(log_in) => {
-                self.users
-                    .get(&log_in.user_id)
-                    .filter(|user| !user.is_suspended)?;
-                self.sessions
-                    .insert(log_in.session.clone()?.hash, log_in.user_id);
+                self.users.get(&log_in.user_id).filter(|user| !user.is_suspended)?;
+                self.sessions.insert(log_in.session.clone()?.hash, log_in.user_id);
             }
             Body::ManageUser(manage) => match manage.action.as_ref()? {
                 Action::Delete(_) => drop(self.users.remove(&manage.user_id)?),

@@ -126,11 +126,7 @@ impl Rules {
         now_ms: u64,
         pool_fees: u64,
     ) -> bool {
-        let debits: u128 = command
-            .payees
-            .iter()
-            .map(|p| u128::from(p.debit_atomic))
-            .sum();
+        let debits: u128 = command.payees.iter().map(|p| u128::from(p.debit_atomic)).sum();
         let limit = u128::from(settings.payout_daily_limit_atomic);
         let is_within = limit == 0 || u128::from(self.taken(now_ms)) + debits <= limit;
         let fits = match settings.network_fee_payer() {
@@ -145,9 +141,7 @@ impl Rules {
     }
 
     pub fn is_any_held(&self, payees: &[Payee]) -> bool {
-        payees
-            .iter()
-            .any(|payee| self.held.contains(&payee.address))
+        payees.iter().any(|payee| self.held.contains(&payee.address))
     }
 
     pub fn take(&mut self, now_ms: u64, debits: u64) {
@@ -175,10 +169,7 @@ impl Rules {
         assert_eq!(held, self.held);
         for (address, (threshold, scheme)) in &self.preferences {
             let terms = view.terms(address).unwrap();
-            assert_eq!(
-                (terms.own_threshold_atomic, terms.own_scheme),
-                (*threshold, *scheme)
-            );
+            assert_eq!((terms.own_threshold_atomic, terms.own_scheme), (*threshold, *scheme));
         }
         self.owners.compare(view);
         let taken = view.payouts_taken_on_day_of(now_ms).unwrap();

@@ -92,10 +92,7 @@ struct Model {
 
 impl Model {
     fn net(&self, miner: usize) -> i128 {
-        let own = self
-            .sales
-            .iter()
-            .filter(|it| it.miner == miner && !is_back(it.state));
+        let own = self.sales.iter().filter(|it| it.miner == miner && !is_back(it.state));
         i128::from(self.sellers[miner].credited) - own.map(|it| i128::from(it.amount)).sum::<i128>()
     }
 
@@ -103,16 +100,11 @@ impl Model {
         let (seller, now_ms) = (&self.sellers[miner], self.now_ms);
         let is_open =
             |it: &Sale| it.miner == miner && it.state != State::Paid && !is_back(it.state);
-        let today = self
-            .sales
-            .iter()
-            .filter(|it| it.reserved_ms / DAY_MS == now_ms / DAY_MS);
+        let today = self.sales.iter().filter(|it| it.reserved_ms / DAY_MS == now_ms / DAY_MS);
         let left = 50_000 - today.map(|it| it.gross).sum::<u64>();
         let rate = u128::from(self.price.0) * 98 / 100;
         let worth = (self.net(miner).max(0).unsigned_abs() * rate / self.scale) as u64;
-        let gross = worth
-            .min(left)
-            .min(if seller.has_been_paid { 50_000 } else { 2_000 });
+        let gross = worth.min(left).min(if seller.has_been_paid { 50_000 } else { 2_000 });
         let is_possible = gross >= 500
             && !self.is_paused
             && seller.returns < 2
@@ -157,20 +149,14 @@ impl Model {
                 _ => false,
             };
         if is_allowed {
-            sale.first_ms = if sale.attempts == 0 {
-                now_ms
-            } else {
-                sale.first_ms
-            };
+            sale.first_ms = if sale.attempts == 0 { now_ms } else { sale.first_ms };
             (sale.state, sale.attempts) = (State::Sending, sale.attempts + 1);
         }
         is_allowed
     }
 
     fn note(&mut self, place: usize, told: Told) -> bool {
-        let Sale {
-            state, attempts, ..
-        } = self.sales[place];
+        let Sale { state, attempts, .. } = self.sales[place];
         let is_underway = matches!(state, State::Sending | State::Sent);
         let to = match told {
             Told::Cancelled if matches!(state, State::Reserved | State::Returned) => {
@@ -195,9 +181,7 @@ impl Model {
     }
 
     fn resolve(&mut self, place: usize, to: State) -> bool {
-        let Sale {
-            state, attempts, ..
-        } = self.sales[place];
+        let Sale { state, attempts, .. } = self.sales[place];
         let is_allowed = match to {
             State::Unknown => matches!(state, State::Sending | State::Sent),
             State::Paid => state == State::Unknown || is_back(state) && attempts > 0,
@@ -227,10 +211,8 @@ impl Model {
 
     fn enter(&mut self, place: usize, to: State, is_at_fault: bool) {
         let sale = &mut self.sales[place];
-        let (from, seller) = (
-            std::mem::replace(&mut sale.state, to),
-            &mut self.sellers[sale.miner],
-        );
+        let (from, seller) =
+            (std::mem::replace(&mut sale.state, to), &mut self.sellers[sale.miner]);
         if from != to && to == State::Paid {
             self.bought += sale.amount;
             (seller.has_been_paid, seller.next_ms) = (true, 0);
@@ -256,30 +238,23 @@ impl Model {
             }
             Step::Withdraw => {
                 let amount = std::mem::take(&mut self.bought);
-                (
-                    move_funds(Account::Bought, Account::Reserve, amount),
-                    amount > 0,
-                )
+                (move_funds(Account::Bought, Account::Reserve, amount), amount > 0)
             }
             Step::Price(_) | Step::Pass(_) => return None,
             Step::Pause(is_paused) => {
                 self.is_paused = is_paused;
                 (pause_gateway(Provider::Paypal, is_paused), true)
             }
-            Step::Reserve(miner) => (
-                reserve_sale(count as u64 + 1, MINERS[miner]),
-                self.reserve(miner),
-            ),
+            Step::Reserve(miner) => {
+                (reserve_sale(count as u64 + 1, MINERS[miner]), self.reserve(miner))
+            }
             Step::Approve(back) => {
                 let (place, id) = find(back)?;
                 (approve_sale(id), self.approve(place))
             }
             Step::Attempt(back) => {
                 let (place, id) = find(back)?;
-                (
-                    attempt_sale(id, self.sales[place].attempts + 1),
-                    self.attempt(place),
-                )
+                (attempt_sale(id, self.sales[place].attempts + 1), self.attempt(place))
             }
             Step::Note(back, told) => {
                 let (place, id) = find(back)?;
@@ -287,10 +262,7 @@ impl Model {
             }
             Step::Resolve(back, to) => {
                 let (place, id) = find(back)?;
-                (
-                    resolve_sale(id, self.sales[place].state, to),
-                    self.resolve(place, to),
-                )
+                (resolve_sale(id, self.sales[place].state, to), self.resolve(place, to))
             }
             Step::Settle(back) => {
                 let (place, id) = find(back)?;
@@ -308,12 +280,7 @@ impl Model {
                 let kept = view.sale(id).unwrap().unwrap();
                 let fee = 25 + sale.gross / 100;
                 assert_eq!(
-                    (
-                        kept.state(),
-                        kept.amount_atomic,
-                        kept.fee_minor,
-                        kept.net_minor
-                    ),
+                    (kept.state(), kept.amount_atomic, kept.fee_minor, kept.net_minor),
                     (sale.state, sale.amount, fee, sale.gross - fee)
                 );
                 assert!(kept.key.len() <= 62, "{}", kept.key);
@@ -342,10 +309,7 @@ fn start(has_12_decimals: bool, currency: &str) -> Books {
         daily_limit_minor: 50_000,
         ..sample_gateway()
     };
-    let settings = Settings {
-        gateway: Some(terms.into()),
-        ..sample_coin_settings()
-    };
+    let settings = Settings { gateway: Some(terms.into()), ..sample_coin_settings() };
     if has_12_decimals {
         books.done(add_coin(sample_coin(), settings));
         books.coin = SAMPLE_COIN;
@@ -363,11 +327,8 @@ fn start(has_12_decimals: bool, currency: &str) -> Books {
 }
 
 fn run(has_12_decimals: bool, is_yen: bool, steps: &[Step]) {
-    let (currency, nano_per_minor) = if is_yen {
-        ("JPY", 1_000_000_000)
-    } else {
-        ("USD", 10_000_000)
-    };
+    let (currency, nano_per_minor) =
+        if is_yen { ("JPY", 1_000_000_000) } else { ("USD", 10_000_000) };
     let mut books = start(has_12_decimals, currency);
     let mut model = Model {
         scale: 10_u128.pow(if has_12_decimals { 12 } else { 8 }) * nano_per_minor,
@@ -382,11 +343,7 @@ fn run(has_12_decimals: bool, is_yen: bool, steps: &[Step]) {
             model.price = (price_nano, model.now_ms + 30 * DAY_MS);
             books.done(sample_price(currency, price_nano, model.now_ms));
         } else if let Some((body, succeeds)) = model.apply(step) {
-            let times = if matches!(body, Body::MoveFunds(_)) {
-                1
-            } else {
-                2
-            };
+            let times = if matches!(body, Body::MoveFunds(_)) { 1 } else { 2 };
             for _ in 0..times {
                 let outcome = books.run(body.clone());
                 assert_eq!(outcome == Outcome::Done, succeeds, "{body:?}: {outcome:?}");

@@ -79,10 +79,7 @@ fn incentives_equal_the_naive_model_over_100_000_commands() {
             story.go_on();
         }
         story.check_all();
-        assert!(
-            story.log.replay(17).0.pairs() == story.state.pairs(),
-            "a replica differs"
-        );
+        assert!(story.log.replay(17).0.pairs() == story.state.pairs(), "a replica differs");
         commands += story.commands;
         for (case, count) in story.model.incentives.seen {
             *seen.entry(case).or_default() += count;
@@ -117,9 +114,7 @@ impl Story {
             // Between 2026 and 2030.
             now_ms: random.random_range(20_454..22_000) * DAY_MS,
             random,
-            log: Log {
-                entries: Vec::new(),
-            },
+            log: Log { entries: Vec::new() },
             state: MemoryState::default(),
             model: Model::default(),
             commands: 0,
@@ -129,11 +124,8 @@ impl Story {
         };
         let users = story.users.map(register);
         // The model has the rules of this version.
-        let finalize = Body::FinalizeVersion(FinalizeVersion {
-            version: 3,
-            reason: "test".into(),
-            term: 1,
-        });
+        let finalize =
+            Body::FinalizeVersion(FinalizeVersion { version: 3, reason: "test".into(), term: 1 });
         for body in steps::prologue().into_iter().chain([finalize]).chain(users) {
             story.apply(body);
         }
@@ -186,11 +178,7 @@ impl Story {
         let is_run = matches!(body, Body::CreditMiners(_));
         let command = compose("test", self.now_ms, body);
         let outcome = self.log.append(&mut self.state, 1, command.clone());
-        assert_eq!(
-            summary(&outcome),
-            self.model.apply(1, &command),
-            "{command:?}: {outcome:?}"
-        );
+        assert_eq!(summary(&outcome), self.model.apply(1, &command), "{command:?}: {outcome:?}");
         if is_run {
             // With so few miners each phase is one step; what is left over must do nothing.
             for _ in 0..3 {
@@ -292,9 +280,7 @@ impl Story {
         });
         Incentives {
             tiers: tiers.collect(),
-            address_rebates_bps: (0..self.below(3))
-                .map(|_| (self.miner(), self.bps()))
-                .collect(),
+            address_rebates_bps: (0..self.below(3)).map(|_| (self.miner(), self.bps())).collect(),
             referral_bps: self.bps(),
             bonus: (self.below(5) > 0).then(|| BonusRules {
                 period: self.pick([0, 0, 1]),
@@ -339,10 +325,7 @@ impl Story {
         let (session, miner) = (self.log_in(user), self.miner());
         let change = match self.below(4) {
             0 => Change::UnfollowAddress(miner),
-            _ => Change::OwnAddress(AddressProof {
-                owner_session_hash: self.sign(&miner),
-                miner,
-            }),
+            _ => Change::OwnAddress(AddressProof { owner_session_hash: self.sign(&miner), miner }),
         };
         self.apply(as_user(&session, change));
     }
@@ -353,10 +336,7 @@ impl Story {
             self.apply(follow_address(&session, &payee));
         }
         let code = name(user);
-        self.apply(as_user(
-            &session,
-            Change::SetReferrer(SetReferrer { code, payee }),
-        ));
+        self.apply(as_user(&session, Change::SetReferrer(SetReferrer { code, payee })));
     }
 
     fn bind(&mut self, user: u64) {
@@ -387,10 +367,7 @@ impl Story {
     fn repeat(&mut self) {
         let earlier = self.below(self.fresh()) as usize;
         let body = self.log.entries[earlier].1.body.clone().unwrap();
-        if !matches!(
-            body,
-            Body::RegisterUser(_) | Body::LogIn(_) | Body::ByUser(_)
-        ) {
+        if !matches!(body, Body::RegisterUser(_) | Body::LogIn(_) | Body::ByUser(_)) {
             self.apply(body);
         }
     }

@@ -43,22 +43,14 @@ pub struct PayoutStep {
 
 #[derive(Debug, Clone)]
 enum Verb {
-    Reserve {
-        payees: Vec<(String, u64, u64)>,
-        nonce_skew: u64,
-        pool_fee_budget_atomic: u64,
-    },
+    Reserve { payees: Vec<(String, u64, u64)>, nonce_skew: u64, pool_fee_budget_atomic: u64 },
     Sign,
     Confirm,
     Release,
     Approve,
     Reject,
     Abandon,
-    Reconcile {
-        payees: Vec<(String, u64)>,
-        nonce_skew: u64,
-        stable_height: u64,
-    },
+    Reconcile { payees: Vec<(String, u64)>, nonce_skew: u64, stable_height: u64 },
 }
 
 impl PayoutStep {
@@ -73,24 +65,22 @@ impl PayoutStep {
         let settings = view.settings().unwrap().unwrap();
         let is_borne_by_pool = is_fee_borne_by_pool(&settings);
         match &self.verb {
-            Verb::Reserve {
-                payees,
-                nonce_skew,
-                pool_fee_budget_atomic,
-            } => Body::ReservePayout(ReservePayout {
-                pool_fee_budget_atomic: match is_borne_by_pool {
-                    true => *pool_fee_budget_atomic,
-                    false => pool_fee_budget_atomic.saturating_sub(55),
-                },
-                payout_id: next + self.id_skew,
-                nonce: (view.payout_nonce_floor().unwrap() + nonce_skew).saturating_sub(1),
-                payees: payees
-                    .iter()
-                    .map(|payee| resolve_payee(view, payee, is_borne_by_pool))
-                    .collect(),
-                term,
-                ..ReservePayout::default()
-            }),
+            Verb::Reserve { payees, nonce_skew, pool_fee_budget_atomic } => {
+                Body::ReservePayout(ReservePayout {
+                    pool_fee_budget_atomic: match is_borne_by_pool {
+                        true => *pool_fee_budget_atomic,
+                        false => pool_fee_budget_atomic.saturating_sub(55),
+                    },
+                    payout_id: next + self.id_skew,
+                    nonce: (view.payout_nonce_floor().unwrap() + nonce_skew).saturating_sub(1),
+                    payees: payees
+                        .iter()
+                        .map(|payee| resolve_payee(view, payee, is_borne_by_pool))
+                        .collect(),
+                    term,
+                    ..ReservePayout::default()
+                })
+            }
             Verb::Sign => Body::SignPayout(SignPayout {
                 payout_id,
                 tx_hash,
@@ -106,14 +96,10 @@ impl PayoutStep {
                 block_hash: vec![7; 32],
                 topoheight: 1,
             }),
-            Verb::Approve => Body::ApprovePayout(ApprovePayout {
-                payout_id,
-                reason: "test".into(),
-            }),
-            Verb::Reject => Body::RejectPayout(RejectPayout {
-                payout_id,
-                reason: "test".into(),
-            }),
+            Verb::Approve => {
+                Body::ApprovePayout(ApprovePayout { payout_id, reason: "test".into() })
+            }
+            Verb::Reject => Body::RejectPayout(RejectPayout { payout_id, reason: "test".into() }),
             Verb::Reconcile { .. } => self.reconcile(view, tx_hash),
             // Payouts must be paused for it: the first such step sees to that.
             Verb::Abandon if view.payouts_paused().unwrap().is_none() && self.tx == 2 => {
@@ -134,12 +120,7 @@ impl PayoutStep {
     }
 
     fn reconcile(&self, view: &LedgerView<'_>, tx_hash: Vec<u8>) -> Body {
-        let Verb::Reconcile {
-            payees,
-            nonce_skew,
-            stable_height,
-        } = &self.verb
-        else {
+        let Verb::Reconcile { payees, nonce_skew, stable_height } = &self.verb else {
             unreachable!("only for reconciliations");
         };
         // Payouts must be paused for it: the first such step sees to that.
@@ -186,37 +167,23 @@ fn resolve_payee(
     (address, percent, fee): &(String, u64, u64),
     is_borne_by_pool: bool,
 ) -> Payee {
-    let balance = view
-        .miner(address)
-        .unwrap()
-        .map_or(0, |miner| miner.balance_atomic);
+    let balance = view.miner(address).unwrap().map_or(0, |miner| miner.balance_atomic);
     let debit_atomic = (u128::from(balance) * u128::from(*percent) / 100) as u64;
     // A little skew remains, to be refused.
     let fee = if is_borne_by_pool { fee / 55 } else { *fee };
     let transfer_atomic = debit_atomic.saturating_sub(fee);
-    Payee {
-        address: address.clone(),
-        debit_atomic,
-        transfer_atomic,
-    }
+    Payee { address: address.clone(), debit_atomic, transfer_atomic }
 }
 
 /// The settings every story begins with: all schemes are offered.
 pub fn first_settings() -> Body {
-    change_settings(Settings {
-        pps_offered: true,
-        fpps_offered: true,
-        ..sample_settings()
-    })
+    change_settings(Settings { pps_offered: true, fpps_offered: true, ..sample_settings() })
 }
 
 /// What every story begins with: four miners with money.
 pub fn prologue() -> [Body; 5] {
     let miners = ["a", "ab", "b", "c"];
-    let shares = miners
-        .iter()
-        .map(|miner| sample_share(miner, 25, 100))
-        .collect();
+    let shares = miners.iter().map(|miner| sample_share(miner, 25, 100)).collect();
     [
         first_settings(),
         credit_shares(20, shares),
@@ -287,39 +254,27 @@ fn network_difficulty() -> impl Strategy<Value = Vec<u8>> {
 }
 
 fn share() -> impl Strategy<Value = Share> {
-    let worker = prop_oneof![
-        Just("w".to_owned()),
-        Just("x".to_owned()),
-        Just(String::new())
-    ];
+    let worker = prop_oneof![Just("w".to_owned()), Just("x".to_owned()), Just(String::new())];
     let reward = prop_oneof![1 => Just(0), 4 => 1_u64..40_000];
     let scheme = prop_oneof![8 => 0..5_i32, 1 => Just(9)];
     let listener_scheme = prop_oneof![9 => Just(0), 8 => 1..5_i32, 1 => Just(9)];
-    (
-        miner(),
-        worker,
-        (scheme, listener_scheme),
-        0_u64..200,
-        network_difficulty(),
-        reward,
+    (miner(), worker, (scheme, listener_scheme), 0_u64..200, network_difficulty(), reward).prop_map(
+        |(miner, worker, schemes, difficulty, network_difficulty, expected_reward_atomic)| {
+            let (scheme, listener_scheme) = schemes;
+            Share {
+                miner,
+                worker,
+                scheme,
+                difficulty,
+                network_difficulty,
+                height: 1,
+                received_at_ms: 0,
+                expected_reward_atomic,
+                listener_scheme,
+                referral_code: String::new(),
+            }
+        },
     )
-        .prop_map(
-            |(miner, worker, schemes, difficulty, network_difficulty, expected_reward_atomic)| {
-                let (scheme, listener_scheme) = schemes;
-                Share {
-                    miner,
-                    worker,
-                    scheme,
-                    difficulty,
-                    network_difficulty,
-                    height: 1,
-                    received_at_ms: 0,
-                    expected_reward_atomic,
-                    listener_scheme,
-                    referral_code: String::new(),
-                }
-            },
-        )
 }
 
 fn batch() -> impl Strategy<Value = Body> {
@@ -327,16 +282,8 @@ fn batch() -> impl Strategy<Value = Body> {
     let epoch = prop_oneof![15 => Just(1_u64), 1 => 1_u64..4];
     let id = (1_u64..3, epoch, sequence);
     (id, prop::collection::vec(share(), 0..6)).prop_map(|((node_id, epoch, sequence), shares)| {
-        let batch = Some(BatchId {
-            node_id,
-            epoch,
-            sequence,
-        });
-        Body::CreditShares(CreditShares {
-            batch,
-            shares,
-            workers: Vec::new(),
-        })
+        let batch = Some(BatchId { node_id, epoch, sequence });
+        Body::CreditShares(CreditShares { batch, shares, workers: Vec::new() })
     })
 }
 
@@ -371,18 +318,11 @@ fn orphan(name: u8, keeps_weights: bool) -> Body {
 }
 
 fn reopen(name: u8) -> Body {
-    Body::ReopenBlock(ReopenBlock {
-        hash: vec![name; 32],
-        reason: "test".into(),
-    })
+    Body::ReopenBlock(ReopenBlock { hash: vec![name; 32], reason: "test".into() })
 }
 
 fn payout_step() -> impl Strategy<Value = PayoutStep> {
-    let payee = (
-        miner(),
-        prop_oneof![8 => 1_u64..60, 1 => 0_u64..120],
-        0_u64..60,
-    );
+    let payee = (miner(), prop_oneof![8 => 1_u64..60, 1 => 0_u64..120], 0_u64..60);
     let verb = prop_oneof![
         5 => (prop::collection::vec(payee, 0..4), prop_oneof![6 => 1_u64..3, 1 => Just(0)], 0_u64..60)
             .prop_map(|(payees, nonce_skew, pool_fee_budget_atomic)| Verb::Reserve {
@@ -450,43 +390,23 @@ fn token() -> impl Strategy<Value = Body> {
 }
 
 fn pause(paused: bool) -> Body {
-    Body::PausePayouts(PausePayouts {
-        paused,
-        reason: "test".into(),
-        ..PausePayouts::default()
-    })
+    Body::PausePayouts(PausePayouts { paused, reason: "test".into(), ..PausePayouts::default() })
 }
 
 fn ban(miner: String, until_ms: u64) -> Body {
-    Body::BanWorker(BanWorker {
-        miner,
-        worker: "w".into(),
-        reason: "test".into(),
-        until_ms,
-    })
+    Body::BanWorker(BanWorker { miner, worker: "w".into(), reason: "test".into(), until_ms })
 }
 
 fn lift(miner: String) -> Body {
-    Body::LiftBan(LiftBan {
-        miner,
-        worker: "w".into(),
-        reason: "test".into(),
-    })
+    Body::LiftBan(LiftBan { miner, worker: "w".into(), reason: "test".into() })
 }
 
 fn finalize(version: u32, term: u64) -> Body {
-    Body::FinalizeVersion(FinalizeVersion {
-        version,
-        reason: "test".into(),
-        term,
-    })
+    Body::FinalizeVersion(FinalizeVersion { version, reason: "test".into(), term })
 }
 
 fn begin_anew(version: u32) -> Body {
-    Body::BeginAnew(BeginAnew {
-        version,
-        reason: "test".into(),
-    })
+    Body::BeginAnew(BeginAnew { version, reason: "test".into() })
 }
 
 fn sample(place: u64, fees: u64) -> Body {

@@ -42,15 +42,11 @@ impl World {
         Ok(match verb {
             "own" => as_user(
                 &session,
-                Change::OwnAddress(AddressProof {
-                    miner,
-                    owner_session_hash: hash(&session),
-                }),
+                Change::OwnAddress(AddressProof { miner, owner_session_hash: hash(&session) }),
             ),
-            "referrer" => as_user(
-                &session,
-                Change::SetReferrer(SetReferrer { code, payee: miner }),
-            ),
+            "referrer" => {
+                as_user(&session, Change::SetReferrer(SetReferrer { code, payee: miner }))
+            }
             _ => Body::ChangeByOwner(ChangeByOwner {
                 miner,
                 session_hash: hash(&session),
@@ -89,11 +85,7 @@ pub(super) fn rules(words: &Words<'_>) -> Result<Option<Box<Incentives>>> {
 fn tier(text: &str) -> Result<FeeTier> {
     let mut parts = text.split(':');
     let mut part = || number(parts.next().ok_or("want hashrate:days:rebate")?);
-    Ok(FeeTier {
-        hashrate_min: part()?,
-        days_min: part()? as u32,
-        rebate_bps: part()? as u32,
-    })
+    Ok(FeeTier { hashrate_min: part()?, days_min: part()? as u32, rebate_bps: part()? as u32 })
 }
 
 /// Of the newest run.

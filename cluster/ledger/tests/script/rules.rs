@@ -10,16 +10,8 @@ use super::{Result, Words, number};
 
 /// The command of a line; none when the verb is none of these.
 pub(super) fn command(verb: &str, words: &Words<'_>) -> Option<Result<Body>> {
-    let is_known = [
-        "approve",
-        "reject",
-        "abandon",
-        "reconcile",
-        "hold",
-        "unhold",
-        "prefer",
-    ]
-    .contains(&verb);
+    let is_known =
+        ["approve", "reject", "abandon", "reconcile", "hold", "unhold", "prefer"].contains(&verb);
     is_known.then(|| build(verb, words))
 }
 
@@ -70,10 +62,7 @@ fn build(verb: &str, words: &Words<'_>) -> Result<Body> {
 fn paid_to(words: &Words<'_>) -> Result<Vec<PaidTo>> {
     let paid = |word: &&str| {
         let (address, amount) = word.split_once(':').ok_or("want address:amount")?;
-        Ok(PaidTo {
-            address: address.into(),
-            amount_atomic: number(amount)?,
-        })
+        Ok(PaidTo { address: address.into(), amount_atomic: number(amount)? })
     };
     words.names.iter().skip(1).map(paid).collect()
 }

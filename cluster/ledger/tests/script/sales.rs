@@ -20,14 +20,8 @@ impl World {
         let (id, first) = (words.number("id", 1)?, words.name(0)?);
         Ok(match verb {
             "gateway" => {
-                let terms = GatewaySettings {
-                    currency: first.into(),
-                    ..sample_gateway()
-                };
-                change_settings(Settings {
-                    gateway: Some(terms.into()),
-                    ..sample_settings()
-                })
+                let terms = GatewaySettings { currency: first.into(), ..sample_gateway() };
+                change_settings(Settings { gateway: Some(terms.into()), ..sample_settings() })
             }
             "price" => sample_price(first, number(words.name(1)?)?, self.now_ms),
             "destination" => {
@@ -49,10 +43,7 @@ impl World {
             "attempt" => attempt_sale(id, number(first)? as u32),
             "note" => {
                 let name = format!("SALE_RESULT_{}", first.to_uppercase());
-                note_sale(
-                    id,
-                    SaleResult::from_str_name(&name).ok_or("no such result")?,
-                )
+                note_sale(id, SaleResult::from_str_name(&name).ok_or("no such result")?)
             }
             _ => resolve_sale(id, state(first)?, state(words.name(1)?)?),
         })

@@ -32,9 +32,7 @@ fn blocks(score: u128) -> String {
 }
 
 fn name(hash: &[u8]) -> String {
-    String::from_utf8_lossy(hash)
-        .trim_end_matches('\0')
-        .to_owned()
+    String::from_utf8_lossy(hash).trim_end_matches('\0').to_owned()
 }
 
 fn raw_hex(bytes: &[u8]) -> String {
@@ -74,10 +72,7 @@ impl World {
                 let (author, reason) = (finalized.author, finalized.reason);
                 format!("version {version} since entry {index} by {author:?}: {reason:?}")
             }
-            "nearest" => format!(
-                "{:?}",
-                view.weights_nearest(number(words.name(1)?)?).unwrap()
-            ),
+            "nearest" => format!("{:?}", view.weights_nearest(number(words.name(1)?)?).unwrap()),
             "digest" => raw_hex(&view.digest().unwrap()),
             "beginning" => match view.beginning().unwrap() {
                 None => "never".into(),
@@ -100,18 +95,11 @@ impl World {
             "split" => split(&view, words.name(1)?, number(words.name(2)?)?),
             "payable" => {
                 let payable = view.payable(number(words.name(1)?)?, 10).unwrap();
-                payable
-                    .iter()
-                    .map(|(address, balance)| format!("{address} {balance}\n"))
-                    .collect()
+                payable.iter().map(|(address, balance)| format!("{address} {balance}\n")).collect()
             }
             other => return Err(format!("cannot show {other}")),
         };
-        self.print(if text.is_empty() {
-            "(nothing)"
-        } else {
-            text.trim_end()
-        });
+        self.print(if text.is_empty() { "(nothing)" } else { text.trim_end() });
         Ok(())
     }
 }
@@ -159,10 +147,7 @@ fn accounts(view: &LedgerView<'_>) -> String {
         ("incentives", accounts.incentives_atomic),
         ("pot", accounts.bonus_atomic),
         ("fee budget", accounts.fee_budget_atomic),
-        (
-            "network fees of the pool",
-            accounts.network_fees_pool_atomic,
-        ),
+        ("network fees of the pool", accounts.network_fees_pool_atomic),
     ] {
         if amount > 0 {
             write!(text, ", {name} {amount}").unwrap();
@@ -186,13 +171,7 @@ fn journal(view: &LedgerView<'_>) -> String {
         for line in view.journal_lines(&entry, None, 100).unwrap() {
             write!(text, "  {}: {}", line.miner, amounts(&line.amounts)).unwrap();
             if line.shares > 0 {
-                write!(
-                    text,
-                    " for {} shares of {}",
-                    line.shares,
-                    blocks(line.score)
-                )
-                .unwrap();
+                write!(text, " for {} shares of {}", line.shares, blocks(line.score)).unwrap();
             }
             if line.fee_atomic > 0 {
                 write!(text, ", fee {}", line.fee_atomic).unwrap();
@@ -238,23 +217,11 @@ fn holds(view: &LedgerView<'_>) -> String {
 fn window(view: &LedgerView<'_>) -> String {
     let mut text = format!("total {}\n", blocks(view.totals().unwrap().window_score));
     for entry in view.window(None, 100).unwrap() {
-        writeln!(
-            text,
-            "  entry {}: {} {}",
-            entry.number,
-            entry.miner,
-            blocks(entry.score)
-        )
-        .unwrap();
+        writeln!(text, "  entry {}: {} {}", entry.number, entry.miner, blocks(entry.score))
+            .unwrap();
     }
     for miner in view.miners(None, 100).unwrap() {
-        writeln!(
-            text,
-            "  {} holds {}",
-            miner.address,
-            blocks(miner.window_score)
-        )
-        .unwrap();
+        writeln!(text, "  {} holds {}", miner.address, blocks(miner.window_score)).unwrap();
     }
     text
 }
@@ -264,12 +231,7 @@ fn all_blocks(view: &LedgerView<'_>) -> String {
     for block in view.blocks(None, 100).unwrap() {
         let status = match &block.status {
             BlockStatus::Maturing => "maturing".to_owned(),
-            BlockStatus::Settled {
-                amount_atomic,
-                fee_atomic,
-                topoheight,
-                ..
-            } => {
+            BlockStatus::Settled { amount_atomic, fee_atomic, topoheight, .. } => {
                 format!("settled at {topoheight} for {amount_atomic}, fee {fee_atomic}")
             }
             BlockStatus::Orphaned { reason } => format!("orphaned: {reason}"),
@@ -287,12 +249,8 @@ fn all_blocks(view: &LedgerView<'_>) -> String {
         )
         .unwrap();
     }
-    let maturing: Vec<String> = view
-        .blocks_maturing()
-        .unwrap()
-        .iter()
-        .map(|block| name(&block.hash))
-        .collect();
+    let maturing: Vec<String> =
+        view.blocks_maturing().unwrap().iter().map(|block| name(&block.hash)).collect();
     text + &format!("maturing: {maturing:?}")
 }
 
@@ -302,54 +260,33 @@ fn payouts(view: &LedgerView<'_>) -> String {
         let status = match &payout.status {
             PayoutStatus::Reserved => "reserved".to_owned(),
             PayoutStatus::Signed => "signed".to_owned(),
-            PayoutStatus::Confirmed {
-                tx_hash,
-                topoheight,
-                ..
-            } => {
+            PayoutStatus::Confirmed { tx_hash, topoheight, .. } => {
                 format!("confirmed {} at {topoheight}", name(tx_hash))
             }
             PayoutStatus::Released { reason } => format!("released: {reason}"),
-            PayoutStatus::Abandoned {
-                reason,
-                author,
-                executed_tx_hash,
-                ..
-            } => match executed_tx_hash {
-                Some(tx) => format!("abandoned by {author}: {reason}, executed {}", name(tx)),
-                None => format!("abandoned by {author}: {reason}"),
-            },
+            PayoutStatus::Abandoned { reason, author, executed_tx_hash, .. } => {
+                match executed_tx_hash {
+                    Some(tx) => format!("abandoned by {author}: {reason}, executed {}", name(tx)),
+                    None => format!("abandoned by {author}: {reason}"),
+                }
+            }
         };
         let status = match &payout.approval {
             Some(approval) => format!("{status}, approved by {}", approval.author),
             None if payout.awaits_approval() => format!("{status}, waits for approval"),
             None => status,
         };
-        let variants: Vec<String> = payout
-            .variants
-            .iter()
-            .map(|variant| name(&variant.tx_hash))
-            .collect();
-        let payees: Vec<&str> = payout
-            .payees
-            .iter()
-            .map(|payee| payee.address.as_str())
-            .collect();
+        let variants: Vec<String> =
+            payout.variants.iter().map(|variant| name(&variant.tx_hash)).collect();
+        let payees: Vec<&str> = payout.payees.iter().map(|payee| payee.address.as_str()).collect();
         let (id, nonce) = (payout.id, payout.nonce);
-        writeln!(
-            text,
-            "{id}: nonce {nonce}, {payees:?}, variants {variants:?}, {status}"
-        )
-        .unwrap();
+        writeln!(text, "{id}: nonce {nonce}, {payees:?}, variants {variants:?}, {status}").unwrap();
     }
     if let Some(reason) = view.payouts_paused().unwrap() {
         writeln!(text, "paused: {reason}").unwrap();
     }
     let open = view.open_payout().unwrap().map_or(0, |payout| payout.id);
-    let (next, nonce) = (
-        view.next_payout_id().unwrap(),
-        view.payout_nonce_floor().unwrap(),
-    );
+    let (next, nonce) = (view.next_payout_id().unwrap(), view.payout_nonce_floor().unwrap());
     text + &format!("open {open}, next {next}, nonce at least {nonce}")
 }
 
@@ -414,18 +351,12 @@ fn fees(view: &LedgerView<'_>) -> String {
         fees.last_topoheight,
     );
     for sample in view.network_samples().unwrap() {
-        let (first, last, blocks) = (
-            sample.first_topoheight,
-            sample.last_topoheight,
-            sample.blocks,
-        );
+        let (first, last, blocks) =
+            (sample.first_topoheight, sample.last_topoheight, sample.blocks);
         let (sum, max) = (sample.fees_atomic, sample.fees_max_atomic);
         let note = if sample.is_counted { "" } else { ", left out" };
-        writeln!(
-            text,
-            "  {first} to {last}, {blocks} blocks: fees {sum}, at most {max}{note}"
-        )
-        .unwrap();
+        writeln!(text, "  {first} to {last}, {blocks} blocks: fees {sum}, at most {max}{note}")
+            .unwrap();
     }
     text
 }
@@ -440,11 +371,8 @@ fn strays(view: &LedgerView<'_>) -> String {
             let (author, reason, at) = (by.author, by.reason, by.acknowledged_at_ms);
             format!("{reason}, by {author} at {at}")
         });
-        writeln!(
-            text,
-            "  {name} at {topoheight} for {amount}, reported at {at}: {looked}"
-        )
-        .unwrap();
+        writeln!(text, "  {name} at {topoheight} for {amount}, reported at {at}: {looked}")
+            .unwrap();
     }
     text
 }
@@ -458,12 +386,7 @@ fn audits(view: &LedgerView<'_>) -> String {
             }
             other => format!("{other:?}"),
         };
-        writeln!(
-            text,
-            "{}: {} {change}: {}",
-            audit.index, audit.author, audit.reason
-        )
-        .unwrap();
+        writeln!(text, "{}: {} {change}: {}", audit.index, audit.author, audit.reason).unwrap();
     }
     text
 }
@@ -497,8 +420,5 @@ fn rules(view: &LedgerView<'_>) -> String {
 fn split(view: &LedgerView<'_>, block: &str, amount_atomic: u64) -> String {
     let hash = hash(block).try_into().unwrap();
     let shares = view.block_shares(&hash, amount_atomic).unwrap();
-    shares
-        .iter()
-        .map(|(address, part)| format!("{address} {part}\n"))
-        .collect()
+    shares.iter().map(|(address, part)| format!("{address} {part}\n")).collect()
 }

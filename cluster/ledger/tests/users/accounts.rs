@@ -6,21 +6,15 @@ use raftpool_ledger::version_needed;
 use super::books::*;
 
 fn registration(registration: Registration) -> Body {
-    change_settings(Settings {
-        registration: registration.into(),
-        ..sample_settings()
-    })
+    change_settings(Settings { registration: registration.into(), ..sample_settings() })
 }
 
 #[test]
 fn nothing_about_users_is_written_before_version_3_is_finalized() {
     let mut books = Books::before_version_3();
-    for body in [
-        register_user(1, "farm", "s"),
-        create_user(1, "farm", Role::Owner),
-        sweep(),
-        silent("w"),
-    ] {
+    for body in
+        [register_user(1, "farm", "s"), create_user(1, "farm", Role::Owner), sweep(), silent("w")]
+    {
         assert_eq!(version_needed(&body), 3);
         books.refused(body, NotFinalized);
     }
@@ -28,15 +22,8 @@ fn nothing_about_users_is_written_before_version_3_is_finalized() {
     books.done(hold("a", true));
     assert!(books.state.pairs().keys().all(|key| key[4] < 0x70));
     assert!(!books.view().is_sweep_due(u64::MAX).unwrap());
-    let two = change_settings(Settings {
-        payout_two_approvals: true,
-        ..sample_settings()
-    });
-    let bodies = [
-        registration(Registration::Open),
-        registration(Registration::Closed),
-        two,
-    ];
+    let two = change_settings(Settings { payout_two_approvals: true, ..sample_settings() });
+    let bodies = [registration(Registration::Open), registration(Registration::Closed), two];
     assert_eq!(bodies.each_ref().map(version_needed), [1, 3, 3]);
 }
 
@@ -44,14 +31,7 @@ fn nothing_about_users_is_written_before_version_3_is_finalized() {
 fn a_name_belongs_to_one_user_and_is_found_by_its_beginning() {
     let mut books = Books::new();
     assert_eq!(user_name(" Farm-2\n").unwrap(), "farm-2");
-    for name in [
-        "ab",
-        "Farm",
-        "-farm",
-        "f\u{430}rm",
-        "two words",
-        &"x".repeat(33),
-    ] {
+    for name in ["ab", "Farm", "-farm", "f\u{430}rm", "two words", &"x".repeat(33)] {
         books.invalid(register_user(2, name, "t"), "name");
     }
     books.done(register_user(1, "farm", "s"));
@@ -61,14 +41,7 @@ fn a_name_belongs_to_one_user_and_is_found_by_its_beginning() {
     books.join(2);
     books.join(3);
     let ids = |prefix, after| {
-        Vec::from_iter(
-            books
-                .view()
-                .users(prefix, after, 9)
-                .unwrap()
-                .iter()
-                .map(|user| user.id),
-        )
+        Vec::from_iter(books.view().users(prefix, after, 9).unwrap().iter().map(|user| user.id))
     };
     assert_eq!(ids("", None), [1, 2, 3]);
     assert_eq!(ids("f", None), [1]);
@@ -112,14 +85,8 @@ fn new_users_are_bounded_by_network_and_pool_for_a_day() {
 #[test]
 fn followers_are_bounded_and_never_keep_the_owner_out() {
     let mut books = Books::new();
-    books.refused(
-        follow_address("s", "c"),
-        Rejection::UnknownMiner("c".into()),
-    );
-    assert_eq!(
-        books.room_for(|books, id| follow_address(&books.join(id), "b")),
-        20
-    );
+    books.refused(follow_address("s", "c"), Rejection::UnknownMiner("c".into()));
+    assert_eq!(books.room_for(|books, id| follow_address(&books.join(id), "b")), 20);
     books.own("s", "b");
     let next = books.join(2);
     books.own(&next, "b");
@@ -151,19 +118,13 @@ fn only_a_session_of_who_signed_last_changes_how_an_address_is_paid() {
     books.refused(as_user(&other, proof), Rejection::OwnerSessionOver);
     books.done(make_credential(CredentialKind::ApiToken, "token"));
     books.refused(by("token"), Rejection::OwnerSessionOver);
-    books.refused(
-        as_user("token", Change::UnfollowAddress("a".into())),
-        SessionNeeded,
-    );
+    books.refused(as_user("token", Change::UnfollowAddress("a".into())), SessionNeeded);
     assert_eq!(books.room_for(|_, _| by("s")), 200);
     assert!(books.view().is_hidden("a").unwrap());
     books.own(&other, "a");
     books.refused(by("s"), Rejection::OwnerSessionOver);
     books.done(by(&other));
-    assert_eq!(
-        books.warnings(1, 0).last(),
-        Some(&SecurityEvent::OwnershipLost)
-    );
+    assert_eq!(books.warnings(1, 0).last(), Some(&SecurityEvent::OwnershipLost));
 }
 
 #[test]
@@ -171,10 +132,7 @@ fn what_guards_an_account_takes_a_session_with_a_recent_proof() {
     let mut books = Books::new();
     books.done(make_credential(CredentialKind::ApiToken, "token"));
     books.done(make_credential(CredentialKind::ReadLink, "link"));
-    books.invalid(
-        make_credential(CredentialKind::PanelSession, "panel"),
-        "kind",
-    );
+    books.invalid(make_credential(CredentialKind::PanelSession, "panel"), "kind");
     books.now_ms += 5 * MINUTE_MS + 1;
     for guarded in [
         Change::SetPassword(vec![1]),
@@ -192,10 +150,7 @@ fn what_guards_an_account_takes_a_session_with_a_recent_proof() {
         books.refused(as_user("token", guarded.clone()), SessionNeeded);
         books.refused(change(guarded), StepUpNeeded);
     }
-    books.refused(
-        as_user("token", Change::StepUp(books.password())),
-        SessionNeeded,
-    );
+    books.refused(as_user("token", Change::StepUp(books.password())), SessionNeeded);
     books.refused(follow_address("link", "b"), SessionNeeded);
     // A token that has used up the day can still be ended.
     assert_eq!(books.room_for(|_, _| follow_address("token", "b")), 1_999);
@@ -237,11 +192,7 @@ fn a_deleted_user_leaves_nothing_but_totals() {
     let pairs = books.state.pairs();
     let kinds = pairs.keys().map(|key| key[4]).filter(|kind| *kind >= 0x70);
     assert_eq!(Vec::from_iter(kinds), [0x70, 0x77]);
-    assert!(
-        !pairs
-            .values()
-            .any(|value| value.windows(4).any(|part| part == b"farm"))
-    );
+    assert!(!pairs.values().any(|value| value.windows(4).any(|part| part == b"farm")));
     assert_eq!(books.view().user_totals().unwrap(), Default::default());
 }
 
@@ -264,10 +215,6 @@ fn users_expire_who_neither_work_nor_log_in_and_have_no_role() {
         books.work("a", &["w"]);
         books.sweep();
         let users = books.view().users("", None, 9).unwrap();
-        assert_eq!(
-            Vec::from_iter(users.iter().map(|user| user.id)),
-            left,
-            "day {day}"
-        );
+        assert_eq!(Vec::from_iter(users.iter().map(|user| user.id)), left, "day {day}");
     }
 }

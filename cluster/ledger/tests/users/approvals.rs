@@ -29,10 +29,7 @@ fn act(books: &mut Books, name: &str, body: Body) -> bool {
 }
 
 fn approve() -> Body {
-    Body::ApprovePayout(ApprovePayout {
-        payout_id: 1,
-        reason: "test".into(),
-    })
+    Body::ApprovePayout(ApprovePayout { payout_id: 1, reason: "test".into() })
 }
 
 /// Pays 2,000 unless that needs approval.
@@ -86,10 +83,8 @@ fn one_owner_cannot_redirect_fees_while_two_approvals_are_required() {
 #[test]
 fn a_withdrawal_of_fees_makes_payouts_count_together() {
     let mut books = staffed(8, 3_000);
-    for (from, to) in [
-        (Account::Deposits, Account::Reserve),
-        (Account::Reserve, Account::FeesPps),
-    ] {
+    for (from, to) in [(Account::Deposits, Account::Reserve), (Account::Reserve, Account::FeesPps)]
+    {
         books.done(Body::MoveFunds(MoveFunds {
             from: from.into(),
             to: to.into(),
@@ -110,11 +105,9 @@ fn a_withdrawal_of_fees_makes_payouts_count_together() {
 
 #[test]
 fn the_approval_of_an_operator_who_is_gone_does_not_count() {
-    for action in [
-        Action::Suspend(true),
-        Action::Delete(true),
-        Action::SetRole(Role::Support.into()),
-    ] {
+    for action in
+        [Action::Suspend(true), Action::Delete(true), Action::SetRole(Role::Support.into())]
+    {
         is_fixed(|version| {
             let mut books = staffed(version, 0);
             books.reserve(1);
@@ -132,11 +125,7 @@ fn an_owner_neither_creates_his_second_approver_on_the_spot_nor_drops_the_rule()
         let mut books = staffed(version, 0);
         books.reserve(1);
         assert!(act(&mut books, "ann", approve()));
-        assert!(act(
-            &mut books,
-            "ann",
-            manage_user(1, Action::SetRole(Role::Cashier.into()))
-        ));
+        assert!(act(&mut books, "ann", manage_user(1, Action::SetRole(Role::Cashier.into()))));
         books.pass(waited_ms);
         books.done(log_in(1, CredentialKind::PanelSession, "farm"));
         act(&mut books, "farm", approve()) && books.is_done(sign_payout(1))
@@ -144,19 +133,9 @@ fn an_owner_neither_creates_his_second_approver_on_the_spot_nor_drops_the_rule()
     is_fixed(|version| with_new_cashier(version, DELAY_MS - 1));
     assert!(with_new_cashier(6, DELAY_MS));
     for weaker in [settings(101), sample_settings()] {
-        is_fixed(|version| {
-            act(
-                &mut staffed(version, 100),
-                "ann",
-                change_settings(weaker.clone()),
-            )
-        });
+        is_fixed(|version| act(&mut staffed(version, 100), "ann", change_settings(weaker.clone())));
     }
-    assert!(act(
-        &mut staffed(6, 100),
-        "ann",
-        change_settings(settings(99))
-    ));
+    assert!(act(&mut staffed(6, 100), "ann", change_settings(settings(99))));
 }
 
 #[test]
@@ -173,18 +152,11 @@ fn a_new_pool_requires_a_second_factor_for_everything_but_a_pause() {
     books.done(create_user(10, "ann", Role::Owner));
     books.done(log_in(10, CredentialKind::PanelSession, "ann"));
     let pause = |paused| {
-        let pause = PausePayouts {
-            paused,
-            reason: "test".into(),
-            ..PausePayouts::default()
-        };
+        let pause = PausePayouts { paused, reason: "test".into(), ..PausePayouts::default() };
         as_operator("ann", Body::PausePayouts(pause))
     };
     books.refused(pause(false), OperatorFactorNeeded);
-    let totp = SetTotp {
-        sealed_secret: b"secret".into(),
-        ..SetTotp::default()
-    };
+    let totp = SetTotp { sealed_secret: b"secret".into(), ..SetTotp::default() };
     books.done(as_user("ann", Change::SetTotp(totp)));
     books.done(pause(false));
     books.done(as_user("ann", Change::RemoveTotp(true)));

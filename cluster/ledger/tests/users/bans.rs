@@ -119,9 +119,6 @@ fn a_rewind_keeps_the_duration_of_a_broad_ban() {
     books.now_ms += 100 * DAY_MS;
     books.done(impose("a", "", "", books.now_ms + HOUR_MS));
     books.now_ms = now_ms;
-    books.done(Body::RewindTime(RewindTime {
-        time_ms: now_ms,
-        reason: "test".into(),
-    }));
+    books.done(Body::RewindTime(RewindTime { time_ms: now_ms, reason: "test".into() }));
     assert_eq!(expiry(&books, "a", "w"), Some(now_ms + HOUR_MS));
 }

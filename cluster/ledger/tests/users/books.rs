@@ -74,10 +74,7 @@ impl Books {
     /// User 1 has had mailbox 1 and the wallet of `a` for three days, and `a` gets its commissions.
     pub fn established(version: u32) -> Self {
         let mut books = Self::of_version(version);
-        let incentives = Incentives {
-            referral_bps: 1_000,
-            ..Incentives::default()
-        };
+        let incentives = Incentives { referral_bps: 1_000, ..Incentives::default() };
         books.done(change_settings(Settings {
             incentives: Some(incentives.into()),
             ..sample_settings()
@@ -131,31 +128,17 @@ impl Books {
 
     /// The security events that a contact of user 1 was told since a time.
     pub fn warnings(&self, contact_id: u64, since_ms: u64) -> Vec<SecurityEvent> {
-        let notices = self
-            .notices()
-            .into_iter()
-            .rev()
-            .filter(|it| it.contact_id == contact_id);
-        let facts = notices
-            .flat_map(|it| it.facts)
-            .filter(|it| it.time_ms >= since_ms);
-        facts
-            .filter(|it| it.kind() == NoticeKind::Security)
-            .map(|it| it.security())
-            .collect()
+        let notices = self.notices().into_iter().rev().filter(|it| it.contact_id == contact_id);
+        let facts = notices.flat_map(|it| it.facts).filter(|it| it.time_ms >= since_ms);
+        facts.filter(|it| it.kind() == NoticeKind::Security).map(|it| it.security()).collect()
     }
 
     pub fn run(&mut self, body: Body) -> Outcome {
         self.index += 1;
-        let entry = EntryContext {
-            index: self.index,
-            term: 1,
-        };
+        let entry = EntryContext { index: self.index, term: 1 };
         let mut overlay = Overlay::new(&self.state);
-        let command = Command {
-            coin: self.coin.field(),
-            ..compose(&self.author, self.now_ms, body)
-        };
+        let command =
+            Command { coin: self.coin.field(), ..compose(&self.author, self.now_ms, body) };
         let outcome = apply(&mut overlay, entry, &command).unwrap();
         let changes = overlay.into_changes();
         self.state.commit(changes);
@@ -205,10 +188,7 @@ impl Books {
     }
 
     pub fn is_open(&self, credential: &str) -> bool {
-        self.view()
-            .authenticate(&hash(credential), self.now_ms)
-            .unwrap()
-            .is_some()
+        self.view().authenticate(&hash(credential), self.now_ms).unwrap().is_some()
     }
 
     /// The present password of user 1.
@@ -233,18 +213,10 @@ impl Books {
     }
 
     pub fn work(&mut self, miner: &str, workers: &[&str]) {
-        let share = |worker: &&str| Share {
-            worker: (*worker).into(),
-            ..sample_share(miner, 1, 1_000_000)
-        };
-        let outcome = self.run(credit_shares(
-            self.index,
-            workers.iter().map(share).collect(),
-        ));
-        assert!(
-            matches!(outcome, Outcome::SharesCredited { .. }),
-            "{outcome:?}"
-        );
+        let share =
+            |worker: &&str| Share { worker: (*worker).into(), ..sample_share(miner, 1, 1_000_000) };
+        let outcome = self.run(credit_shares(self.index, workers.iter().map(share).collect()));
+        assert!(matches!(outcome, Outcome::SharesCredited { .. }), "{outcome:?}");
     }
 
     /// What a signature of the wallet gives.
@@ -256,10 +228,7 @@ impl Books {
             challenge: session[..16].to_vec(),
             expires_at_ms: self.now_ms + MINUTE_MS,
         }));
-        AddressProof {
-            miner: miner.into(),
-            owner_session_hash: session,
-        }
+        AddressProof { miner: miner.into(), owner_session_hash: session }
     }
 
     pub fn own(&mut self, session: &str, miner: &str) {
@@ -269,18 +238,11 @@ impl Books {
 
     /// Reserves a payout of 2,000 to `a`, of which 1,990 arrive.
     pub fn reserve(&mut self, payout_id: u64) {
-        let share = Share {
-            scheme: Scheme::Solo.into(),
-            ..sample_share("a", 1, 100)
-        };
+        let share = Share { scheme: Scheme::Solo.into(), ..sample_share("a", 1, 100) };
         let block = [payout_id as u8; 32];
         self.done(record_block(block, payout_id, share));
         self.done(settle_block(block, 10_000, payout_id));
-        let payee = Payee {
-            address: "a".into(),
-            debit_atomic: 2_000,
-            transfer_atomic: 1_990,
-        };
+        let payee = Payee { address: "a".into(), debit_atomic: 2_000, transfer_atomic: 1_990 };
         self.done(Body::ReservePayout(ReservePayout {
             payout_id,
             nonce: payout_id,
@@ -321,18 +283,12 @@ pub fn change(change: Change) -> Body {
 }
 
 pub fn set_payee(session: &str, payee: &str) -> Body {
-    let referrer = SetReferrer {
-        code: "farmcode".into(),
-        payee: payee.into(),
-    };
+    let referrer = SetReferrer { code: "farmcode".into(), payee: payee.into() };
     as_user(session, Change::SetReferrer(referrer))
 }
 
 pub fn switch_off(session: &str, contact_id: u64) -> Body {
-    let off = ChangeContact {
-        contact_id,
-        ..ChangeContact::default()
-    };
+    let off = ChangeContact { contact_id, ..ChangeContact::default() };
     as_user(session, Change::ChangeContact(off))
 }
 
@@ -357,18 +313,11 @@ pub fn make_credential(kind: CredentialKind, text: &str) -> Body {
 }
 
 pub fn begin_anew() -> Body {
-    Body::BeginAnew(BeginAnew {
-        version: 3,
-        reason: "test".into(),
-    })
+    Body::BeginAnew(BeginAnew { version: 3, reason: "test".into() })
 }
 
 pub fn hold(miner: &str, is_held: bool) -> Body {
-    Body::HoldAddress(HoldAddress {
-        miner: miner.into(),
-        is_held,
-        reason: "test".into(),
-    })
+    Body::HoldAddress(HoldAddress { miner: miner.into(), is_held, reason: "test".into() })
 }
 
 pub fn sign_payout(payout_id: u64) -> Body {
@@ -421,13 +370,7 @@ pub fn claim(notice_id: u64, claim_id: u64) -> Body {
 
 /// What is tried again is due at once.
 pub fn note(notice_id: u64, claim_id: u64, delivery: Delivery) -> Body {
-    let result = NoticeResult {
-        notice_id,
-        claim_id,
-        delivery: delivery.into(),
-        ..NoticeResult::default()
-    };
-    Body::NoteNotices(NoteNotices {
-        results: vec![result],
-    })
+    let result =
+        NoticeResult { notice_id, claim_id, delivery: delivery.into(), ..NoticeResult::default() };
+    Body::NoteNotices(NoteNotices { results: vec![result] })
 }

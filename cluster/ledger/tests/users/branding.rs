@@ -9,19 +9,13 @@ use super::books::*;
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
 
 fn set(fill: impl FnOnce(&mut SetBranding)) -> Body {
-    let mut command = SetBranding {
-        reason: "test".into(),
-        ..SetBranding::default()
-    };
+    let mut command = SetBranding { reason: "test".into(), ..SetBranding::default() };
     fill(&mut command);
     Body::SetBranding(command)
 }
 
 fn links(count: usize, label: &str, url: &str) -> Body {
-    let link = BrandLink {
-        label: label.into(),
-        url: url.into(),
-    };
+    let link = BrandLink { label: label.into(), url: url.into() };
     let items = vec![link; count];
     set(|it| it.links = Some(BrandLinks { items }))
 }
@@ -74,20 +68,14 @@ fn unsafe_or_oversized_branding_is_rejected() {
         ("headline", set(|it| it.headline = Some("a\u{202e}".into()))),
         ("terms", set(|it| it.terms = Some("a\n".repeat(10_001)))),
         ("terms", set(|it| it.terms = Some("\u{1b}[2J".into()))),
-        (
-            "accent_colour",
-            set(|it| it.accent_colour = Some("#+12345".into())),
-        ),
+        ("accent_colour", set(|it| it.accent_colour = Some("#+12345".into()))),
         ("logo", set(|it| it.logo = Some(b"<svg/>".to_vec()))),
         ("logo", set(|it| it.logo = Some(logo(LOGO_BYTES_MAX + 1)))),
         ("links", links(9, "Chat", "https://chat.example")),
         ("link label", links(1, " ", "https://chat.example")),
         ("link URL", links(1, "a", "javascript:alert(1)")),
         ("link URL", links(1, "a", "http://chat.example")),
-        (
-            "link URL",
-            links(1, "a", "https://acme.example@other.example"),
-        ),
+        ("link URL", links(1, "a", "https://acme.example@other.example")),
         ("link URL", links(1, "a", "https:///")),
         ("link URL", links(1, "a", "mailto:help")),
     ] {

@@ -18,11 +18,7 @@ fn message(is_reset: bool) -> Body {
 fn a_contact_hears_nothing_until_it_is_confirmed_in_five_tries_and_a_day() {
     let mut books = Books::new();
     books.done(add_contact("s", 1, Channel::Email, b"first"));
-    let on = ChangeContact {
-        contact_id: 1,
-        is_on: true,
-        muted_kinds: Vec::new(),
-    };
+    let on = ChangeContact { contact_id: 1, is_on: true, muted_kinds: Vec::new() };
     books.invalid(change(Change::ChangeContact(on)), "contact");
     books.invalid(message(false), "contact");
     for _ in 0..5 {
@@ -42,10 +38,7 @@ fn a_contact_hears_nothing_until_it_is_confirmed_in_five_tries_and_a_day() {
     late.refused(confirm_contact(1, 1), ConfirmationOver);
     books.done(confirm_contact(1, 1));
     assert_eq!(books.view().subscribers(None, 9).unwrap().len(), 1);
-    books.refused(
-        add_contact("s", 2, Channel::Email, b"first"),
-        Exists("contact"),
-    );
+    books.refused(add_contact("s", 2, Channel::Email, b"first"), Exists("contact"));
 }
 
 #[test]
@@ -58,10 +51,7 @@ fn a_mailbox_is_asked_three_times_a_day_and_once_by_each_further_account() {
             codes
         );
     }
-    assert_eq!(
-        books.room_for(|_, id| add_contact("s", id, Channel::Email, &id.to_be_bytes())),
-        5
-    );
+    assert_eq!(books.room_for(|_, id| add_contact("s", id, Channel::Email, &id.to_be_bytes())), 5);
 }
 
 #[test]
@@ -78,10 +68,7 @@ fn resets_and_tests_are_bounded_apart() {
 fn after_unsubscribing_not_even_what_waited_goes_out() {
     let mut books = Books::with_contact(Channel::Email);
     books.done(silent("w"));
-    books.done(Body::Unsubscribe(Unsubscribe {
-        user_id: 1,
-        contact_id: 1,
-    }));
+    books.done(Body::Unsubscribe(Unsubscribe { user_id: 1, contact_id: 1 }));
     books.done(confirm_contact(1, 1));
     books.done(log_in(1, CredentialKind::Session, "t"));
     books.done(claim(1, 7));
@@ -106,20 +93,11 @@ fn the_narrowest_switch_counts() {
         percent,
     };
     let rules = |set, remove| {
-        change(Change::SetNoticeRules(SetNoticeRules {
-            set,
-            remove,
-            replaces_all: false,
-        }))
+        change(Change::SetNoticeRules(SetNoticeRules { set, remove, replaces_all: false }))
     };
     let asked = |books: &Books, miner, group_id, worker| {
-        let found = switch(
-            &books.view().notice_settings(1).unwrap(),
-            kind,
-            miner,
-            group_id,
-            Some(worker),
-        );
+        let found =
+            switch(&books.view().notice_settings(1).unwrap(), kind, miner, group_id, Some(worker));
         (found.is_on, found.percent)
     };
     assert_eq!(asked(&books, "a", None, "w"), (false, 50));
@@ -141,15 +119,9 @@ fn the_narrowest_switch_counts() {
     books.done(change(Change::UnfollowAddress("a".into())));
     let left = books.view().notice_settings(1).unwrap().rules;
     assert_eq!(left.iter().filter(|rule| rule.kind() == kind).count(), 1);
-    books.refused(
-        rules(vec![rule("", 1, None, true, 0)], vec![]),
-        Unknown("group"),
-    );
+    books.refused(rules(vec![rule("", 1, None, true, 0)], vec![]), Unknown("group"));
     books.invalid(
-        change(Change::SetQuietHours(QuietHours {
-            from_minute: 0,
-            until_minute: 1_440,
-        })),
+        change(Change::SetQuietHours(QuietHours { from_minute: 0, until_minute: 1_440 })),
         "quiet_hours",
     );
 }
@@ -168,19 +140,10 @@ fn the_first_contact_hears_of_log_ins_whatever_is_switched_off() {
     })));
     books.done(log_in(1, CredentialKind::Session, "t"));
     books.done(silent("w"));
-    let told = Vec::from_iter(
-        books
-            .notices()
-            .iter()
-            .map(|each| (each.kind(), each.contact_id)),
-    );
+    let told = Vec::from_iter(books.notices().iter().map(|each| (each.kind(), each.contact_id)));
     assert_eq!(
         told,
-        [
-            (NoticeKind::WorkerSilent, 2),
-            (NoticeKind::NewLogIn, 1),
-            (NoticeKind::Security, 1)
-        ]
+        [(NoticeKind::WorkerSilent, 2), (NoticeKind::NewLogIn, 1), (NoticeKind::Security, 1)]
     );
 }
 
@@ -210,10 +173,7 @@ fn blocks_of_a_hidden_address_are_told_to_its_owner_only() {
     for told in [0, 1] {
         books.done(record_block([told; 32], 1, sample_share("a", 1, 100)));
         books.sweep();
-        let blocks = books
-            .notices()
-            .into_iter()
-            .filter(|it| it.kind() == NoticeKind::BlockFound);
+        let blocks = books.notices().into_iter().filter(|it| it.kind() == NoticeKind::BlockFound);
         assert_eq!(blocks.count(), usize::from(told));
         books.own("s", "a");
     }

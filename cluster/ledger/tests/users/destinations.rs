@@ -134,12 +134,7 @@ fn securing_a_reset_and_suspension_stop_sales_until_the_wallet_signs_again() {
             let version = ledger.user().secrets_version;
             assert_eq!(ledger.reset(version, by), Outcome::Done);
         },
-        |ledger| {
-            ledger.done(manage_user(
-                1,
-                Action::SetPassword(b"new password".to_vec()),
-            ))
-        },
+        |ledger| ledger.done(manage_user(1, Action::SetPassword(b"new password".to_vec()))),
         |ledger| {
             ledger.done(manage_user(1, Action::Suspend(true)));
             ledger.done(manage_user(1, Action::Activate(true)));

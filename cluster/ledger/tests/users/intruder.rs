@@ -25,11 +25,7 @@ impl Intrusion {
     /// He knows every factor that the account has, since he has set them.
     fn log_in(&mut self) {
         let (user, session) = (self.books.user(), format!("session {}", self.books.index));
-        let totp_step = if user.sealed_totp.is_empty() {
-            0
-        } else {
-            user.totp_step + 1
-        };
+        let totp_step = if user.sealed_totp.is_empty() { 0 } else { user.totp_step + 1 };
         let passkey = user.passkeys.first().map(|known| PasskeyUse {
             credential_id: known.credential_id.clone(),
             challenged_at_ms: known.challenged_at_ms + 1,
@@ -37,11 +33,7 @@ impl Intrusion {
         });
         self.books.done(Body::LogIn(LogIn {
             user_id: 1,
-            proof: Some(Proof {
-                totp_step,
-                passkey,
-                ..self.books.password()
-            }),
+            proof: Some(Proof { totp_step, passkey, ..self.books.password() }),
             session: Some(sample_credential(CredentialKind::Session, &session)),
         }));
         self.held.insert(0, session);
@@ -60,10 +52,7 @@ impl Intrusion {
             3 => switch_off(&session, 1),
             4 => by(Change::SetPassword(sealed)),
             5 => by(Change::SecureAccount(sealed)),
-            6 => by(Change::SetTotp(SetTotp {
-                sealed_secret: sealed,
-                ..SetTotp::default()
-            })),
+            6 => by(Change::SetTotp(SetTotp { sealed_secret: sealed, ..SetTotp::default() })),
             7 => by(Change::AddPasskey(AddPasskey {
                 credential_id: sealed.clone(),
                 public_key: sealed,
@@ -76,8 +65,7 @@ impl Intrusion {
                 by(Change::MakeCredential(new))
             }
             10 | 11 => {
-                self.books
-                    .run(add_contact(&session, id, Channel::Email, &sealed));
+                self.books.run(add_contact(&session, id, Channel::Email, &sealed));
                 confirm_contact(1, id)
             }
             12 => {
@@ -86,8 +74,7 @@ impl Intrusion {
             }
             13 => Body::ChangeByOwner(change_terms(&session, "a")),
             _ => {
-                self.books
-                    .run(switch_notices(&session, NoticeKind::Security, false));
+                self.books.run(switch_notices(&session, NoticeKind::Security, false));
                 self.books.run(by(Change::RemoveContact(id)));
                 return false;
             }

@@ -17,12 +17,8 @@ fn invited() -> Books {
 }
 
 fn invite(name: &str, hash: Vec<u8>, role: Role) -> Body {
-    let command = ChangeInvitation {
-        name: name.into(),
-        hash,
-        role: role.into(),
-        reason: "test".into(),
-    };
+    let command =
+        ChangeInvitation { name: name.into(), hash, role: role.into(), reason: "test".into() };
     as_operator("ann", Body::ChangeInvitation(command))
 }
 

@@ -16,9 +16,7 @@ fn enter(session: &str, proof: Proof) -> Body {
 /// Step 10 is used, and `rescue` is a recovery code.
 fn with_totp() -> Books {
     let mut books = Books::with_contact(Channel::Email);
-    let recovery_codes = Some(RecoveryCodes {
-        hashes: vec![hash("rescue")],
-    });
+    let recovery_codes = Some(RecoveryCodes { hashes: vec![hash("rescue")] });
     books.done(change(Change::SetTotp(SetTotp {
         sealed_secret: b"secret".to_vec(),
         step: 10,
@@ -28,25 +26,15 @@ fn with_totp() -> Books {
 }
 
 fn code(books: &Books, totp_step: u64) -> Proof {
-    Proof {
-        totp_step,
-        ..books.password()
-    }
+    Proof { totp_step, ..books.password() }
 }
 
 fn rescue(books: &Books) -> Proof {
-    Proof {
-        recovery_code_hash: hash("rescue"),
-        ..books.password()
-    }
+    Proof { recovery_code_hash: hash("rescue"), ..books.password() }
 }
 
 fn failure(is_code: bool) -> Body {
-    Body::NoteFailedLogIn(NoteFailedLogIn {
-        source: None,
-        user_id: 1,
-        is_code,
-    })
+    Body::NoteFailedLogIn(NoteFailedLogIn { source: None, user_id: 1, is_code })
 }
 
 fn reset(password: &str, by: By, proof: Proof) -> Body {
@@ -66,16 +54,7 @@ fn a_code_used_on_two_nodes_opens_one_session() {
     books.refused(change(Change::StepUp(books.password())), SecondFactorNeeded);
     books.refused(enter("one", code(&books, 10)), ProofRefused);
     for (session, proof) in [("one", code(&books, 11)), ("two", rescue(&books))] {
-        books.refused(
-            enter(
-                session,
-                Proof {
-                    has_password: false,
-                    ..proof.clone()
-                },
-            ),
-            ProofRefused,
-        );
+        books.refused(enter(session, Proof { has_password: false, ..proof.clone() }), ProofRefused);
         books.done(enter(session, proof.clone()));
         // Its answer was lost.
         books.done(enter(session, proof.clone()));
@@ -86,10 +65,7 @@ fn a_code_used_on_two_nodes_opens_one_session() {
 
 #[test]
 fn recovery_codes_go_with_the_last_factor() {
-    for removal in [
-        change(Change::RemoveTotp(true)),
-        manage_user(1, Action::RemoveFactors(true)),
-    ] {
+    for removal in [change(Change::RemoveTotp(true)), manage_user(1, Action::RemoveFactors(true))] {
         let mut books = with_totp();
         books.done(removal);
         assert!(books.user().recovery_code_hashes.is_empty());
@@ -119,13 +95,7 @@ fn a_passkey_signs_each_challenge_once_and_a_copy_of_it_is_refused() {
     books.refused(enter("t", passkey(0, 1, false)), ProofRefused);
     books.done(enter("t", passkey(0, 1, true)));
     books.refused(enter("u", passkey(0, 1, true)), ProofRefused);
-    books.done(enter(
-        "u",
-        Proof {
-            has_password: true,
-            ..passkey(5, 2, false)
-        },
-    ));
+    books.done(enter("u", Proof { has_password: true, ..passkey(5, 2, false) }));
     books.refused(enter("v", passkey(5, 3, true)), ProofRefused);
     books.done(change(Change::RemovePasskey(vec![1])));
     books.refused(enter("v", passkey(6, 4, true)), ProofRefused);
@@ -139,10 +109,7 @@ fn a_changed_password_ends_other_sessions_and_log_ins_that_are_on_their_way() {
     let old = books.password();
     books.done(enter("other", old.clone()));
     books.done(change(Change::SetPassword(b"another".to_vec())));
-    assert_eq!(
-        ["s", "other", "panel"].map(|each| books.is_open(each)),
-        [true, false, false]
-    );
+    assert_eq!(["s", "other", "panel"].map(|each| books.is_open(each)), [true, false, false]);
     books.refused(enter("late", old), SecretsChanged);
     books.done(enter("new", books.password()));
 }
@@ -155,21 +122,14 @@ fn sessions_end_by_age_by_idleness_and_to_make_room() {
         books.done(change(Change::Touch(true)));
         books.done(enter(&number.to_string(), books.password()));
     }
-    assert_eq!(
-        ["s", "0", "1"].map(|each| books.is_open(each)),
-        [true, false, true]
-    );
+    assert_eq!(["s", "0", "1"].map(|each| books.is_open(each)), [true, false, true]);
     books.done(change(Change::EndOtherSessions(true)));
     assert_eq!(books.user().credentials.len(), 1);
     let session = Some(NewCredential {
         idle_ms: HOUR_MS,
         ..sample_credential(CredentialKind::Session, "idle")
     });
-    books.done(Body::LogIn(LogIn {
-        user_id: 1,
-        proof: Some(books.password()),
-        session,
-    }));
+    books.done(Body::LogIn(LogIn { user_id: 1, proof: Some(books.password()), session }));
     for _ in 0..2 {
         books.now_ms += HOUR_MS - 1;
         books.done(as_user("idle", Change::Touch(true)));
@@ -196,14 +156,8 @@ fn wrong_passwords_cost_growing_delays_and_then_a_quarter_of_an_hour() {
         }
         seconds.push((books.now_ms - before_ms) / 1_000);
     }
-    assert_eq!(
-        seconds,
-        [&[0; 5][..], &[1, 2, 4, 8, 16, 32], &[60; 8], &[900, 0]].concat()
-    );
-    assert_eq!(
-        books.notices()[0].facts[0].security(),
-        SecurityEvent::Locked
-    );
+    assert_eq!(seconds, [&[0; 5][..], &[1, 2, 4, 8, 16, 32], &[60; 8], &[900, 0]].concat());
+    assert_eq!(books.notices()[0].facts[0].security(), SecurityEvent::Locked);
     books.done(enter("t", books.password()));
     assert_eq!(books.user().password_lock, None);
 }
@@ -242,24 +196,15 @@ fn a_reset_takes_a_confirmed_mailbox_or_the_wallet_of_an_owned_address() {
     let mut books = Books::with_contact(Channel::Sms);
     books.done(add_contact("s", 2, Channel::Email, b"unconfirmed"));
     for id in 1..=3 {
-        books.refused(
-            reset("new", By::ContactId(id), books.password()),
-            Unknown("contact"),
-        );
+        books.refused(reset("new", By::ContactId(id), books.password()), Unknown("contact"));
     }
     let signed = By::Address(books.sign("a"));
-    books.refused(
-        reset("new", signed.clone(), books.password()),
-        NotOwned("a".into()),
-    );
+    books.refused(reset("new", signed.clone(), books.password()), NotOwned("a".into()));
     books.own("s", "a");
     books.pass(2 * DAY_MS);
     let signed = By::Address(books.sign("a"));
     books.done(reset("new", signed.clone(), books.password()));
-    books.refused(
-        reset("newer", signed, books.password()),
-        Rejection::OwnerSessionOver,
-    );
+    books.refused(reset("newer", signed, books.password()), Rejection::OwnerSessionOver);
 }
 
 #[test]

@@ -72,11 +72,8 @@ pub fn sell_through_paypal(pool: &mut Books) {
 pub fn reserve(pool: &mut Books, miner: &str, debit_atomic: u64) -> (u64, bool) {
     let is_free = |id: &u64| pool.view().payout(*id).unwrap().is_none();
     let payout_id = (1..1_000).find(is_free).unwrap();
-    let payees = vec![Payee {
-        address: miner.into(),
-        debit_atomic,
-        transfer_atomic: debit_atomic - FEE,
-    }];
+    let payees =
+        vec![Payee { address: miner.into(), debit_atomic, transfer_atomic: debit_atomic - FEE }];
     let settings = pool.view().settings().unwrap().unwrap();
     let view = pool.view();
     let simulated = view.payout_needs_approval(&settings, &payees, pool.now_ms);
@@ -108,12 +105,7 @@ fn send(pool: &mut Books, payout_id: u64) {
 }
 
 fn cancel(pool: &mut Books, payout_id: u64) {
-    let release = ReleasePayout {
-        payout_id,
-        term: 1,
-        reason: "test".into(),
-        is_manual: true,
-    };
+    let release = ReleasePayout { payout_id, term: 1, reason: "test".into(), is_manual: true };
     by_owner(pool, Body::ReleasePayout(release));
 }
 
@@ -133,10 +125,7 @@ fn is_sold(pool: &mut Books) -> bool {
     pool.done(reserve_sale(id, "a"));
     let waits = awaits_approval(&pool.view().sale(id).unwrap().unwrap());
     if waits {
-        by_owner(
-            pool,
-            resolve_sale(id, SaleState::Reserved, SaleState::Returned),
-        );
+        by_owner(pool, resolve_sale(id, SaleState::Reserved, SaleState::Returned));
     } else {
         pool.done(attempt_sale(id, 1));
         pool.done(note_sale(id, SaleResult::Paid));
@@ -205,10 +194,7 @@ fn sales_and_payouts_of_withdrawn_fees_share_the_limit() {
         pool.pass(DAY_MS);
         (first_day, [is_sold(&mut pool), is_sold(&mut pool)])
     });
-    assert_eq!(
-        paid,
-        [([true; 2], [true; 2]), ([true, false], [true, false])]
-    );
+    assert_eq!(paid, [([true; 2], [true; 2]), ([true, false], [true, false])]);
 }
 
 #[test]
@@ -287,14 +273,8 @@ fn fee_recipients_inherit_their_share_of_moved_funds() {
 #[test]
 fn a_bonus_that_an_owner_funds_or_narrows_with_a_hold_is_moved_funds() {
     let paid = |version, influence: fn(&mut Books)| {
-        let incentives = Incentives {
-            bonus: Some(BonusRules::default()),
-            ..Incentives::default()
-        };
-        let settings = Settings {
-            incentives: Some(incentives.into()),
-            ..two_approvals()
-        };
+        let incentives = Incentives { bonus: Some(BonusRules::default()), ..Incentives::default() };
+        let settings = Settings { incentives: Some(incentives.into()), ..two_approvals() };
         let mut pool = staffed(version, settings);
         influence(&mut pool);
         for _ in 0..16 {
@@ -370,10 +350,7 @@ fn small_reversed_and_cancelled_corrections_need_no_approval() {
 fn nothing_is_marked_on_the_admin_socket_or_with_one_approval() {
     let mut pool = staffed(ACCESS_VERSION, two_approvals());
     assert_eq!(payouts(&mut pool, "b", 3), 3);
-    pool.done(change_settings(Settings {
-        payout_two_approvals: false,
-        ..two_approvals()
-    }));
+    pool.done(change_settings(Settings { payout_two_approvals: false, ..two_approvals() }));
     by_owner(&mut pool, transfer(Deposits, Mature, "c", 3 * LIMIT));
     pool.done(change_settings(two_approvals()));
     pool.pass(DAY_MS);

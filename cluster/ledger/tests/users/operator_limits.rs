@@ -22,11 +22,7 @@ fn edited(pool: &Books, edit: Edit) -> Body {
 }
 
 fn limited() -> Settings {
-    Settings {
-        payout_daily_limit_atomic: 30 * COIN,
-        donation_bps: 100,
-        ..two_approvals()
-    }
+    Settings { payout_daily_limit_atomic: 30 * COIN, donation_bps: 100, ..two_approvals() }
 }
 
 /// A pool whose second coin alone requires two approvals.
@@ -75,10 +71,7 @@ fn limits_fees_and_incentives_are_relaxed_only_on_the_admin_socket() {
         });
         assert_eq!(rejected, [None, Some(name)]);
 
-        let one_approval = Settings {
-            payout_two_approvals: false,
-            ..limited()
-        };
+        let one_approval = Settings { payout_two_approvals: false, ..limited() };
         let mut pool = staffed(ACCESS_VERSION, one_approval);
         let change = edited(&pool, edit);
         by_owner(&mut pool, change);
@@ -149,10 +142,7 @@ fn two_approvals_in_any_coin_protect_roles_and_the_2fa_rule() {
         it.set_operator_second_factor(SecondFactorRule::Optional);
     });
     assert_ne!(act(&mut pool, 10, optional), Outcome::Done);
-    by_owner(
-        &mut pool,
-        manage_user(1, Action::SetRole(Role::Cashier.into())),
-    );
+    by_owner(&mut pool, manage_user(1, Action::SetRole(Role::Cashier.into())));
     pool.pass(DELAY_MS);
     pool.coin = SAMPLE_COIN;
     pool.reserve(1);
@@ -161,10 +151,8 @@ fn two_approvals_in_any_coin_protect_roles_and_the_2fa_rule() {
 }
 
 fn requiring_2fa(version: u32) -> Books {
-    let settings = Settings {
-        operator_second_factor: SecondFactorRule::Required.into(),
-        ..two_approvals()
-    };
+    let settings =
+        Settings { operator_second_factor: SecondFactorRule::Required.into(), ..two_approvals() };
     let mut pool = staffed(version, settings);
     pool.done(log_in(10, CredentialKind::PanelSession, "ann"));
     pool.author = "ann".into();
@@ -176,10 +164,7 @@ fn an_operators_first_2fa_method_unlocks_the_panel_after_a_delay_or_a_confirmati
     let with_new_factor = |version| {
         let mut pool = requiring_2fa(version);
         pool.done(manage_user(1, Action::SetRole(Role::Viewer.into())));
-        let totp = SetTotp {
-            sealed_secret: b"secret".into(),
-            ..SetTotp::default()
-        };
+        let totp = SetTotp { sealed_secret: b"secret".into(), ..SetTotp::default() };
         pool.done(as_user("ann", Change::SetTotp(totp)));
         pool
     };
@@ -230,10 +215,8 @@ fn pausing_a_gateway_needs_no_2fa_but_resuming_it_does() {
 fn a_gateway_is_paused_for_every_coin_and_resumed_for_one() {
     let paused = before_and_after(|version| {
         let mut pool = staffed(version, two_approvals());
-        let settings = Settings {
-            gateway: Some(sample_gateway().into()),
-            ..sample_coin_settings()
-        };
+        let settings =
+            Settings { gateway: Some(sample_gateway().into()), ..sample_coin_settings() };
         pool.done(add_coin(sample_coin(), settings));
         [true, false].map(|paused| {
             pool.done(pause_gateway(Provider::Paypal, paused));

@@ -37,10 +37,7 @@ fn set_role(id: u64, role: Role) -> Body {
 }
 
 fn approve() -> Body {
-    Body::ApprovePayout(ApprovePayout {
-        payout_id: 1,
-        reason: "test".into(),
-    })
+    Body::ApprovePayout(ApprovePayout { payout_id: 1, reason: "test".into() })
 }
 
 /// Every command with empty fields, and those whose role hangs on a field, with the least role.
@@ -67,17 +64,11 @@ fn table() -> Vec<(Body, Option<Role>)> {
         _ => (body, None),
     }));
     let pause = |more: fn(&mut PausePayouts)| {
-        let mut pause = PausePayouts {
-            paused: true,
-            ..PausePayouts::default()
-        };
+        let mut pause = PausePayouts { paused: true, ..PausePayouts::default() };
         more(&mut pause);
         Body::PausePayouts(pause)
     };
-    let confirmed = SettleBlock {
-        reason: "test".into(),
-        ..SettleBlock::default()
-    };
+    let confirmed = SettleBlock { reason: "test".into(), ..SettleBlock::default() };
     table.extend([
         (pause(|_| ()), support),
         (pause(|pause| pause.until_reconciled = true), None),
@@ -86,10 +77,7 @@ fn table() -> Vec<(Body, Option<Role>)> {
         (Body::SettleBlock(confirmed), owner),
         (sample_price("USD", 1, 0), owner),
         (pause_gateway(Provider::Stripe, true), support),
-        (
-            resolve_sale(1, SaleState::Reserved, SaleState::Returned),
-            cashier,
-        ),
+        (resolve_sale(1, SaleState::Reserved, SaleState::Returned), cashier),
         (manage_user(1, Action::Activate(true)), support),
         (manage_user(1, Action::Suspend(true)), support),
         (manage_user(1, Action::Unlock(true)), support),
@@ -113,9 +101,8 @@ fn each_role_gives_the_commands_of_the_table_and_no_others() {
                 Outcome::Rejected(Rejection::User(refusal)) => Some(refusal),
                 _ => None,
             };
-            let wanted = least.map_or(Some(SocketOnly), |least| {
-                (*role < least).then_some(RoleNeeded(least))
-            });
+            let wanted = least
+                .map_or(Some(SocketOnly), |least| (*role < least).then_some(RoleNeeded(least)));
             assert_eq!(refusal, wanted, "{role:?}: {body:?}");
         }
     }
@@ -124,10 +111,7 @@ fn each_role_gives_the_commands_of_the_table_and_no_others() {
 #[test]
 fn a_session_or_role_that_ended_between_click_and_log_lets_nothing_through() {
     for (between, why) in [
-        (
-            manage_user(SUPPORT, Action::EndCredentials(true)),
-            SessionOver,
-        ),
+        (manage_user(SUPPORT, Action::EndCredentials(true)), SessionOver),
         (manage_user(SUPPORT, Action::Suspend(true)), SessionOver),
         (set_role(SUPPORT, Role::None), SessionOver),
         (set_role(SUPPORT, Role::Viewer), RoleNeeded(Role::Support)),
@@ -142,10 +126,7 @@ fn a_session_or_role_that_ended_between_click_and_log_lets_nothing_through() {
 #[test]
 fn the_panel_takes_its_own_session_a_recent_proof_and_the_true_author() {
     let mut books = staffed();
-    books.refused(
-        log_in(1, CredentialKind::PanelSession, "t"),
-        RoleNeeded(Role::Viewer),
-    );
+    books.refused(log_in(1, CredentialKind::PanelSession, "t"), RoleNeeded(Role::Viewer));
     books.invalid(as_operator("owner", hold("a", true)), "author");
     books.author = "owner".into();
     books.done(log_in(OWNER, CredentialKind::Session, "public"));
@@ -167,15 +148,9 @@ fn what_operators_do_is_kept_with_their_name_and_a_plain_reason() {
     };
     act(&mut books, "support", Body::BanWorker(ban));
     act(&mut books, "owner", set_role(1, Role::Viewer));
-    books.invalid(
-        as_operator("owner", Body::PausePayouts(PausePayouts::default())),
-        "reason",
-    );
+    books.invalid(as_operator("owner", Body::PausePayouts(PausePayouts::default())), "reason");
     let audits = books.view().audits(None, 2).unwrap();
-    assert_eq!(
-        [&audits[1].author, &audits[1].reason],
-        ["support", "two lines"]
-    );
+    assert_eq!([&audits[1].author, &audits[1].reason], ["support", "two lines"]);
     let managed = view::UserManaged {
         user_id: 1,
         name: "farm".into(),
@@ -193,10 +168,7 @@ fn settings_are_changed_only_from_what_the_operator_saw() {
         by_operator_seeing(
             &hash("owner"),
             sample_settings(),
-            change_settings(Settings {
-                solo_fee_bps,
-                ..sample_settings()
-            }),
+            change_settings(Settings { solo_fee_bps, ..sample_settings() }),
         )
     };
     books.done(to(1));
@@ -207,16 +179,10 @@ fn settings_are_changed_only_from_what_the_operator_saw() {
 fn only_an_owner_manages_operators_and_never_itself() {
     let mut books = staffed();
     let strip = || manage_user(CASHIER, Action::RemoveFactors(true));
-    assert_eq!(
-        act(&mut books, "support", strip()),
-        no(RoleNeeded(Role::Owner))
-    );
+    assert_eq!(act(&mut books, "support", strip()), no(RoleNeeded(Role::Owner)));
     assert_eq!(act(&mut books, "owner", strip()), Outcome::Done);
     books.done(set_role(CASHIER, Role::Owner));
-    assert_eq!(
-        act(&mut books, "owner", set_role(OWNER, Role::Viewer)),
-        no(OwnAccount)
-    );
+    assert_eq!(act(&mut books, "owner", set_role(OWNER, Role::Viewer)), no(OwnAccount));
 }
 
 #[test]

@@ -56,10 +56,7 @@ fn failures_holds_and_thresholds_are_told_when_they_are_news() {
     let mut signed = books.clone();
     for (body, kind) in [
         (
-            Body::RejectPayout(RejectPayout {
-                payout_id: 1,
-                reason: reason(),
-            }),
+            Body::RejectPayout(RejectPayout { payout_id: 1, reason: reason() }),
             NoticeKind::PayoutFailed,
         ),
         (hold("a", true), NoticeKind::PayoutHeld),
@@ -71,19 +68,13 @@ fn failures_holds_and_thresholds_are_told_when_they_are_news() {
         assert_eq!(books.sweep(), 0);
     }
     signed.done(sign_payout(1));
-    signed.done(Body::PausePayouts(PausePayouts {
-        paused: true,
-        ..PausePayouts::default()
-    }));
+    signed.done(Body::PausePayouts(PausePayouts { paused: true, ..PausePayouts::default() }));
     signed.done(Body::AbandonPayout(AbandonPayout {
         payout_id: 1,
         reason: reason(),
         keeps_nonce: false,
     }));
-    assert_eq!(
-        send(&mut signed, Delivery::Sent),
-        [NoticeKind::PayoutFailed]
-    );
+    assert_eq!(send(&mut signed, Delivery::Sent), [NoticeKind::PayoutFailed]);
 }
 
 #[test]
@@ -112,17 +103,10 @@ fn silence_and_return_are_each_told_once_whoever_leads() {
         assert_eq!(books.notices()[0].more, 490);
         assert_eq!(books.view().reports(1).unwrap().len(), reports);
     }
-    for deposed in [
-        Body::RaiseNotices(RaiseNotices::default()),
-        Body::ClaimNotices(ClaimNotices::default()),
-    ] {
-        books.refused(
-            deposed,
-            Rejection::Fenced {
-                proposed: 0,
-                written: 1,
-            },
-        );
+    for deposed in
+        [Body::RaiseNotices(RaiseNotices::default()), Body::ClaimNotices(ClaimNotices::default())]
+    {
+        books.refused(deposed, Rejection::Fenced { proposed: 0, written: 1 });
     }
 }
 
@@ -177,9 +161,7 @@ fn what_is_put_off_gathers_what_comes_meanwhile() {
         retry_at_ms: books.now_ms + HOUR_MS,
         detail: format!("a\nb{}", "ä".repeat(200)),
     };
-    books.done(Body::NoteNotices(NoteNotices {
-        results: vec![result],
-    }));
+    books.done(Body::NoteNotices(NoteNotices { results: vec![result] }));
     books.done(silent("x"));
     assert_eq!(due(&books), []);
     books.now_ms += HOUR_MS;
@@ -194,19 +176,10 @@ fn beyond_the_days_bound_there_is_one_notice_for_the_rest_and_still_room_for_sec
         let mut books = Books::with_contact(channel);
         for number in 0..bound + 7 {
             books.done(silent(&number.to_string()));
-            assert_eq!(
-                send(&mut books, Delivery::Sent).len(),
-                usize::from(number < bound)
-            );
+            assert_eq!(send(&mut books, Delivery::Sent).len(), usize::from(number < bound));
         }
         let notices = books.notices();
-        assert_eq!(
-            notices
-                .iter()
-                .filter(|each| each.state() == NoticeState::Sent)
-                .count(),
-            sent
-        );
+        assert_eq!(notices.iter().filter(|each| each.state() == NoticeState::Sent).count(), sent);
         assert_eq!(notices[0].facts.len(), 7);
         books.done(log_in(1, CredentialKind::Session, "t"));
         assert_eq!(send(&mut books, Delivery::Sent), [NoticeKind::NewLogIn]);
@@ -221,19 +194,14 @@ fn a_full_outbox_forgets_history_first_and_refuses_no_command() {
     let pretend = |books: &mut Books, notices| {
         let mut outbox = books.view().outbox().unwrap();
         outbox.notices = notices;
-        books
-            .state
-            .commit([(vec![0, 0, 0, 1, 0x77], Some(outbox.encode_to_vec()))].into());
+        books.state.commit([(vec![0, 0, 0, 1, 0x77], Some(outbox.encode_to_vec()))].into());
     };
     books.done(silent("w"));
     send(&mut books, Delivery::Sent);
     pretend(&mut books, NOTICES_MAX);
     books.done(silent("x"));
     books.done(log_in(1, CredentialKind::Session, "t"));
-    assert_eq!(
-        Vec::from_iter(books.notices().iter().map(|each| each.id)),
-        [2]
-    );
+    assert_eq!(Vec::from_iter(books.notices().iter().map(|each| each.id)), [2]);
     assert_eq!(books.view().outbox().unwrap().dropped, 1);
     pretend(&mut books, 1);
 }
@@ -241,10 +209,7 @@ fn a_full_outbox_forgets_history_first_and_refuses_no_command() {
 #[test]
 fn three_refusals_in_a_row_or_a_receiver_that_is_gone_switch_a_contact_off() {
     use Delivery::{Failed, Gone, Refused, Sent};
-    for results in [
-        &[Refused, Refused, Sent, Refused, Failed, Refused, Refused][..],
-        &[Gone],
-    ] {
+    for results in [&[Refused, Refused, Sent, Refused, Failed, Refused, Refused][..], &[Gone]] {
         let mut books = Books::with_contact(Channel::Webhook);
         for (number, delivery) in results.iter().enumerate() {
             books.done(silent(&number.to_string()));

@@ -41,10 +41,7 @@ fn payee_after_delay(ledger: &mut Books) -> String {
 /// The account tracks `a` and has no referral code yet.
 fn without_code(version: u32) -> Books {
     let mut ledger = Books::of_version(version);
-    let incentives = Incentives {
-        referral_bps: 1_000,
-        ..Incentives::default()
-    };
+    let incentives = Incentives { referral_bps: 1_000, ..Incentives::default() };
     ledger.done(change_settings(Settings {
         incentives: Some(incentives.into()),
         ..sample_settings()

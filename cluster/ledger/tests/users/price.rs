@@ -7,20 +7,11 @@ use super::books::*;
 const LIFETIME_MS: u64 = 30 * MINUTE_MS;
 
 fn usd(price_nano: u64, set_at_ms: u64) -> Price {
-    Price {
-        currency: "USD".into(),
-        price_nano,
-        set_at_ms,
-        expires_at_ms: set_at_ms + LIFETIME_MS,
-    }
+    Price { currency: "USD".into(), price_nano, set_at_ms, expires_at_ms: set_at_ms + LIFETIME_MS }
 }
 
 fn set(action: PriceAction, price: Price) -> Body {
-    Body::SetPrice(SetPrice {
-        action: action.into(),
-        price: Some(price),
-        reason: "test".into(),
-    })
+    Body::SetPrice(SetPrice { action: action.into(), price: Some(price), reason: "test".into() })
 }
 
 /// Applies an action a minute later, and returns its price.
@@ -152,10 +143,7 @@ fn small_steps_are_held_once_they_add_up_to_a_jump_within_an_hour() {
     let mut ledger = Books::new();
     let held = climb(&mut ledger, 8);
     assert_eq!(current(&ledger), None);
-    assert_eq!(
-        ledger.view().prices().unwrap().feed.unwrap().price_nano,
-        1_190
-    );
+    assert_eq!(ledger.view().prices().unwrap().feed.unwrap().price_nano, 1_190);
     ledger.done(set(PriceAction::Accept, held));
     act(&mut ledger, PriceAction::Report, 4_100);
     assert_eq!(current(&ledger), Some(4_100));
@@ -297,11 +285,7 @@ fn while_two_approvals_are_required_the_price_changes_only_on_the_command_line()
     ] {
         let mut books = with_owner(ACCESS_VERSION);
         books.done(requirement);
-        for action in [
-            PriceAction::Override,
-            PriceAction::Accept,
-            PriceAction::Clear,
-        ] {
+        for action in [PriceAction::Override, PriceAction::Accept, PriceAction::Clear] {
             let Outcome::Rejected(rejection) = books.run(in_panel(&books, action)) else {
                 panic!("{action:?} was accepted");
             };

@@ -36,11 +36,7 @@ impl Story {
             ]);
         };
         self.books.author.clone_from(&user.name);
-        let totp_step = if user.sealed_totp.is_empty() {
-            0
-        } else {
-            user.totp_step + 1
-        };
+        let totp_step = if user.sealed_totp.is_empty() { 0 } else { user.totp_step + 1 };
         let proof = Proof {
             secrets_version: user.secrets_version,
             has_password: true,
@@ -56,11 +52,7 @@ impl Story {
                 };
                 let session = Some(sample_credential(kind, &fresh));
                 self.sessions.insert(user_id, fresh);
-                Body::LogIn(LogIn {
-                    user_id,
-                    proof: Some(proof),
-                    session,
-                })
+                Body::LogIn(LogIn { user_id, proof: Some(proof), session })
             }
             3..12 => self.common(user_id, &session),
             12..17 => self.by_leader(user_id),
@@ -70,11 +62,8 @@ impl Story {
 
     fn common(&mut self, user_id: u64, session: &str) -> Body {
         let (id, miner) = (self.pick(&[1, 2]), self.pick(&["a", "b"]));
-        let (channel, kind, is_on) = (
-            self.pick(&CHANNELS[..2]),
-            self.pick(&KINDS),
-            self.random.random(),
-        );
+        let (channel, kind, is_on) =
+            (self.pick(&CHANNELS[..2]), self.pick(&KINDS), self.random.random());
         self.pick(&[
             follow_address(session, miner),
             make_group(session, id, miner, &[miner]),
@@ -121,11 +110,8 @@ impl Story {
             reset_password::By::Address(signed.clone()),
         ]);
         let role = self.random.random_range(0..5);
-        let action = self.pick(&[
-            Action::Suspend(true),
-            Action::Delete(true),
-            Action::RemoveFactors(true),
-        ]);
+        let action =
+            self.pick(&[Action::Suspend(true), Action::Delete(true), Action::RemoveFactors(true)]);
         self.pick(&[
             as_user(session, Change::OwnAddress(signed)),
             as_user(session, Change::UnfollowAddress(miner.into())),
@@ -133,22 +119,12 @@ impl Story {
             as_user(session, Change::RemoveContact(id)),
             as_user(
                 session,
-                Change::SetTotp(SetTotp {
-                    sealed_secret: sealed.clone(),
-                    ..SetTotp::default()
-                }),
+                Change::SetTotp(SetTotp { sealed_secret: sealed.clone(), ..SetTotp::default() }),
             ),
             manage_user(user_id, Action::SetRole(role)),
             manage_user(user_id, action),
-            Body::NoteFailedLogIn(NoteFailedLogIn {
-                source: None,
-                user_id,
-                is_code: id == 1,
-            }),
-            Body::Unsubscribe(Unsubscribe {
-                user_id,
-                contact_id: id,
-            }),
+            Body::NoteFailedLogIn(NoteFailedLogIn { source: None, user_id, is_code: id == 1 }),
+            Body::Unsubscribe(Unsubscribe { user_id, contact_id: id }),
             Body::ResetPassword(ResetPassword {
                 user_id,
                 secrets_version: proof.secrets_version,
@@ -165,11 +141,8 @@ impl Story {
         body.encode(&mut bytes);
         let place = self.random.random_range(0..bytes.len());
         bytes[place] = self.random.random();
-        let read = Command::decode(&bytes[..])
-            .ok()
-            .and_then(|command| command.body);
-        read.filter(|read| command_name(read) == command_name(&body))
-            .unwrap_or(body)
+        let read = Command::decode(&bytes[..]).ok().and_then(|command| command.body);
+        read.filter(|read| command_name(read) == command_name(&body)).unwrap_or(body)
     }
 }
 

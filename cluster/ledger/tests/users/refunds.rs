@@ -61,10 +61,9 @@ fn withdraw_bought(books: &mut Books) {
 
 #[test]
 fn a_refund_of_withdrawn_coins_is_an_uncovered_balance_only_in_the_previous_version() {
-    for (version, state, credited) in [
-        (SALES_VERSION, State::Reversed, 15 * COIN),
-        (ACCESS_VERSION, State::Paid, 0),
-    ] {
+    for (version, state, credited) in
+        [(SALES_VERSION, State::Reversed, 15 * COIN), (ACCESS_VERSION, State::Paid, 0)]
+    {
         for result in [SaleResult::Reversed, SaleResult::Failed] {
             let mut books = paid(version);
             withdraw_bought(&mut books);

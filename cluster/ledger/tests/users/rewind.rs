@@ -22,10 +22,7 @@ fn credit_until_done(books: &mut Books) {
 fn earn(books: &mut Books) {
     let mut hash = [0xee; 32];
     hash[..8].copy_from_slice(&books.index.to_be_bytes());
-    let share = Share {
-        scheme: Scheme::Solo.into(),
-        ..sample_share("a", 1, 100)
-    };
+    let share = Share { scheme: Scheme::Solo.into(), ..sample_share("a", 1, 100) };
     books.done(record_block(hash, books.index, share));
     books.done(settle_block(hash, 10_000, books.index));
 }
@@ -36,10 +33,7 @@ fn affected() -> Books {
     let mut books = Books::with_contact(Channel::Email);
     books.now_ms = NOW_MS;
     let incentives = Incentives {
-        tiers: vec![FeeTier {
-            rebate_bps: 5_000,
-            ..FeeTier::default()
-        }],
+        tiers: vec![FeeTier { rebate_bps: 5_000, ..FeeTier::default() }],
         ..Incentives::default()
     };
     books.done(change_settings(Settings {
@@ -126,10 +120,7 @@ fn of_two_changes_of_the_same_settings_the_second_is_rejected() {
     let mut books = Books::new();
     let change = |pplns_fee_bps| {
         Body::ChangeSettings(ChangeSettings {
-            settings: Some(Settings {
-                pplns_fee_bps,
-                ..sample_settings()
-            }),
+            settings: Some(Settings { pplns_fee_bps, ..sample_settings() }),
             reason: "test".into(),
             replaces: Some(sample_settings().into()),
         })

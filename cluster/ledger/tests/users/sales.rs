@@ -27,10 +27,7 @@ fn pending(settings: Settings) -> Books {
 
 fn pending_in(version: u32, settings: Settings) -> Books {
     let mut books = Books::established(version);
-    books.done(change_settings(Settings {
-        gateway: Some(sample_gateway().into()),
-        ..settings
-    }));
+    books.done(change_settings(Settings { gateway: Some(sample_gateway().into()), ..settings }));
     books.done(credit("a", 15 * COIN));
     books.done(sample_price("USD", 1_000_000_000, books.now_ms));
     books.log_in("t");
@@ -51,10 +48,7 @@ fn sale(books: &Books, id: u64) -> Sale {
 }
 
 fn step(books: &Books, id: u64) -> SaleStep {
-    books
-        .view()
-        .sale_step(&sale(books, id), books.now_ms)
-        .unwrap()
+    books.view().sale_step(&sale(books, id), books.now_ms).unwrap()
 }
 
 fn obstacle(books: &Books) -> Option<NoSale> {
@@ -78,10 +72,7 @@ fn sell(books: &mut Books, id: u64, result: SaleResult) {
 }
 
 fn resume_payouts() -> Body {
-    Body::PausePayouts(PausePayouts {
-        reason: "test".into(),
-        ..PausePayouts::default()
-    })
+    Body::PausePayouts(PausePayouts { reason: "test".into(), ..PausePayouts::default() })
 }
 
 fn restore(books: &mut Books) {
@@ -91,10 +82,7 @@ fn restore(books: &mut Books) {
 /// A restore by a binary that knows this command version.
 fn restore_with(books: &mut Books, version: u32) {
     books.now_ms += HOUR_MS;
-    books.done(Body::BeginAnew(BeginAnew {
-        version,
-        reason: "test".into(),
-    }));
+    books.done(Body::BeginAnew(BeginAnew { version, reason: "test".into() }));
 }
 
 fn reconcile_and_resume(books: &mut Books) {
@@ -108,22 +96,13 @@ fn reconcile_and_resume(books: &mut Books) {
 #[test]
 fn a_destination_is_a_sensitive_change_that_securing_cancels() {
     let mut books = pending(sample_settings());
-    assert_eq!(
-        books.warnings(1, books.now_ms),
-        [SecurityEvent::DestinationAwaited]
-    );
+    assert_eq!(books.warnings(1, books.now_ms), [SecurityEvent::DestinationAwaited]);
     assert_eq!(obstacle(&books), Some(NoSale::Pending));
-    books.refused(
-        sample_destination("t", "b", Paypal, 8),
-        NotOwned("b".into()),
-    );
+    books.refused(sample_destination("t", "b", Paypal, 8), NotOwned("b".into()));
     let mut later = books.clone();
     later.pass(10 * MINUTE_MS);
     later.refused(sample_destination("t", "a", Stripe, 8), StepUpNeeded);
-    books.done(as_user(
-        "t",
-        Change::SecureAccount(b"\0\0\0\x01new".to_vec()),
-    ));
+    books.done(as_user("t", Change::SecureAccount(b"\0\0\0\x01new".to_vec())));
     books.pass(DELAY_MS);
     assert_eq!(obstacle(&books), Some(NoSale::NoDestination));
 }
@@ -143,10 +122,7 @@ fn an_address_that_loses_its_destination_is_paid_on_chain_and_its_unsent_sale_is
     for end in endings {
         let mut books = active(sample_settings());
         books.done(credit("b", COIN));
-        assert_eq!(
-            books.view().payable(1, 1).unwrap(),
-            [("b".to_owned(), COIN)]
-        );
+        assert_eq!(books.view().payable(1, 1).unwrap(), [("b".to_owned(), COIN)]);
         assert_eq!(books.view().sales_due(books.now_ms, 10).unwrap(), ["a"]);
         books.done(reserve_sale(1, "a"));
         end(&mut books);
@@ -165,21 +141,10 @@ fn holds_pauses_and_deposed_leaders_send_nothing() {
     assert_eq!(obstacle(&books), Some(NoSale::Held));
     books.done(hold("a", false));
     books.done(reserve_sale(1, "a"));
-    let stale = AttemptSale {
-        term: 0,
-        sale_id: 1,
-        attempt: 1,
-    };
-    let fenced = Rejection::Fenced {
-        proposed: 0,
-        written: 1,
-    };
+    let stale = AttemptSale { term: 0, sale_id: 1, attempt: 1 };
+    let fenced = Rejection::Fenced { proposed: 0, written: 1 };
     books.refused(Body::AttemptSale(stale), fenced);
-    books.done(reconcile_gateway(
-        Paypal,
-        books.now_ms,
-        &["an unknown payment"],
-    ));
+    books.done(reconcile_gateway(Paypal, books.now_ms, &["an unknown payment"]));
     books.invalid(attempt_sale(1, 1), "attempt");
     assert_eq!(books.view().payouts_paused().unwrap(), None);
     books.done(pause_gateway(Paypal, false));
@@ -198,10 +163,7 @@ fn two_returns_remove_the_destination_and_only_the_seller_is_notified() {
     books.pass(DAY_MS);
     sell(&mut books, 2, SaleResult::Failed);
     assert!(is_paid_on_chain(&books));
-    assert_eq!(
-        books.warnings(1, books.now_ms),
-        [SecurityEvent::DestinationRemoved]
-    );
+    assert_eq!(books.warnings(1, books.now_ms), [SecurityEvent::DestinationRemoved]);
     books.pass(MINUTE_MS);
     let sales_told = |user| {
         let notices = books.view().user_notices(user, None, 100).unwrap();
@@ -237,10 +199,7 @@ fn a_sale_follows_the_approval_rules_of_payouts() {
     looser.gateway.as_mut().unwrap().approval_above_minor += 1;
     books.done(log_in(3, CredentialKind::PanelSession, "panel"));
     books.author = "owner".into();
-    books.refused(
-        as_operator("panel", change_settings(looser)),
-        ApprovalsWeakened,
-    );
+    books.refused(as_operator("panel", change_settings(looser)), ApprovalsWeakened);
 }
 
 #[test]
@@ -254,9 +213,7 @@ fn resealing_reaches_destinations_and_open_sales() {
         after: after.clone(),
         fingerprint: Vec::new(),
     };
-    books.done(Body::Reseal(Reseal {
-        values: vec![value],
-    }));
+    books.done(Body::Reseal(Reseal { values: vec![value] }));
     assert_eq!(sale(&books, 1).sealed_destination, after);
     assert_eq!(books.view().user_totals().unwrap().sealing_keys[&2], 2);
     books.done(note_sale(1, SaleResult::Cancelled));
@@ -279,19 +236,13 @@ fn a_sale_that_a_restore_lost_is_not_paid_again_and_its_key_is_not_reused() {
     restored.invalid(pause_gateway(Paypal, false), "paused");
     let named = restored.view().miner_of_key(&paid.key).unwrap();
     assert_eq!(named.as_deref(), Some("a"));
-    let of_other = Sale {
-        miner: "b".into(),
-        ..paid.clone()
-    };
+    let of_other = Sale { miner: "b".into(), ..paid.clone() };
     restored.invalid(record_sale(&of_other, State::Paid), "key");
 
     let mut unrecorded = restored.clone();
     for _ in 0..2 {
         restored.done(record_sale(&paid, State::Paid));
-        assert_eq!(
-            balance_and_debt(&restored),
-            (0, paid.amount_atomic - 15 * COIN)
-        );
+        assert_eq!(balance_and_debt(&restored), (0, paid.amount_atomic - 15 * COIN));
     }
     reconcile_and_resume(&mut restored);
     assert_eq!(obstacle(&restored), Some(NoSale::BelowMinimum));
@@ -345,10 +296,7 @@ fn a_rewind_does_not_prolong_the_life_of_a_key() {
     books.done(reserve_sale(1, "a"));
     books.done(attempt_sale(1, 1));
     books.now_ms = true_ms;
-    books.done(Body::RewindTime(RewindTime {
-        time_ms: true_ms,
-        reason: "test".into(),
-    }));
+    books.done(Body::RewindTime(RewindTime { time_ms: true_ms, reason: "test".into() }));
     assert_eq!(sale(&books, 1).state(), State::Unknown);
 }
 
@@ -383,10 +331,7 @@ fn reconcile_payment(books: &mut Books, address: &str, amount_atomic: u64) {
     let spend = ExecutedSpend {
         tx_hash: vec![1; 32],
         block_hash: vec![2; 32],
-        payees: vec![PaidTo {
-            address: address.into(),
-            amount_atomic,
-        }],
+        payees: vec![PaidTo { address: address.into(), amount_atomic }],
         ..ExecutedSpend::default()
     };
     books.done(Body::ReconcilePayouts(ReconcilePayouts {
@@ -406,10 +351,7 @@ fn bought_and_reconciled(books: &Books) -> (u128, u128) {
 fn a_restored_destination_is_reported_and_waits_again() {
     let mut books = older_backup();
     restore(&mut books);
-    assert_eq!(
-        books.warnings(1, books.now_ms),
-        [SecurityEvent::DestinationRestored]
-    );
+    assert_eq!(books.warnings(1, books.now_ms), [SecurityEvent::DestinationRestored]);
     reconcile_and_resume(&mut books);
     books.pass(DELAY_MS - 1);
     assert_eq!(obstacle(&books), Some(NoSale::Pending));
@@ -483,10 +425,7 @@ fn a_restore_in_the_log_of_the_previous_version_keeps_its_effects() {
     assert!(books.view().is_paid_in_fiat("a").unwrap());
     pause_until_reconciled(&mut books);
     reconcile_payment(&mut books, "operator", bought);
-    assert_eq!(
-        bought_and_reconciled(&books),
-        (bought.into(), bought.into())
-    );
+    assert_eq!(bought_and_reconciled(&books), (bought.into(), bought.into()));
     books.invalid(move_funds(Account::Bought, Account::Reconciled, 1), "from");
     books.done(withdraw_bought(bought));
     let operator = books.view().miner("operator").unwrap().unwrap();

@@ -32,9 +32,7 @@ type Reset = fn(&mut Books) -> bool;
 /// How each recovery method of [`Books::established`] is removed, and how it resets the password.
 fn methods() -> [(Change, Reset); 2] {
     [
-        (Change::UnfollowAddress("a".into()), |ledger| {
-            resets_by_wallet(ledger, "a")
-        }),
+        (Change::UnfollowAddress("a".into()), |ledger| resets_by_wallet(ledger, "a")),
         (Change::RemoveContact(1), |ledger| resets_by_mail(ledger, 1)),
     ]
 }
@@ -247,10 +245,7 @@ fn securing_keeps_what_the_wallet_has_set_since() {
         secure(&mut ledger);
         // An evicted account changes nothing.
         let (threshold_atomic, _, is_token_required, _) = terms(&ledger, "a");
-        assert_eq!(
-            (threshold_atomic, is_token_required),
-            (700_000, evicts_account)
-        );
+        assert_eq!((threshold_atomic, is_token_required), (700_000, evicts_account));
     }
 }
 

@@ -29,15 +29,9 @@ fn a_new_wallet_and_payee_count_after_the_delay_and_not_before() {
     books.done(as_user("owner", Change::SetPassword(b"changed".into())));
     books.pass(DELAY_MS - 1);
     let too_early = Outcome::Rejected(NewRecoveryMethod { until_ms }.into());
-    assert_eq!(
-        (books.reset_by_wallet("b"), books.payee()),
-        (too_early, "a".into())
-    );
+    assert_eq!((books.reset_by_wallet("b"), books.payee()), (too_early, "a".into()));
     books.pass(1);
-    assert_eq!(
-        (books.reset_by_wallet("b"), books.payee()),
-        (Outcome::Done, "b".into())
-    );
+    assert_eq!((books.reset_by_wallet("b"), books.payee()), (Outcome::Done, "b".into()));
 }
 
 #[test]
@@ -52,10 +46,7 @@ fn a_removed_address_is_no_payee_any_more() {
 
 #[test]
 fn an_old_session_neither_silences_a_contact_nor_changes_the_terms() {
-    for body in [
-        switch_off("s", 1),
-        Body::ChangeByOwner(change_terms("s", "a")),
-    ] {
+    for body in [switch_off("s", 1), Body::ChangeByOwner(change_terms("s", "a"))] {
         is_fixed(|version| Books::established(version).is_done(body.clone()));
     }
 }
@@ -132,11 +123,7 @@ fn only_the_wallet_evicts_the_owning_account() {
 fn guess(books: &mut Books, id: u64, is_panel: bool, times: usize) {
     for _ in 0..times {
         let source = Some(GuessSource { id, is_panel });
-        books.run(Body::NoteFailedLogIn(NoteFailedLogIn {
-            user_id: 1,
-            is_code: false,
-            source,
-        }));
+        books.run(Body::NoteFailedLogIn(NoteFailedLogIn { user_id: 1, is_code: false, source }));
     }
 }
 
@@ -149,16 +136,10 @@ fn wrong_passwords_delay_their_source_and_a_flood_spares_known_ones_and_the_pane
     };
     guess(&mut books, 100, false, 6);
     assert!(is_locked(&books, 100, false) && !is_locked(&books, 7, false));
-    let source = Some(GuessSource {
-        id: 7,
-        is_panel: false,
-    });
+    let source = Some(GuessSource { id: 7, is_panel: false });
     books.done(Body::LogIn(LogIn {
         user_id: 1,
-        proof: Some(Proof {
-            source,
-            ..books.password()
-        }),
+        proof: Some(Proof { source, ..books.password() }),
         session: Some(sample_credential(CredentialKind::Session, "home")),
     }));
     (101..300).for_each(|id| guess(&mut books, id, false, 2));
@@ -191,10 +172,7 @@ fn strangers_use_up_neither_resets_nor_confirmations() {
     is_fixed(|version| {
         let mut books = Books::of_version(version);
         let stranger = books.join(2);
-        assert_eq!(
-            books.room_for(|_, _| add_contact(&stranger, 1, Channel::Email, b"first")),
-            3
-        );
+        assert_eq!(books.room_for(|_, _| add_contact(&stranger, 1, Channel::Email, b"first")), 3);
         !books.is_done(add_contact("s", 1, Channel::Email, b"first"))
     });
 }
@@ -247,9 +225,7 @@ fn ending_quiet_hours_frees_what_has_waited_for_them() {
             detail: "quiet hours".into(),
             claim_id: 0,
         };
-        books.done(Body::NoteNotices(NoteNotices {
-            results: vec![result],
-        }));
+        books.done(Body::NoteNotices(NoteNotices { results: vec![result] }));
         books.done(change(Change::SetQuietHours(QuietHours::default())));
         books.notices()[0].due_at_ms > books.now_ms
     });

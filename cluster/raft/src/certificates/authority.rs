@@ -39,10 +39,7 @@ impl CertificateTerms {
 
 impl Default for CertificateTerms {
     fn default() -> Self {
-        Self {
-            dns_names: Vec::new(),
-            days: Self::DAYS,
-        }
+        Self { dns_names: Vec::new(), days: Self::DAYS }
     }
 }
 
@@ -78,9 +75,8 @@ impl CertificateAuthority {
         let cluster = hex::encode(cluster_id);
         params.distinguished_name = common_name(format!("{COMMON_NAME}{cluster}"));
         (params.not_before, params.not_after) = validity(now_ms, AUTHORITY_VALID);
-        let made = params
-            .self_signed(&key)
-            .map_err(CertificateError::make("the CA certificate"))?;
+        let made =
+            params.self_signed(&key).map_err(CertificateError::make("the CA certificate"))?;
         create_directory(directory)?;
         write(&key_path, key.serialize_pem().as_bytes(), 0o600)?;
         write(&certificate_path, made.pem().as_bytes(), 0o644)?;
@@ -105,12 +101,7 @@ impl CertificateAuthority {
         })?;
         let issuer = Issuer::from_ca_cert_pem(&certificate, pair)
             .map_err(CertificateError::make("the CA"))?;
-        Ok(Self {
-            cluster_id,
-            certificate,
-            key,
-            issuer,
-        })
+        Ok(Self { cluster_id, certificate, key, issuer })
     }
 
     /// The cluster whose nodes it names.
@@ -129,10 +120,8 @@ impl CertificateAuthority {
         dns_names: &[String],
         now_ms: u64,
     ) -> Result<(), CertificateError> {
-        let terms = CertificateTerms {
-            dns_names: dns_names.to_vec(),
-            ..CertificateTerms::default()
-        };
+        let terms =
+            CertificateTerms { dns_names: dns_names.to_vec(), ..CertificateTerms::default() };
         self.issue_with(directory, node_id, &terms, now_ms)
     }
 
@@ -175,10 +164,7 @@ impl CertificateAuthority {
         dns_names: Vec<String>,
         now_ms: u64,
     ) -> Result<String, CertificateError> {
-        let terms = CertificateTerms {
-            dns_names,
-            ..CertificateTerms::default()
-        };
+        let terms = CertificateTerms { dns_names, ..CertificateTerms::default() };
         let key = SubjectPublicKeyInfo::from_der(public_key);
         let key = key.map_err(CertificateError::make("the node certificate"))?;
         self.sign(node_id, &key, &terms, now_ms)
@@ -191,26 +177,17 @@ impl CertificateAuthority {
         terms: &CertificateTerms,
         now_ms: u64,
     ) -> Result<String, CertificateError> {
-        let name = PeerName {
-            cluster_id: self.cluster_id,
-            node_id,
-        }
-        .to_string();
+        let name = PeerName { cluster_id: self.cluster_id, node_id }.to_string();
         let mut names = vec![name.clone(), PeerName::of_anybody(self.cluster_id)];
-        let further = terms
-            .dns_names
-            .iter()
-            .filter(|other| !names.contains(other));
+        let further = terms.dns_names.iter().filter(|other| !names.contains(other));
         let further: Vec<_> = further.cloned().collect();
         names.extend(further);
         let mut params = CertificateParams::new(names)
             .map_err(CertificateError::make("the node certificate"))?;
         params.distinguished_name = common_name(format!("raftpool node {node_id}"));
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-        params.extended_key_usages = vec![
-            ExtendedKeyUsagePurpose::ServerAuth,
-            ExtendedKeyUsagePurpose::ClientAuth,
-        ];
+        params.extended_key_usages =
+            vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         params.use_authority_key_identifier_extension = true;
         (params.not_before, params.not_after) = validity(now_ms, Duration::days(terms.days.into()));
         let made = params
@@ -256,11 +233,8 @@ pub(super) fn write(path: &Path, content: &[u8], mode: u32) -> Result<(), Certif
         }
         _ => {}
     }
-    let file: Result<File, _> = OpenOptions::new()
-        .write(true)
-        .create_new(true)
-        .mode(mode)
-        .open(&temporary);
+    let file: Result<File, _> =
+        OpenOptions::new().write(true).create_new(true).mode(mode).open(&temporary);
     let mut file = file.map_err(CertificateError::file("create", &temporary))?;
     adopt_owner(&file, path, mode)
         .map_err(CertificateError::file("preserve the owner of", path))?;
@@ -303,16 +277,12 @@ mod tests {
         let path = directory.path();
         let made = CertificateAuthority::create(path, [3; 16], NOW_MS).unwrap();
         assert_eq!(made.cluster_id(), [3; 16]);
-        let again = CertificateAuthority::create(path, [3; 16], NOW_MS)
-            .err()
-            .unwrap();
+        let again = CertificateAuthority::create(path, [3; 16], NOW_MS).err().unwrap();
         assert!(matches!(again, CertificateError::AuthorityExists { .. }));
         let loaded = CertificateAuthority::load(path).unwrap();
         assert_eq!(loaded.cluster_id(), [3; 16]);
         let node = path.join("node");
-        loaded
-            .issue(&node, 7, &["pool.example".into()], NOW_MS)
-            .unwrap();
+        loaded.issue(&node, 7, &["pool.example".into()], NOW_MS).unwrap();
         for key in [path.join(AUTHORITY_KEY), node.join(NODE_KEY)] {
             let mode = fs::metadata(&key).unwrap().permissions().mode();
             assert_eq!(mode & 0o777, 0o600, "{}", key.display());

@@ -79,11 +79,7 @@ impl CertificateError {
         path: impl Into<PathBuf>,
     ) -> impl FnOnce(io::Error) -> Self {
         let path = path.into();
-        move |source| Self::File {
-            action,
-            path,
-            source,
-        }
+        move |source| Self::File { action, path, source }
     }
 
     pub(super) fn unusable(path: impl Into<PathBuf>, problem: impl ToString) -> Self {

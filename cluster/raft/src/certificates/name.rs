@@ -22,14 +22,10 @@ impl PeerName {
     /// The name a certificate gives its owner; `None` when it gives none, or more than one.
     pub(crate) fn of(certificate: &X509Certificate<'_>) -> Option<Self> {
         let names = certificate.subject_alternative_name().ok()??;
-        let mut found = names
-            .value
-            .general_names
-            .iter()
-            .filter_map(|name| match name {
-                GeneralName::DNSName(name) => Self::parse(name),
-                _ => None,
-            });
+        let mut found = names.value.general_names.iter().filter_map(|name| match name {
+            GeneralName::DNSName(name) => Self::parse(name),
+            _ => None,
+        });
         match (found.next(), found.next()) {
             (Some(name), None) => Some(name),
             _ => None,
@@ -67,10 +63,7 @@ impl Shown {
     /// Reads the first of the certificates that a peer has shown; `None` when it names no node.
     pub(crate) fn by(certificates: Option<&[CertificateDer<'_>]>) -> Option<Self> {
         let (_, certificate) = X509Certificate::from_der(certificates?.first()?).ok()?;
-        Some(Self {
-            name: PeerName::of(&certificate)?,
-            from_ms: valid_from_ms(&certificate),
-        })
+        Some(Self { name: PeerName::of(&certificate)?, from_ms: valid_from_ms(&certificate) })
     }
 }
 
@@ -122,10 +115,7 @@ mod tests {
 
     #[test]
     fn names_are_read_back_and_other_spellings_are_not() {
-        let name = PeerName {
-            cluster_id: [0xab; 16],
-            node_id: 12,
-        };
+        let name = PeerName { cluster_id: [0xab; 16], node_id: 12 };
         let text = name.to_string();
         assert_eq!(PeerName::parse(&text), Some(name));
         for other in [

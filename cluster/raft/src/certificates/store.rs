@@ -81,11 +81,7 @@ impl CertificateStore {
     /// # Errors
     /// When one is missing or unusable, or they are those of another node or cluster.
     pub fn open(directory: &Path, identity: Identity) -> Result<Self, CertificateError> {
-        let source = Source {
-            directory: directory.into(),
-            renewed: None,
-            clock: None,
-        };
+        let source = Source { directory: directory.into(), renewed: None, clock: None };
         Self::open_source(source, identity)
     }
 
@@ -337,9 +333,7 @@ impl Source {
         let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider);
         let at = UnixTime::since_unix_epoch(Duration::from_millis(from_ms));
         let verifier = verifier.build().ok()?;
-        verifier
-            .verify_client_cert(&chain[0], &chain[1..], at)
-            .ok()?;
+        verifier.verify_client_cert(&chain[0], &chain[1..], at).ok()?;
         Some((chain, key))
     }
 }
@@ -350,10 +344,7 @@ mod tests {
     use crate::CertificateAuthority;
 
     const NOW_MS: u64 = 1_800_000_000_000;
-    const IDENTITY: Identity = Identity {
-        cluster_id: [3; 16],
-        node_id: 7,
-    };
+    const IDENTITY: Identity = Identity { cluster_id: [3; 16], node_id: 7 };
 
     fn issue(path: &Path, cluster_id: [u8; 16], node_id: u64) {
         let authority = tempfile::tempdir().unwrap();
@@ -391,16 +382,9 @@ mod tests {
         issue(other.path(), [3; 16], 7);
         fs::copy(other.path().join(NODE_KEY), path.join(NODE_KEY)).unwrap();
         let mismatch = store.reload().err().unwrap();
-        assert!(
-            matches!(mismatch, CertificateError::Mismatch { .. }),
-            "{mismatch}"
-        );
+        assert!(matches!(mismatch, CertificateError::Mismatch { .. }), "{mismatch}");
         assert_eq!(store.generation(), 1);
-        fs::copy(
-            other.path().join(NODE_CERTIFICATE),
-            path.join(NODE_CERTIFICATE),
-        )
-        .unwrap();
+        fs::copy(other.path().join(NODE_CERTIFICATE), path.join(NODE_CERTIFICATE)).unwrap();
         assert!(store.reload().unwrap());
         assert_eq!(store.generation(), 2);
     }
@@ -436,15 +420,12 @@ mod tests {
         };
         let (own, other) = (authority("own"), authority("other"));
         let names = ["pool.example", "10.0.0.7"];
-        own.issue(&given, 7, &names.map(str::to_owned), NOW_MS)
-            .unwrap();
+        own.issue(&given, 7, &names.map(str::to_owned), NOW_MS).unwrap();
         let store = CertificateStore::open_renewed(&given, &data, IDENTITY, None).unwrap();
         let renew = |authority: &CertificateAuthority, node_id, now_ms| {
             let key = rcgen::KeyPair::generate().unwrap();
             let public = rcgen::PublicKeyData::subject_public_key_info(&key);
-            let made = authority
-                .renew(node_id, &public, store.dns_names(), now_ms)
-                .unwrap();
+            let made = authority.renew(node_id, &public, store.dns_names(), now_ms).unwrap();
             store.keep(&made, &key.serialize_pem()).unwrap();
             store.reload().unwrap();
             (store.node_from_ms() + 3_600_000 - NOW_MS) / DAY_MS

@@ -23,9 +23,9 @@ pub(super) fn check_caught_up(member: &Member) -> Result {
     }
     match member.lag {
         Some(_) if member.has_caught_up() => Ok(()),
-        Some(lag) => refused(format!(
-            "node {node_id} is {lag} entries behind: wait for it to catch up"
-        )),
+        Some(lag) => {
+            refused(format!("node {node_id} is {lag} entries behind: wait for it to catch up"))
+        }
         None => refused(format!(
             "the replication lag of node {node_id} is unknown: wait for it to catch up"
         )),
@@ -66,11 +66,8 @@ mod tests {
 
     #[test]
     fn only_a_log_that_a_node_was_not_given_as_a_learner_is_its_own() {
-        let member = |node_id, is_voter| peer::Member {
-            node_id,
-            is_voter,
-            ..peer::Member::default()
-        };
+        let member =
+            |node_id, is_voter| peer::Member { node_id, is_voter, ..peer::Member::default() };
         let status = |is_initialized, members: &[peer::Member]| peer::StatusResponse {
             is_initialized,
             members: members.to_vec(),

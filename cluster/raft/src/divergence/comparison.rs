@@ -13,12 +13,7 @@ const KEPT_MAX: usize = 256;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Finding {
     /// More than half of the voters agree on another digest than this node's.
-    OwnIsWrong {
-        index: u64,
-        own: Digest,
-        theirs: Digest,
-        nodes: Vec<u64>,
-    },
+    OwnIsWrong { index: u64, own: Digest, theirs: Digest, nodes: Vec<u64> },
     /// A peer differs from this node, with which more than half of the voters agree.
     PeerIsWrong(Difference),
     /// A peer differs from this node, and no digest is known to be that of more than half of the
@@ -76,10 +71,8 @@ impl Comparison {
     ) -> Judgement {
         // Who is no member any more has no say.
         self.told_by.retain(|node, _| answers.contains_key(node));
-        let answered: Vec<u64> = answers
-            .iter()
-            .filter_map(|(node, answer)| answer.as_ref().map(|_| *node))
-            .collect();
+        let answered: Vec<u64> =
+            answers.iter().filter_map(|(node, answer)| answer.as_ref().map(|_| *node)).collect();
         for (node, checkpoints) in answers {
             self.note(node, checkpoints.unwrap_or_default());
         }
@@ -181,10 +174,7 @@ impl Groups {
 
     fn differences(&self, index: u64) -> impl Iterator<Item = Difference> {
         let own = self.own;
-        let others = self
-            .by_digest
-            .iter()
-            .filter(move |(digest, _)| **digest != own);
+        let others = self.by_digest.iter().filter(move |(digest, _)| **digest != own);
         others.flat_map(move |(theirs, nodes)| {
             nodes.iter().map(move |node_id| Difference {
                 node_id: *node_id,

@@ -61,12 +61,7 @@ mod tests {
     use super::*;
 
     fn known(ids: &[u64], ids_up_to: u64, index: u64, applied_index: u64) -> MembersKnown {
-        MembersKnown {
-            index,
-            applied_index,
-            ids_up_to,
-            ids: ids.iter().copied().collect(),
-        }
+        MembersKnown { index, applied_index, ids_up_to, ids: ids.iter().copied().collect() }
     }
 
     #[test]

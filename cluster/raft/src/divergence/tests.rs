@@ -44,12 +44,7 @@ impl Bench {
 }
 
 fn difference(node_id: u64, own: [u8; 32], theirs: [u8; 32]) -> Difference {
-    Difference {
-        node_id,
-        index: 128,
-        own,
-        theirs,
-    }
+    Difference { node_id, index: 128, own, theirs }
 }
 
 #[test]
@@ -57,11 +52,8 @@ fn nodes_that_agree_are_confirmed_and_nothing_is_found() {
     let mut bench = Bench::new(3, GOOD);
     for _ in 0..3 {
         let judgement = bench.round(&[(2, Some(GOOD)), (3, Some(GOOD))]);
-        let expected = Judgement {
-            findings: vec![],
-            agreed_index: Some(128),
-            confirmed_index: Some(128),
-        };
+        let expected =
+            Judgement { findings: vec![], agreed_index: Some(128), confirmed_index: Some(128) };
         assert_eq!(judgement, expected);
     }
 }
@@ -70,21 +62,13 @@ fn nodes_that_agree_are_confirmed_and_nothing_is_found() {
 fn node_that_differs_from_more_than_half_of_the_voters_is_wrong_at_once() {
     let mut bench = Bench::new(3, BAD);
     let judgement = bench.round(&[(2, Some(GOOD)), (3, Some(GOOD))]);
-    let expected = Finding::OwnIsWrong {
-        index: 128,
-        own: BAD,
-        theirs: GOOD,
-        nodes: vec![2, 3],
-    };
+    let expected = Finding::OwnIsWrong { index: 128, own: BAD, theirs: GOOD, nodes: vec![2, 3] };
     assert_eq!(judgement.findings, [expected]);
     // A learner is wrong as well, though it has no vote.
     let mut bench = Bench::new(3, BAD);
     bench.voters = BTreeSet::from([2, 3, 4]);
     let judgement = bench.round(&[(2, Some(GOOD)), (3, Some(GOOD)), (4, None)]);
-    assert!(matches!(
-        judgement.findings[..],
-        [Finding::OwnIsWrong { .. }]
-    ));
+    assert!(matches!(judgement.findings[..], [Finding::OwnIsWrong { .. }]));
 }
 
 #[test]
@@ -129,11 +113,7 @@ fn without_a_majority_nobody_is_wrong_and_it_is_told_once() {
     let answers = [(2, Some(GOOD)), (3, Some(GOOD)), (4, Some(BAD))];
     bench.round(&answers);
     let findings = bench.round(&answers).findings;
-    assert!(
-        findings
-            .iter()
-            .all(|finding| matches!(finding, Finding::Undecided(_)))
-    );
+    assert!(findings.iter().all(|finding| matches!(finding, Finding::Undecided(_))));
     assert_eq!(findings.len(), 2);
 }
 
@@ -163,10 +143,7 @@ fn peer_that_is_ahead_or_behind_is_compared_where_both_have_been() {
     assert_eq!(judgement.confirmed_index, Some(64));
     // Nothing new from node 2, which was heard already.
     let judgement = bench.round(&[(2, None), (3, Some(GOOD))]);
-    assert!(matches!(
-        judgement.findings[..],
-        [Finding::OwnIsWrong { index: 128, .. }]
-    ));
+    assert!(matches!(judgement.findings[..], [Finding::OwnIsWrong { index: 128, .. }]));
 }
 
 #[test]

@@ -72,9 +72,7 @@ pub enum AskError {
 impl AskError {
     /// Nothing came back from a node at an address.
     pub(super) fn silent((target, address): (u64, &str), reason: &str) -> Self {
-        Self::NoAnswer(format!(
-            "no response from node {target} at {address}: {reason}"
-        ))
+        Self::NoAnswer(format!("no response from node {target} at {address}: {reason}"))
     }
 }
 
@@ -188,9 +186,7 @@ impl Channels {
             return Ok(link(slot.channel.clone()));
         }
         let not_sent = |reason: String| {
-            AskError::NotSent(format!(
-                "node {target} at {address} is unreachable: {reason}"
-            ))
+            AskError::NotSent(format!("node {target} at {address} is unreachable: {reason}"))
         };
         if address.is_empty() {
             return Err(not_sent("its address is unknown".to_owned()));
@@ -238,11 +234,7 @@ impl Channels {
         let cluster_id = self.identity.cluster_id;
         match target {
             ANYBODY => PeerName::of_anybody(cluster_id),
-            node_id => PeerName {
-                cluster_id,
-                node_id,
-            }
-            .to_string(),
+            node_id => PeerName { cluster_id, node_id }.to_string(),
         }
     }
 
@@ -290,10 +282,7 @@ impl Channels {
         let reason = status.message();
         match status.code() {
             Code::FailedPrecondition | Code::InvalidArgument | Code::PermissionDenied => {
-                AskError::Refused(format!(
-                    "node {} rejected the request: {reason}",
-                    link.target
-                ))
+                AskError::Refused(format!("node {} rejected the request: {reason}", link.target))
             }
             _ => AskError::silent(peer, reason),
         }

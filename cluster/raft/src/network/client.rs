@@ -40,12 +40,7 @@ pub(crate) struct Client {
 
 impl Network {
     fn client(&self, target: u64, node: &PoolNode, purpose: Purpose) -> Client {
-        Client {
-            network: self.clone(),
-            target,
-            address: node.peer_address.clone(),
-            purpose,
-        }
+        Client { network: self.clone(), target, address: node.peer_address.clone(), purpose }
     }
 }
 

@@ -34,9 +34,7 @@ pub(super) fn log_id_bytes(log_id: Option<&LogId>) -> Bytes {
 pub(super) fn log_id_of(bytes: &[u8]) -> Result<Option<LogId>, Status> {
     match bytes.is_empty() {
         true => Ok(None),
-        false => decode_log_id("log position", bytes)
-            .map(Some)
-            .map_err(unreadable),
+        false => decode_log_id("log position", bytes).map(Some).map_err(unreadable),
     }
 }
 
@@ -82,9 +80,7 @@ pub(super) fn append_answer(
         AppendEntriesResponse::Conflict => AppendResult::Conflict(true),
         AppendEntriesResponse::HigherVote(vote) => AppendResult::HigherVote(vote_bytes(vote)),
     };
-    peer::AppendEntriesResponse {
-        result: Some(result),
-    }
+    peer::AppendEntriesResponse { result: Some(result) }
 }
 
 pub(super) fn append_response(

@@ -52,29 +52,20 @@ impl FromStr for PeerAddress {
     type Err = InvalidAddress;
 
     fn from_str(text: &str) -> Result<Self, InvalidAddress> {
-        let invalid = || InvalidAddress {
-            text: text.to_owned(),
-        };
+        let invalid = || InvalidAddress { text: text.to_owned() };
         let is_name = |host: &str| {
             !host.is_empty()
                 && host.len() <= 253
-                && host
-                    .bytes()
-                    .all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte))
+                && host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte))
         };
         if text.starts_with('_') && !text.contains(':') {
             let host = text.to_owned();
             let is_service = is_name(&host) && host.contains("._tcp.");
-            return is_service
-                .then_some(Self { host, port: None })
-                .ok_or_else(invalid);
+            return is_service.then_some(Self { host, port: None }).ok_or_else(invalid);
         }
         let (host, port) = text.rsplit_once(':').ok_or_else(invalid)?;
         let port = Some(port.parse().map_err(|_| invalid())?);
-        let host = match host
-            .strip_prefix('[')
-            .and_then(|host| host.strip_suffix(']'))
-        {
+        let host = match host.strip_prefix('[').and_then(|host| host.strip_suffix(']')) {
             Some(address) if address.parse::<Ipv6Addr>().is_ok() => address,
             Some(_) => return Err(invalid()),
             None if is_name(host) => host,
@@ -123,21 +114,12 @@ pub struct UnknownPeer {
 /// # Errors
 /// When it is no address, or has none.
 pub async fn look_up_peer(address: &str) -> Result<Vec<SocketAddr>, UnknownPeer> {
-    let unknown = |source| UnknownPeer {
-        address: address.to_owned(),
-        source,
-    };
-    let dialer = Dialer::new(None).map_err(|source| {
-        unknown(DialError::Resolve {
-            name: address.to_owned(),
-            source,
-        })
-    })?;
+    let unknown = |source| UnknownPeer { address: address.to_owned(), source };
+    let dialer = Dialer::new(None)
+        .map_err(|source| unknown(DialError::Resolve { name: address.to_owned(), source }))?;
     let found = dialer.look_up(address).await.map_err(unknown)?;
     match found.is_empty() {
-        true => Err(unknown(DialError::NoAddress {
-            name: address.to_owned(),
-        })),
+        true => Err(unknown(DialError::NoAddress { name: address.to_owned() })),
         false => Ok(found),
     }
 }
@@ -194,9 +176,7 @@ impl Dialer {
 
     /// Connects to the first address that answers.
     pub(crate) async fn dial(&self, name: &str) -> Result<TcpStream, DialError> {
-        let mut failure = DialError::NoAddress {
-            name: name.to_owned(),
-        };
+        let mut failure = DialError::NoAddress { name: name.to_owned() };
         let last = self.answered.lock().get(name).copied();
         let addresses = match (self.look_up(name).await, last) {
             (Err(_), Some(last)) => vec![last],
@@ -230,10 +210,7 @@ impl Dialer {
             return Ok(vec![SocketAddr::new(address, port)]);
         }
         let found = within(host, self.resolver().lookup_ip(host)).await?;
-        Ok(found
-            .iter()
-            .map(|address| SocketAddr::new(address, port))
-            .collect())
+        Ok(found.iter().map(|address| SocketAddr::new(address, port)).collect())
     }
 
     /// Those of the service's hosts in order of priority; of equal priority, the heaviest first.
@@ -251,10 +228,7 @@ impl Dialer {
         let mut addresses = Vec::new();
         let mut failure = None;
         for service in services {
-            match self
-                .addresses_of(&service.target.to_utf8(), service.port)
-                .await
-            {
+            match self.addresses_of(&service.target.to_utf8(), service.port).await {
                 Ok(found) => addresses.extend(found),
                 Err(error) => failure = Some(error),
             }
@@ -387,9 +361,7 @@ mod tests {
         tokio::spawn(async move {
             while let Ok((mut stream, from)) = listener.accept().await {
                 let IpAddr::V4(from) = from.ip() else { return };
-                let _ = stream
-                    .write_all(&[&[greeting], &from.octets()[..]].concat())
-                    .await;
+                let _ = stream.write_all(&[&[greeting], &from.octets()[..]].concat()).await;
             }
         });
         address
@@ -441,9 +413,7 @@ mod tests {
         drop(gone);
         let name = format!("node-2.pool.example:{port}");
         dialer.dial(&name).await.unwrap_err();
-        let after = TcpListener::bind((Ipv4Addr::from([127, 0, 0, 9]), port))
-            .await
-            .unwrap();
+        let after = TcpListener::bind((Ipv4Addr::from([127, 0, 0, 9]), port)).await.unwrap();
         dialer.dial(&name).await.unwrap();
         drop(after);
     }

@@ -104,8 +104,6 @@ pub(crate) fn check(
         node_id: from,
         knows_callee: to != ANYBODY,
         certificate_from_ms: certificate.from_ms,
-        instance: instance
-            .and_then(|value| value.parse().ok())
-            .unwrap_or_default(),
+        instance: instance.and_then(|value| value.parse().ok()).unwrap_or_default(),
     })
 }

@@ -26,9 +26,7 @@ type Served = Result<(Arc<RaftNode>, Caller), ChangeError>;
 
 impl Gate {
     pub(super) fn new(node: &Arc<RaftNode>) -> Self {
-        Self {
-            node: Arc::downgrade(node),
-        }
+        Self { node: Arc::downgrade(node) }
     }
 
     /// The node, and who calls it; also those who know only its address, or are no members any more.

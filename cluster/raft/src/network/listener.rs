@@ -69,11 +69,7 @@ impl Listener {
             tokio::spawn(accept.run(listener)),
             tokio::spawn(serve(connections, identity, service)),
         ];
-        Self {
-            address,
-            closing,
-            tasks,
-        }
+        Self { address, closing, tasks }
     }
 
     /// Closes the listener and every connection. What is being answered is not finished.
@@ -97,9 +93,7 @@ async fn serve(connections: mpsc::Receiver<PeerStream>, identity: Identity, serv
         .max_encoding_message_size(MESSAGE_BYTES_MAX);
     let check = move |mut request: Request<()>| {
         let Some(shown) = request.extensions().get::<Guest>().map(|guest| guest.shown) else {
-            return Err(Status::unauthenticated(
-                "the caller presented no certificate",
-            ));
+            return Err(Status::unauthenticated("the caller presented no certificate"));
         };
         let caller =
             envelope::check(request.metadata(), shown, identity).inspect_err(|status| {
@@ -177,10 +171,8 @@ impl Accept {
             return;
         };
         let certificate = certificates.and_then(|certificates| certificates.first());
-        let guest = Guest {
-            shown,
-            dns_names: certificate.map(further_names).unwrap_or_default().into(),
-        };
+        let guest =
+            Guest { shown, dns_names: certificate.map(further_names).unwrap_or_default().into() };
         let stream = PeerStream {
             stream,
             guest,

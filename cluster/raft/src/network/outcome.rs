@@ -20,12 +20,10 @@ pub(crate) fn outcome_message(command: Option<&Body>, outcome: &Outcome) -> peer
     let kind = match outcome {
         Outcome::SharesCredited { credited, refused } => {
             message.credited = *credited;
-            let refused = refused
-                .iter()
-                .map(|(position, rejection)| peer::RefusedShare {
-                    position: *position,
-                    rejection: Some(rejection_message(rejection)),
-                });
+            let refused = refused.iter().map(|(position, rejection)| peer::RefusedShare {
+                position: *position,
+                rejection: Some(rejection_message(rejection)),
+            });
             message.refused = refused.collect();
             Kind::SharesCredited
         }
@@ -53,11 +51,9 @@ fn rejection_message(rejection: &Rejection) -> peer::Rejection {
         Rejection::Invalid { field, problem } => {
             (Refusal::Invalid, vec![text(field), text(problem)], vec![])
         }
-        Rejection::OldEpoch {
-            node_id,
-            epoch,
-            newest,
-        } => (Refusal::OldEpoch, vec![], vec![*node_id, *epoch, *newest]),
+        Rejection::OldEpoch { node_id, epoch, newest } => {
+            (Refusal::OldEpoch, vec![], vec![*node_id, *epoch, *newest])
+        }
         Rejection::OldSequence { node_id, sequence } => {
             (Refusal::OldSequence, vec![], vec![*node_id, *sequence])
         }
@@ -73,11 +69,7 @@ fn rejection_message(rejection: &Rejection) -> peer::Rejection {
             (Refusal::Invalid, texts, vec![])
         }
     };
-    peer::Rejection {
-        kind: kind.into(),
-        texts,
-        numbers,
-    }
+    peer::Rejection { kind: kind.into(), texts, numbers }
 }
 
 #[cfg(test)]
@@ -88,14 +80,9 @@ mod tests {
 
     #[test]
     fn each_refused_share_keeps_its_position_and_the_words_for_its_miner() {
-        let refused = vec![
-            (3, Rejection::SchemeNotOffered("solo")),
-            (5, Rejection::ReserveExhausted("pps")),
-        ];
-        let outcome = Outcome::SharesCredited {
-            credited: 7,
-            refused,
-        };
+        let refused =
+            vec![(3, Rejection::SchemeNotOffered("solo")), (5, Rejection::ReserveExhausted("pps"))];
+        let outcome = Outcome::SharesCredited { credited: 7, refused };
         let told = outcome_message(None, &outcome);
         assert_eq!((told.kind(), told.credited), (Kind::SharesCredited, 7));
         let refused = told.refused.iter().map(|share| {

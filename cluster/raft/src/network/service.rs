@@ -23,9 +23,7 @@ pub(crate) struct Service {
 
 impl Service {
     pub(crate) fn new(node: &Arc<RaftNode>) -> Self {
-        Self {
-            gate: Gate::new(node),
-        }
+        Self { gate: Gate::new(node) }
     }
 }
 
@@ -75,10 +73,7 @@ impl Peer for Service {
         check_owner(&vote, caller)?;
         let (meta, size_bytes) = (files.meta().clone(), files.size_bytes());
         let index = meta.last_log_id.map(|last| last.index());
-        let snapshot = Snapshot {
-            meta,
-            snapshot: Arc::new(files),
-        };
+        let snapshot = Snapshot { meta, snapshot: Arc::new(files) };
         let installed = node.raft.install_full_snapshot(vote, snapshot).await;
         let response = installed.map_err(stopped)?;
         // openraft skips a snapshot that the committed entries cover, and before 0.10.2 responds
@@ -102,9 +97,7 @@ impl Peer for Service {
             Ok(()) => peer::transfer_leader_response::Result::Accepted(true),
             Err(error) => peer::transfer_leader_response::Result::Refused(error.to_string()),
         };
-        Ok(Response::new(peer::TransferLeaderResponse {
-            result: Some(result),
-        }))
+        Ok(Response::new(peer::TransferLeaderResponse { result: Some(result) }))
     }
 
     async fn propose(
@@ -124,9 +117,7 @@ impl Peer for Service {
             Err(ChangeError::Refused(reason)) => Proposed::NotAccepted(reason),
             Err(ChangeError::Unknown(reason)) => Proposed::Unknown(reason),
         };
-        Ok(Response::new(peer::ProposeResponse {
-            result: Some(result),
-        }))
+        Ok(Response::new(peer::ProposeResponse { result: Some(result) }))
     }
 
     async fn read_index(
@@ -142,9 +133,7 @@ impl Peer for Service {
             Ok(index) => Read::Index(index),
             Err(error) => Read::Refused(error.into_reason()),
         };
-        Ok(Response::new(peer::ReadIndexResponse {
-            result: Some(result),
-        }))
+        Ok(Response::new(peer::ReadIndexResponse { result: Some(result) }))
     }
 
     async fn status(&self, request: Request<peer::StatusRequest>) -> Answer<peer::StatusResponse> {
@@ -158,9 +147,7 @@ impl Peer for Service {
     async fn admit(&self, request: Request<peer::AdmitRequest>) -> Answer<peer::AdmitResponse> {
         let (node, caller) = self.gate.enter(&request)?;
         if !node.is_admitted() {
-            node.check_admission(caller.node_id)
-                .await
-                .map_err(Status::permission_denied)?;
+            node.check_admission(caller.node_id).await.map_err(Status::permission_denied)?;
             tracing::info!(by_node = caller.node_id, "this node is being added");
             node.admit();
         }
@@ -175,9 +162,7 @@ impl Peer for Service {
         let served = self.gate.serve_member(&request, request.get_ref().origin)?;
         let request = request.into_inner();
         let Some(change) = request.change else {
-            return Err(Status::invalid_argument(
-                "missing or unknown membership change",
-            ));
+            return Err(Status::invalid_argument("missing or unknown membership change"));
         };
         let changed = match served {
             Ok((node, caller)) => {
@@ -192,9 +177,7 @@ impl Peer for Service {
             Err(ChangeError::Refused(reason)) => Changed::Refused(reason),
             Err(ChangeError::Unknown(reason)) => Changed::Unknown(reason),
         };
-        Ok(Response::new(peer::ChangeMembersResponse {
-            result: Some(result),
-        }))
+        Ok(Response::new(peer::ChangeMembersResponse { result: Some(result) }))
     }
 
     async fn ask(&self, request: Request<peer::AskRequest>) -> Answer<peer::AskResponse> {
@@ -225,9 +208,7 @@ impl Peer for Service {
             }
             Err(error) => Renewed::Refused(error.into_reason()),
         };
-        Ok(Response::new(peer::RenewResponse {
-            result: Some(result),
-        }))
+        Ok(Response::new(peer::RenewResponse { result: Some(result) }))
     }
 }
 

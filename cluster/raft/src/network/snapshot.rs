@@ -40,10 +40,8 @@ pub(super) async fn send(
     let broken = |reason: String| AskError::silent(peer, &reason);
     let manifest = files.manifest_bytes();
     let manifest = manifest.map_err(|error| broken(chain(&error)))?;
-    let header = peer::SnapshotHeader {
-        vote: convert::vote_bytes(vote),
-        manifest: manifest.into(),
-    };
+    let header =
+        peer::SnapshotHeader { vote: convert::vote_bytes(vote), manifest: manifest.into() };
     // Bounded, so that no more is read than the peer takes.
     let (sender, receiver) = mpsc::channel(2);
     let parts = stream::unfold(receiver, |mut receiver| async {
@@ -147,9 +145,7 @@ async fn receive_parts(
     mut parts: Streaming<peer::SnapshotPart>,
 ) -> Result<(Vote, SnapshotFiles), Status> {
     let Part::Header(header) = next(&mut parts).await? else {
-        return Err(Status::invalid_argument(
-            "a snapshot must begin with its header",
-        ));
+        return Err(Status::invalid_argument("a snapshot must begin with its header"));
     };
     let vote = convert::vote_of(&header.vote)?;
     let state = state.clone();
@@ -170,9 +166,7 @@ async fn take(
     chunk: peer::SnapshotChunk,
 ) -> Result<SnapshotReceiver, Status> {
     if crc32c::crc32c(&chunk.data) != chunk.checksum {
-        return Err(Status::invalid_argument(
-            "a snapshot chunk was corrupted in transit",
-        ));
+        return Err(Status::invalid_argument("a snapshot chunk was corrupted in transit"));
     }
     blocking(move || {
         let file = usize::try_from(chunk.file).unwrap_or(usize::MAX);
@@ -186,9 +180,7 @@ async fn next(parts: &mut Streaming<peer::SnapshotPart>) -> Result<Part, Status>
     let part = match timeout(PIECE_TIMEOUT, parts.message()).await {
         Ok(part) => part?,
         Err(_) => {
-            return Err(Status::deadline_exceeded(
-                "timed out waiting for the next snapshot chunk",
-            ));
+            return Err(Status::deadline_exceeded("timed out waiting for the next snapshot chunk"));
         }
     };
     let part = part.and_then(|part| part.part);

@@ -42,10 +42,7 @@ async fn whoever_knows_only_the_address_may_ask_for_the_status_and_nothing_else(
     assert_eq!(two.status(&anybody).await, Ok(1));
     let other = scene.authority("other");
     let strange = scene.holder_of(&other, 2).status(&anybody).await;
-    assert!(
-        strange.is_err(),
-        "an authority of somebody else proves nothing"
-    );
+    assert!(strange.is_err(), "an authority of somebody else proves nothing");
     let admitted = two.call(&anybody, peer::AdmitRequest {}, PeerClient::admit);
     assert_says(admitted.await.unwrap_err(), "may only query the status");
     scene.shutdown().await;
@@ -75,9 +72,7 @@ async fn certificate_of_another_authority_or_none_is_refused_by_the_listener() {
     other.issue(&strangers, 2, &[], now_ms()).unwrap();
     for is_shown in [true, false] {
         let mut roots = RootCertStore::empty();
-        roots
-            .add(CertificateDer::from_pem_slice(&trusted).unwrap())
-            .unwrap();
+        roots.add(CertificateDer::from_pem_slice(&trusted).unwrap()).unwrap();
         #[expect(deprecated, reason = "ring is the only provider that is built")]
         let provider = Arc::new(ring::default_provider());
         let builder = ClientConfig::builder_with_provider(provider)
@@ -93,10 +88,7 @@ async fn certificate_of_another_authority_or_none_is_refused_by_the_listener() {
             false => builder.with_no_client_auth(),
         };
         let socket = TcpStream::connect(scene.address(1)).await.unwrap();
-        let name = PeerName {
-            cluster_id: CLUSTER,
-            node_id: 1,
-        };
+        let name = PeerName { cluster_id: CLUSTER, node_id: 1 };
         let name = ServerName::try_from(name.to_string()).unwrap();
         let connect = TlsConnector::from(Arc::new(config)).connect(name, socket);
         // In TLS 1.3 the client learns of the refusal when it reads.
@@ -122,18 +114,10 @@ async fn nobody_speaks_for_another_node() {
     let vote = convert::vote_message(&VoteRequest::new(Vote::new(99, 2), None));
     let unknown = two.call(&one, vote, PeerClient::vote).await.unwrap_err();
     assert_says(unknown, "node 1 does not know node 2");
-    let caller = Caller {
-        node_id: 2,
-        knows_callee: true,
-        certificate_from_ms: 0,
-        instance: 0,
-    };
+    let caller = Caller { node_id: 2, knows_callee: true, certificate_from_ms: 0, instance: 0 };
     let stolen = service::check_owner(&Vote::new(99, 3), caller).unwrap_err();
     let stolen = stolen.message();
-    assert!(
-        stolen.contains("node 2 sent a request on behalf of node 3"),
-        "{stolen}"
-    );
+    assert!(stolen.contains("node 2 sent a request on behalf of node 3"), "{stolen}");
 
     // One that is no member takes part in no decision, though its certificate is good.
     let (to, message) = ((1, one.1.as_str()), peer::ProposeRequest::default());
@@ -154,8 +138,7 @@ async fn certificates_are_taken_up_while_the_node_runs() {
     // All new, authority included.
     let next = scene.authority("next");
     let certificates = scene.certificates(1);
-    next.issue(&certificates, 1, &[], now_ms() + 1_800_000)
-        .unwrap();
+    next.issue(&certificates, 1, &[], now_ms() + 1_800_000).unwrap();
     let used = until("they are used", async || side().certificate_generation != 1);
     tokio::time::timeout(DEADLINE, used).await.unwrap();
     let after = side();
@@ -176,19 +159,10 @@ async fn certificates_are_taken_up_while_the_node_runs() {
 fn calls_that_do_not_fit_are_refused_in_one_clear_line() {
     let (me, mut other) = (identity(1), identity(1));
     other.cluster_id = [0xc2; 16];
-    let shown = |cluster_id| Shown {
-        name: PeerName {
-            cluster_id,
-            node_id: 2,
-        },
-        from_ms: 0,
-    };
+    let shown = |cluster_id| Shown { name: PeerName { cluster_id, node_id: 2 }, from_ms: 0 };
     let (shown, foreign) = (shown(CLUSTER), shown([0xc2; 16]));
     let call = |identity: Identity, from: u64, to: u64| {
-        let identity = Identity {
-            node_id: from,
-            ..identity
-        };
+        let identity = Identity { node_id: from, ..identity };
         let mut request = Request::new(());
         envelope::address(&mut request, identity, to);
         request.metadata().clone()
@@ -213,10 +187,7 @@ fn calls_that_do_not_fit_are_refused_in_one_clear_line() {
 #[test]
 fn newest_checkpoints_are_told_and_what_is_no_digest_is_left_out() {
     let checkpoints: Vec<_> = (0..100_u8)
-        .map(|number| Checkpoint {
-            index: u64::from(number) * 64,
-            digest: [number; 32],
-        })
+        .map(|number| Checkpoint { index: u64::from(number) * 64, digest: [number; 32] })
         .collect();
     let mut status = peer::StatusResponse {
         checkpoints: convert::checkpoint_messages(&checkpoints),

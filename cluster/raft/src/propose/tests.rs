@@ -33,21 +33,14 @@ async fn what_this_node_has_not_applied_at_that_very_place_is_unknown() {
     let node = start(directory.path()).await;
     let settings = command(change_settings(sample_settings()));
     node.propose_command(settings).await.unwrap();
-    let Committed {
-        index,
-        term,
-        outcome,
-    } = node.propose_command(batch()).await.unwrap();
+    let Committed { index, term, outcome } = node.propose_command(batch()).await.unwrap();
     assert!(matches!(
         outcome,
         Outcome::SharesCredited { credited: 1, refused } if refused.len() == 1 && refused[0].0 == 1
     ));
     let place = Place { index, term };
     node.applied_here(place, deadline()).await.unwrap();
-    let of_another_leader = Place {
-        term: term + 1,
-        ..place
-    };
+    let of_another_leader = Place { term: term + 1, ..place };
     let unknown = node.applied_here(of_another_leader, deadline()).await;
     assert!(matches!(unknown, Err(ChangeError::Unknown(_))));
     node.shutdown().await;

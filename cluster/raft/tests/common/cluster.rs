@@ -37,9 +37,7 @@ pub async fn wait_until(what: &str, condition: impl AsyncFn() -> bool) {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    tokio::time::timeout(DEADLINE, polled)
-        .await
-        .unwrap_or_else(|_| panic!("never: {what}"));
+    tokio::time::timeout(DEADLINE, polled).await.unwrap_or_else(|_| panic!("never: {what}"));
 }
 
 /// Gives the reason.
@@ -61,11 +59,7 @@ pub async fn wait_purged(node: &RaftNode, beyond: u64) {
 pub async fn once_caught_up(change: impl AsyncFn() -> Result<(), ChangeError>) {
     let is_done = async || match change().await.map_err(|error| error.to_string()) {
         Ok(()) => true,
-        Err(error)
-            if ["behind", "catch up", "respon"]
-                .iter()
-                .any(|part| error.contains(part)) =>
-        {
+        Err(error) if ["behind", "catch up", "respon"].iter().any(|part| error.contains(part)) => {
             false
         }
         Err(error) => panic!("{error}"),
@@ -178,14 +172,9 @@ impl Nodes {
     pub fn config(&self, id: u64) -> RaftNodeConfig {
         let certificates = self.certificates(id);
         if !certificates.exists() {
-            self.authority
-                .issue(&certificates, id, &[], now_ms())
-                .unwrap();
+            self.authority.issue(&certificates, id, &[], now_ms()).unwrap();
         }
-        let identity = Identity {
-            node_id: id,
-            ..IDENTITY
-        };
+        let identity = Identity { node_id: id, ..IDENTITY };
         let mut config = RaftNodeConfig::new(
             self.directory(id),
             identity,
@@ -193,11 +182,7 @@ impl Nodes {
         );
         config.timing.election_timeout_ms = ELECTION_TIMEOUT_MS;
         config.peers = Some(PeerSettings {
-            listen: self
-                .addresses
-                .get(&id)
-                .copied()
-                .unwrap_or_else(reserved_address),
+            listen: self.addresses.get(&id).copied().unwrap_or_else(reserved_address),
             address: match self.fronts.get(&id) {
                 Some(front) => front.clone(),
                 None => "localhost:0".to_owned(),

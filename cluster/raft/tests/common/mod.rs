@@ -16,10 +16,7 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, Outcome, compose};
 use raftpool_raft::{ChangeError, Identity, RaftNode, RaftNodeConfig};
 
-pub const IDENTITY: Identity = Identity {
-    cluster_id: [0xc1; 16],
-    node_id: 1,
-};
+pub const IDENTITY: Identity = Identity { cluster_id: [0xc1; 16], node_id: 1 };
 
 /// Reasons given to `on_fatal`.
 pub type Fatal = Arc<Mutex<Vec<String>>>;
@@ -28,10 +25,7 @@ pub fn config(directory: &Path) -> (RaftNodeConfig, Fatal) {
     let fatal: Fatal = Arc::default();
     let told = fatal.clone();
     let on_fatal = move |reason: &str| told.lock().unwrap().push(reason.to_owned());
-    (
-        RaftNodeConfig::new(directory, IDENTITY, Arc::new(on_fatal)),
-        fatal,
-    )
+    (RaftNodeConfig::new(directory, IDENTITY, Arc::new(on_fatal)), fatal)
 }
 
 pub async fn start(directory: &Path) -> Arc<RaftNode> {
@@ -53,10 +47,7 @@ pub fn miner_of(sequence: u64) -> String {
 }
 
 pub async fn found(node: &RaftNode) {
-    let founded = node
-        .propose(command(change_settings(sample_settings())))
-        .await
-        .unwrap();
+    let founded = node.propose(command(change_settings(sample_settings()))).await.unwrap();
     assert_eq!(founded.outcome, Outcome::Done);
 }
 
@@ -116,9 +107,6 @@ pub fn copy_all(from: &Path, to: &Path) -> std::io::Result<()> {
 
 /// How often the batch of a sequence was credited.
 pub fn credited(node: &RaftNode, sequence: u64) -> u64 {
-    let miner = read(node, |state| {
-        LedgerView::new(state).miner(&miner_of(sequence))
-    })
-    .unwrap();
+    let miner = read(node, |state| LedgerView::new(state).miner(&miner_of(sequence))).unwrap();
     miner.map_or(0, |miner| miner.shares)
 }

@@ -29,11 +29,7 @@ impl Checks {
         let mut checked_at_ms: BTreeMap<String, u64> =
             serde_json::from_slice(&bytes).unwrap_or_default();
         checked_at_ms.retain(|_, at_ms| *at_ms <= now_ms && now_ms - *at_ms < lifetime_ms);
-        Self {
-            file: Some(file),
-            now_ms,
-            checked_at_ms,
-        }
+        Self { file: Some(file), now_ms, checked_at_ms }
     }
 
     /// Loads the checks of the node that created the backup at `path`, from the directory above it.

@@ -67,9 +67,7 @@ impl BackupFile {
     pub(super) fn read(name: &str, path: &Path) -> Result<Self, StoreError> {
         let file = File::open(path).map_err(StoreError::file("open", path))?;
         let mut hasher = blake3::Hasher::new();
-        hasher
-            .update_reader(file)
-            .map_err(StoreError::file("read", path))?;
+        hasher.update_reader(file).map_err(StoreError::file("read", path))?;
         Ok(Self {
             name: name.to_owned(),
             size_bytes: hasher.count(),
@@ -113,12 +111,7 @@ impl Contents {
             metadata.push(sealed(ATTACHMENTS_NAME, blake3)?);
         }
         metadata.push(BackupFile::read(FILE_NAME, &path.join(FILE_NAME))?);
-        Ok(Self {
-            info,
-            snapshot,
-            attached: Vec::new(),
-            metadata,
-        })
+        Ok(Self { info, snapshot, attached: Vec::new(), metadata })
     }
 
     /// All files but the metadata.

@@ -47,14 +47,7 @@ impl<'a> Filler<'a> {
             }
             previous = Some(path);
         }
-        Self {
-            target,
-            earlier,
-            previous,
-            reusable,
-            attached_before,
-            checks,
-        }
+        Self { target, earlier, previous, reusable, attached_before, checks }
     }
 
     /// Adds and verifies the files of the snapshot and the attachments; returns the latter.

@@ -61,16 +61,9 @@ pub fn restore_backup(
 ) -> Result<Vec<SkippedFile>, StoreError> {
     let directory = &options.directory;
     if directory.exists() && !files::names(directory)?.is_empty() {
-        return Err(StoreError::NotEmpty {
-            path: directory.into(),
-        });
+        return Err(StoreError::NotEmpty { path: directory.into() });
     }
-    let Contents {
-        info,
-        snapshot,
-        attached,
-        ..
-    } = Contents::read(backup)?;
+    let Contents { info, snapshot, attached, .. } = Contents::read(backup)?;
     // The ledger is first verified, and then everything is copied.
     let total_bytes = snapshot.size_bytes() + info.size_bytes;
     let verifying = |done: u64, _: u64| progress(done, total_bytes);
@@ -120,10 +113,7 @@ pub fn found_anew(
     }
     let lock = Arc::new(DirectoryLock::acquire(directory)?);
     let (open, _released) = mpsc::channel(1);
-    let claim = Claim {
-        _lock: lock,
-        _open: open,
-    };
+    let claim = Claim { _lock: lock, _open: open };
     let raft = directory.join("raft");
     files::create_directory(&raft)?;
     let fail_stop = Arc::new(FailStop::new(options.on_fatal.clone()));
@@ -183,12 +173,7 @@ impl Beginning {
         let voters = vec![BTreeSet::from([node_id])];
         let membership = Membership::new(voters, BTreeMap::from([(node_id, node)]));
         let membership = membership.map_err(|error| StoreError::damaged("membership", error))?;
-        Ok(Self {
-            membership,
-            last,
-            term: voted.max(last.committed_leader_id().term) + 1,
-            node_id,
-        })
+        Ok(Self { membership, last, term: voted.max(last.committed_leader_id().term) + 1, node_id })
     }
 
     fn write_log(
@@ -203,10 +188,7 @@ impl Beginning {
         let payloads = std::iter::once(members).chain(commands.map(EntryPayload::Normal));
         let mut batch = WriteBatch::default();
         for (payload, index) in payloads.zip(self.last.index() + 1..) {
-            let entry = Entry {
-                log_id: LogId::new(leader.to_committed(), index),
-                payload,
-            };
+            let entry = Entry { log_id: LogId::new(leader.to_committed(), index), payload };
             let log = raft.family(family::LOG);
             batch.put_cf(log, key(index), record::encode_entry(&entry));
         }

@@ -56,19 +56,14 @@ impl LogCore {
     ) -> Result<Self, StoreError> {
         let position = |key, what| {
             let bytes = database.meta(key)?;
-            bytes
-                .map(|bytes| record::decode_log_id(what, &bytes))
-                .transpose()
+            bytes.map(|bytes| record::decode_log_id(what, &bytes)).transpose()
         };
         let purged = match position(PURGED, "purged position")? {
             Some(purged) => Some(end_of_removed(&database, purged)?),
             None => None,
         };
         let committed = position(COMMITTED, "committed position")?;
-        let vote = database
-            .meta(VOTE)?
-            .map(|bytes| record::decode_vote(&bytes))
-            .transpose()?;
+        let vote = database.meta(VOTE)?.map(|bytes| record::decode_vote(&bytes)).transpose()?;
         let from = purged.map_or(0, |purged| purged.index() + 1);
         let unflushed_bytes = 2 * wal_bytes_max(options);
         drop_behind_a_hole(&database, purged.map(|_| from), unflushed_bytes)?;
@@ -89,13 +84,7 @@ impl LogCore {
         };
         let fault = options.fault.clone();
         let metrics = LogMetrics::new();
-        Ok(Self {
-            database,
-            index: Mutex::new(index),
-            fail_stop,
-            fault,
-            metrics,
-        })
+        Ok(Self { database, index: Mutex::new(index), fail_stop, fault, metrics })
     }
 
     /// The entries in `range`, as far as the log has them, up to the limits but at least one.
@@ -181,10 +170,7 @@ impl LogCore {
         };
         let log = self.database.family(family::LOG);
         // The end belongs to the range: a table whose last key it is goes as well.
-        let dropped = self
-            .database
-            .db()
-            .delete_file_in_range_cf(log, key(0), key(last));
+        let dropped = self.database.db().delete_file_in_range_cf(log, key(0), key(last));
         dropped.map_err(StoreError::write("the log (drop purged tables)"))
     }
 
@@ -213,9 +199,7 @@ impl LogIndex {
     ) -> Result<Vec<(u64, Vec<u8>)>, StoreError> {
         // A log that never had an entry may begin anywhere, as after a snapshot.
         let is_new = self.last.is_none() && self.purged.is_none();
-        let begin = entries
-            .first()
-            .map_or(self.next, |(_, entry)| entry.log_id.index());
+        let begin = entries.first().map_or(self.next, |(_, entry)| entry.log_id.index());
         let start = if is_new { begin } else { self.next };
         for (expected, (_, entry)) in (start..).zip(&entries) {
             let found = entry.log_id.index();
@@ -239,10 +223,7 @@ impl LogIndex {
 
     /// Takes entries up to `upto` out and returns their range, or `None` when that was done.
     pub(crate) fn purge(&mut self, upto: LogId) -> Option<Range<u64>> {
-        if self
-            .purged
-            .is_some_and(|purged| purged.index() >= upto.index())
-        {
+        if self.purged.is_some_and(|purged| purged.index() >= upto.index()) {
             return None;
         }
         let next = upto.index() + 1;
@@ -259,9 +240,7 @@ impl LogIndex {
 }
 
 fn is_contiguous(entries: &[Entry]) -> bool {
-    entries
-        .windows(2)
-        .all(|pair| pair[0].log_id.index() + 1 == pair[1].log_id.index())
+    entries.windows(2).all(|pair| pair[0].log_id.index() + 1 == pair[1].log_id.index())
 }
 
 /// Up to where entries were removed, which may be one further than was purged: programs of the first
@@ -311,9 +290,7 @@ fn drop_behind_a_hole(
         }
         entries.prev();
     }
-    entries
-        .status()
-        .map_err(StoreError::read("the end of the log"))?;
+    entries.status().map_err(StoreError::read("the end of the log"))?;
     let is_all = !entries.valid();
     let missing = match (start, next) {
         (Some(start), Some(first)) if is_all && first != start => Some(start),
@@ -357,9 +334,7 @@ fn iterate<'d>(
     options.set_iterate_lower_bound(key(range.start));
     options.set_iterate_upper_bound(key(range.end));
     options.set_total_order_seek(true);
-    database
-        .db()
-        .iterator_cf_opt(database.family(family::LOG), options, mode)
+    database.db().iterator_cf_opt(database.family(family::LOG), options, mode)
 }
 
 fn decode(key: &[u8], value: &[u8]) -> Result<Entry, StoreError> {

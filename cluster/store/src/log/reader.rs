@@ -13,15 +13,9 @@ use super::tail::Limits;
 use crate::types::{Entry, TypeConfig, Vote};
 
 /// Entries sent to a peer in one message, in bytes; the message limit is a multiple of it.
-const REPLICATION: Limits = Limits {
-    entries_max: 1024,
-    bytes_max: 1 << 20,
-};
+const REPLICATION: Limits = Limits { entries_max: 1024, bytes_max: 1 << 20 };
 /// Entries read at once for applying.
-const STREAM: Limits = Limits {
-    entries_max: 256,
-    bytes_max: 4 << 20,
-};
+const STREAM: Limits = Limits { entries_max: 256, bytes_max: 4 << 20 };
 
 /// Reads the log; any number may read at once.
 #[derive(Clone)]

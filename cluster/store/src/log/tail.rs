@@ -25,13 +25,7 @@ struct Held {
 impl Tail {
     /// An empty tail of a log whose next entry has index `next`, all before being written.
     pub(crate) fn new(next: u64, bytes_max: usize) -> Self {
-        Self {
-            entries: VecDeque::new(),
-            first: next,
-            written: next,
-            bytes: 0,
-            bytes_max,
-        }
+        Self { entries: VecDeque::new(), first: next, written: next, bytes: 0, bytes_max }
     }
 
     pub(crate) fn first(&self) -> u64 {
@@ -81,10 +75,7 @@ impl Tail {
 
     /// Drops entries from `from` on.
     pub(crate) fn truncate(&mut self, from: u64) {
-        while let Some(held) = self
-            .entries
-            .pop_back_if(|held| held.entry.log_id.index() >= from)
-        {
+        while let Some(held) = self.entries.pop_back_if(|held| held.entry.log_id.index() >= from) {
             self.bytes -= held.bytes;
         }
         self.first = self.first.min(from);
@@ -92,10 +83,7 @@ impl Tail {
 
     /// Drops entries below `next`.
     pub(crate) fn purge_below(&mut self, next: u64) {
-        while let Some(held) = self
-            .entries
-            .pop_front_if(|held| held.entry.log_id.index() < next)
-        {
+        while let Some(held) = self.entries.pop_front_if(|held| held.entry.log_id.index() < next) {
             self.bytes -= held.bytes;
         }
         self.first = self.first.max(next);
@@ -104,9 +92,8 @@ impl Tail {
     fn shrink(&mut self) {
         let (bytes_max, written) = (self.bytes_max, self.written);
         while self.bytes > bytes_max
-            && let Some(held) = self
-                .entries
-                .pop_front_if(|held| held.entry.log_id.index() < written)
+            && let Some(held) =
+                self.entries.pop_front_if(|held| held.entry.log_id.index() < written)
         {
             self.bytes -= held.bytes;
             self.first += 1;
@@ -122,10 +109,7 @@ pub(crate) struct Limits {
 }
 
 impl Limits {
-    pub(crate) const NONE: Self = Self {
-        entries_max: usize::MAX,
-        bytes_max: usize::MAX,
-    };
+    pub(crate) const NONE: Self = Self { entries_max: usize::MAX, bytes_max: usize::MAX };
 
     /// Whether a further entry, with which there would be `bytes`, is too much after `entries`.
     pub(crate) fn exceeded(self, entries: usize, bytes: usize) -> bool {

@@ -15,10 +15,7 @@ use crate::{Identity, Store, StoreOptions};
 
 fn entry(index: u64) -> Entry {
     let leader = LeaderIdOf::<TypeConfig>::new(1, 1).to_committed();
-    Entry {
-        log_id: LogId::new(leader, index),
-        payload: EntryPayload::Blank,
-    }
+    Entry { log_id: LogId::new(leader, index), payload: EntryPayload::Blank }
 }
 
 fn tail_of(count: u64, bytes_max: usize) -> Tail {
@@ -28,10 +25,7 @@ fn tail_of(count: u64, bytes_max: usize) -> Tail {
 }
 
 fn indexes(tail: &Tail, range: std::ops::Range<u64>, limits: Limits) -> Vec<u64> {
-    tail.copy(range, limits)
-        .iter()
-        .map(|entry| entry.log_id.index())
-        .collect()
+    tail.copy(range, limits).iter().map(|entry| entry.log_id.index()).collect()
 }
 
 #[test]
@@ -53,11 +47,7 @@ fn tail_truncated_pins_what_is_appended_instead() {
     tail.truncate(4);
     tail.forget_written_from(4);
     tail.push(entry(4), 10);
-    assert_eq!(
-        (tail.first(), tail.bytes()),
-        (4, 10),
-        "not written yet in its new form"
-    );
+    assert_eq!((tail.first(), tail.bytes()), (4, 10), "not written yet in its new form");
     tail.written_below(5);
     assert_eq!(tail.bytes(), 0);
 }
@@ -76,20 +66,14 @@ fn tail_purged_beyond_its_end_starts_anew() {
 #[test]
 fn tail_copies_up_to_the_limits_but_at_least_one() {
     let tail = tail_of(10, 1000);
-    let limits = |entries_max, bytes_max| Limits {
-        entries_max,
-        bytes_max,
-    };
+    let limits = |entries_max, bytes_max| Limits { entries_max, bytes_max };
     assert_eq!(indexes(&tail, 2..9, limits(3, 1000)), [2, 3, 4]);
     assert_eq!(indexes(&tail, 2..9, limits(100, 25)), [2, 3]);
     assert_eq!(indexes(&tail, 2..9, limits(0, 0)), [2]);
 }
 
 fn open(directory: &Path) -> Store {
-    let identity = Identity {
-        cluster_id: [0xc1; 16],
-        node_id: 1,
-    };
+    let identity = Identity { cluster_id: [0xc1; 16], node_id: 1 };
     let on_fatal = Arc::new(|reason: &str| panic!("the store stopped: {reason}"));
     Store::open(&StoreOptions::new(directory, identity, on_fatal)).unwrap()
 }
@@ -104,9 +88,7 @@ async fn purge_up_to_the_last_but_one_entry_of_a_table_leaves_the_last() {
         let mut log = store.log();
         let (flushed, durable) = TypeConfig::oneshot();
         let flushed = IOFlushed::signal(flushed);
-        log.append((start..start + 20).map(entry), flushed)
-            .await
-            .unwrap();
+        log.append((start..start + 20).map(entry), flushed).await.unwrap();
         durable.await.unwrap().unwrap();
         drop(log);
         store.close().await.unwrap();

@@ -80,14 +80,9 @@ impl Writer {
         let sync_core = core.clone();
         let threads = vec![
             spawn("raft-log-sync", move || sync_loop(&sync_core, &pending))?,
-            spawn("raft-log-writer", move || {
-                write_loop(&core, &operations, &written)
-            })?,
+            spawn("raft-log-writer", move || write_loop(&core, &operations, &written))?,
         ];
-        Ok(Self {
-            queue,
-            threads: Mutex::new(threads),
-        })
+        Ok(Self { queue, threads: Mutex::new(threads) })
     }
 
     pub(super) fn send(&self, operation: Operation) -> Result<(), StoreError> {
@@ -121,9 +116,7 @@ fn spawn(
     run: impl FnOnce() + Send + 'static,
 ) -> Result<JoinHandle<()>, StoreError> {
     let builder = std::thread::Builder::new().name(name.to_owned());
-    builder
-        .spawn(run)
-        .map_err(|source| StoreError::Thread { name, source })
+    builder.spawn(run).map_err(|source| StoreError::Thread { name, source })
 }
 
 fn write_loop(
@@ -158,10 +151,7 @@ fn write_loop(
 
 /// The batch of an operation, who waits for it, and the end of the entries it writes.
 fn batch_of(core: &LogCore, operation: Operation) -> (WriteBatch, Option<Pending>, Option<u64>) {
-    let (log, meta) = (
-        core.database.family(family::LOG),
-        core.database.family(family::META),
-    );
+    let (log, meta) = (core.database.family(family::LOG), core.database.family(family::META));
     let mut batch = WriteBatch::default();
     match operation {
         Operation::Append { records, flushed } => {
@@ -171,18 +161,11 @@ fn batch_of(core: &LogCore, operation: Operation) -> (WriteBatch, Option<Pending
             let next = records.last().map(|(index, _)| index + 1);
             (batch, Some(Pending::Append(flushed)), next)
         }
-        Operation::Vote {
-            record,
-            acknowledge,
-        } => {
+        Operation::Vote { record, acknowledge } => {
             batch.put_cf(meta, VOTE, record);
             (batch, Some(Pending::Other(acknowledge)), None)
         }
-        Operation::Remove {
-            indexes,
-            purged,
-            acknowledge,
-        } => {
+        Operation::Remove { indexes, purged, acknowledge } => {
             if !indexes.is_empty() {
                 batch.delete_range_cf(log, key(indexes.start), key(indexes.end));
             }
@@ -202,9 +185,7 @@ fn batch_of(core: &LogCore, operation: Operation) -> (WriteBatch, Option<Pending
 
 fn write(core: &LogCore, batch: WriteBatch) -> Result<(), StoreError> {
     if let Some(fault) = &core.fault {
-        fault
-            .before_log_write()
-            .map_err(StoreError::write("the log"))?;
+        fault.before_log_write().map_err(StoreError::write("the log"))?;
     }
     core.database.write("the log", batch)
 }
@@ -216,10 +197,7 @@ fn sync_loop(core: &LogCore, pending: &mpsc::Receiver<Pending>) {
         let covered: Vec<_> = std::iter::once(first).chain(pending.try_iter()).collect();
         let result = core.fail_stop.check().and_then(|()| sync(core));
         // Tripped before anybody is told, so that whoever is told finds all doors shut.
-        let result = core
-            .fail_stop
-            .trip_on_error(result)
-            .map_err(|error| error.chain());
+        let result = core.fail_stop.trip_on_error(result).map_err(|error| error.chain());
         for waiting in covered {
             waiting.complete(result.clone().map_err(io::Error::other));
         }

@@ -28,12 +28,7 @@ impl SnapshotFiles {
         let manifest = Manifest::read(path)?;
         manifest.check_cluster(path, cluster_id)?;
         let meta = manifest.meta(path)?;
-        Ok(Self {
-            path: path.into(),
-            manifest,
-            meta,
-            _staged: None,
-        })
+        Ok(Self { path: path.into(), manifest, meta, _staged: None })
     }
 
     /// What was received into a directory that goes with it.
@@ -42,12 +37,7 @@ impl SnapshotFiles {
         manifest: Manifest,
         meta: SnapshotMeta,
     ) -> Self {
-        Self {
-            path: directory.path().into(),
-            manifest,
-            meta,
-            _staged: Some(directory),
-        }
+        Self { path: directory.path().into(), manifest, meta, _staged: Some(directory) }
     }
 
     /// Its directory.
@@ -75,10 +65,7 @@ impl SnapshotFiles {
 
     /// Paths and sizes in bytes of its files, in the manifest's order.
     pub fn files(&self) -> Vec<(PathBuf, u64)> {
-        self.manifest
-            .files()
-            .map(|(name, size)| (self.path.join(name), size))
-            .collect()
+        self.manifest.files().map(|(name, size)| (self.path.join(name), size)).collect()
     }
 
     /// Names, sizes in bytes and BLAKE3 hashes of its files.

@@ -110,10 +110,7 @@ impl Manifest {
             sealed => Some(record::decode_log_id("snapshot position", &sealed)?),
         };
         let last_membership = record::decode_membership(&bytes(&self.membership)?)?;
-        Ok(SnapshotMeta {
-            last_log_id,
-            last_membership,
-        })
+        Ok(SnapshotMeta { last_log_id, last_membership })
     }
 
     pub(super) fn verify(&self, directory: &Path) -> Result<(), StoreError> {
@@ -133,16 +130,12 @@ impl Manifest {
 
     /// Names and sizes, in order.
     pub(super) fn files(&self) -> impl Iterator<Item = (&str, u64)> {
-        self.files
-            .iter()
-            .map(|file| (file.name.as_str(), file.size))
+        self.files.iter().map(|file| (file.name.as_str(), file.size))
     }
 
     /// Names, sizes and hashes, in order.
     pub(super) fn hashes(&self) -> impl Iterator<Item = (&str, u64, &str)> {
-        self.files
-            .iter()
-            .map(|file| (file.name.as_str(), file.size, file.blake3.as_str()))
+        self.files.iter().map(|file| (file.name.as_str(), file.size, file.blake3.as_str()))
     }
 
     pub(super) fn size_bytes(&self) -> u64 {
@@ -153,9 +146,7 @@ impl Manifest {
 /// Whether a name is one RocksDB needs; its own diagnostics are not. Names with a path in them
 /// are none, whoever sent the manifest.
 fn is_database_file(name: &str) -> bool {
-    let is_plain = name
-        .bytes()
-        .all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte));
+    let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte));
     let is_known = name.ends_with(".sst")
         || name.ends_with(".log")
         || name.starts_with("MANIFEST-")
@@ -168,8 +159,6 @@ fn is_database_file(name: &str) -> bool {
 fn digest(path: &Path) -> Result<(u64, String), StoreError> {
     let file = File::open(path).map_err(StoreError::file("open", path))?;
     let mut hasher = blake3::Hasher::new();
-    hasher
-        .update_reader(file)
-        .map_err(StoreError::file("read", path))?;
+    hasher.update_reader(file).map_err(StoreError::file("read", path))?;
     Ok((hasher.count(), hasher.finalize().to_hex().to_string()))
 }

@@ -78,8 +78,7 @@ impl SnapshotReceiver {
             Some(file) => file,
             closed => closed.insert(files::create(&path)?),
         };
-        file.write_all(data)
-            .map_err(StoreError::file("write", &path))?;
+        file.write_all(data).map_err(StoreError::file("write", &path))?;
         self.offset = end;
         if end == *size {
             file.sync_all().map_err(StoreError::file("sync", &path))?;
@@ -95,11 +94,8 @@ impl SnapshotReceiver {
     pub fn finish(self) -> Result<SnapshotFiles, StoreError> {
         let path = self.directory.path();
         if self.position != self.announced.len() {
-            let problem = format!(
-                "received only {} of {} files",
-                self.position,
-                self.announced.len()
-            );
+            let problem =
+                format!("received only {} of {} files", self.position, self.announced.len());
             return Err(StoreError::snapshot(path, problem));
         }
         self.manifest.check_cluster(path, self.cluster_id)?;
@@ -107,10 +103,7 @@ impl SnapshotReceiver {
         self.manifest.verify(path)?;
         let meta = self.manifest.meta(path)?;
         if meta_of(path)? != meta {
-            return Err(StoreError::snapshot(
-                path,
-                "content does not match its metadata",
-            ));
+            return Err(StoreError::snapshot(path, "content does not match its metadata"));
         }
         Ok(SnapshotFiles::staged(self.directory, self.manifest, meta))
     }
@@ -130,10 +123,7 @@ impl Drop for StagedDirectory {
     fn drop(&mut self) {
         if let Err(error) = files::remove_directory(&self.0) {
             // The next start removes it.
-            tracing::warn!(
-                error = error.chain(),
-                "cannot remove a received snapshot from disk"
-            );
+            tracing::warn!(error = error.chain(), "cannot remove a received snapshot from disk");
         }
     }
 }

@@ -49,9 +49,7 @@ impl StateCore {
         let changes = overlay.into_changes();
         let batch = batch_of(&database, &changes, &position);
         if let Some(fault) = &self.options.fault {
-            fault
-                .before_state_write()
-                .map_err(StoreError::write("the state"))?;
+            fault.before_state_write().map_err(StoreError::write("the state"))?;
         }
         database.write("the state", batch)?;
         cache.update(changes);
@@ -103,10 +101,7 @@ fn apply_one(
             Ok(None)
         }
         EntryPayload::Normal(proposal) => {
-            let (index, term) = (
-                entry.log_id.index(),
-                entry.log_id.committed_leader_id().term,
-            );
+            let (index, term) = (entry.log_id.index(), entry.log_id.committed_leader_id().term);
             let context = EntryContext { index, term };
             let coin = CoinId::new(proposal.command().coin);
             let batch = match &proposal.command().body {
@@ -115,21 +110,13 @@ fn apply_one(
             };
             let outcome = raftpool_ledger::apply(overlay, context, proposal.command())
                 .map_err(|source| StoreError::Apply { index, source })?;
-            Ok(Some(Applied {
-                index,
-                term,
-                batch,
-                outcome,
-            }))
+            Ok(Some(Applied { index, term, batch, outcome }))
         }
     }
 }
 
 fn batch_of(database: &Database, changes: &Changes, position: &Position) -> WriteBatch {
-    let (ledger, meta) = (
-        database.family(family::LEDGER),
-        database.family(family::META),
-    );
+    let (ledger, meta) = (database.family(family::LEDGER), database.family(family::META));
     let mut batch = WriteBatch::default();
     for (key, change) in changes {
         match change {
@@ -140,10 +127,6 @@ fn batch_of(database: &Database, changes: &Changes, position: &Position) -> Writ
     if let Some(applied) = &position.applied {
         batch.put_cf(meta, APPLIED, record::encode_log_id(applied));
     }
-    batch.put_cf(
-        meta,
-        MEMBERSHIP,
-        record::encode_membership(&position.membership),
-    );
+    batch.put_cf(meta, MEMBERSHIP, record::encode_membership(&position.membership));
     batch
 }

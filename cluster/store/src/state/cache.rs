@@ -133,11 +133,7 @@ mod tests {
         let neighbours = numbers().filter(|key| crc32c::crc32c(key) as usize % SLOTS == 1);
         let twins = [b"a", b"b"].map(|key| [&key[..], &crc32c::crc32c(key).to_le_bytes()].concat());
         assert_eq!(crc32c::crc32c(&twins[0]), crc32c::crc32c(&twins[1]));
-        numbers()
-            .take(3)
-            .chain(neighbours.take(3))
-            .chain(twins)
-            .collect()
+        numbers().take(3).chain(neighbours.take(3)).chain(twins).collect()
     }
 
     #[test]
@@ -157,10 +153,7 @@ mod tests {
                 assert_eq!(found.as_ref(), database.pairs().get(key), "step {step}");
             }
             let kept = cache.slot_of(key).1.record.as_deref();
-            assert!(
-                kept.is_none_or(|(key, value)| fits(key, value)),
-                "step {step}"
-            );
+            assert!(kept.is_none_or(|(key, value)| fits(key, value)), "step {step}");
         }
     }
 

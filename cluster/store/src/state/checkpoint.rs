@@ -42,9 +42,7 @@ impl Checkpoints {
 
     /// Forgets what lies above `index`: the state goes on from there.
     pub(super) fn keep_up_to(&self, index: Option<u64>) {
-        self.0
-            .lock()
-            .retain(|checkpoint| Some(checkpoint.index) <= index);
+        self.0.lock().retain(|checkpoint| Some(checkpoint.index) <= index);
     }
 
     pub(super) fn all(&self) -> Vec<Checkpoint> {

@@ -59,24 +59,15 @@ impl Position {
         get: impl Fn(&'static str) -> Result<Option<Vec<u8>>, StoreError>,
     ) -> Result<Self, StoreError> {
         let applied = get(APPLIED)?;
-        let applied = applied
-            .map(|bytes| record::decode_log_id("applied position", &bytes))
-            .transpose()?;
+        let applied =
+            applied.map(|bytes| record::decode_log_id("applied position", &bytes)).transpose()?;
         let membership = get(MEMBERSHIP)?;
-        let membership = membership
-            .map(|bytes| record::decode_membership(&bytes))
-            .transpose()?;
-        Ok(Self {
-            applied,
-            membership: membership.unwrap_or_default(),
-        })
+        let membership = membership.map(|bytes| record::decode_membership(&bytes)).transpose()?;
+        Ok(Self { applied, membership: membership.unwrap_or_default() })
     }
 
     pub(crate) fn meta(&self) -> SnapshotMeta {
-        SnapshotMeta {
-            last_log_id: self.applied,
-            last_membership: self.membership.clone(),
-        }
+        SnapshotMeta { last_log_id: self.applied, last_membership: self.membership.clone() }
     }
 }
 

@@ -100,20 +100,11 @@ mod tests {
             credited: u32::try_from(index).unwrap(),
             refused: refused.collect(),
         };
-        Applied {
-            index,
-            term,
-            batch: Some(batch(index)),
-            outcome,
-        }
+        Applied { index, term, batch: Some(batch(index)), outcome }
     }
 
     fn batch(sequence: u64) -> (CoinId, BatchId) {
-        let id = BatchId {
-            node_id: 1,
-            epoch: 1,
-            sequence,
-        };
+        let id = BatchId { node_id: 1, epoch: 1, sequence };
         (CoinId::DEFAULT, id)
     }
 

@@ -122,9 +122,7 @@ pub(super) async fn account_challenge(
         SigningPurpose::Reset => Aim::Reset(&name),
     };
     let miner = canonical(&visit.desk, &asked.address)?;
-    Ok(not_kept(
-        owners::text_to_sign(&app, &miner, aim, &headers).await?,
-    ))
+    Ok(not_kept(owners::text_to_sign(&app, &miner, aim, &headers).await?))
 }
 
 /// Makes the account the owner of an address, replacing any previous owner.
@@ -172,8 +170,5 @@ pub(super) fn canonical(desk: &Desk, typed: &str) -> Result<String, Problem> {
 }
 
 pub(super) fn following(miner: String) -> Change {
-    Change::FollowAddress(FollowAddress {
-        miner,
-        ..FollowAddress::default()
-    })
+    Change::FollowAddress(FollowAddress { miner, ..FollowAddress::default() })
 }

@@ -164,8 +164,7 @@ impl Caller {
             let found = record.map(|record| query(view, &Self { record, ..caller }));
             found.transpose()
         });
-        read.await?
-            .or_not_found(|| "the account has been deleted".into())
+        read.await?.or_not_found(|| "the account has been deleted".into())
     }
 
     async fn touch(&self) {

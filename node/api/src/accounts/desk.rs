@@ -80,10 +80,7 @@ impl Desk {
     ) -> Self {
         Self {
             reserved: Arc::new(Reserved::beside(&accounts.hashing)),
-            accounts: Accounts {
-                hashing: accounts.hashing.lane(),
-                ..accounts
-            },
+            accounts: Accounts { hashing: accounts.hashing.lane(), ..accounts },
             looks: reader.lane(LOOKS_MAX),
             attempts: Rates::new(ATTEMPTS_PER_MINUTE_MAX).map(Arc::new),
             mailings: Arc::new(Semaphore::new(MAILINGS_MAX)),
@@ -117,8 +114,7 @@ impl Desk {
 
     pub(crate) fn seal(&self, purpose: Purpose, user: u64, plain: &[u8]) -> Vec<u8> {
         let random = self.issuer.random();
-        self.keys()
-            .seal(purpose, &user.to_be_bytes(), plain, random)
+        self.keys().seal(purpose, &user.to_be_bytes(), plain, random)
     }
 
     pub(crate) fn open(
@@ -163,14 +159,9 @@ impl Desk {
         let Ok(mailbox) = self.accounts.courier().check(Way::Mail, typed) else {
             return Ok(None);
         };
-        let all = fingerprints(
-            self.keys(),
-            &Receiver::of_plain(Way::Mail, mailbox.as_bytes()),
-        );
+        let all = fingerprints(self.keys(), &Receiver::of_plain(Way::Mail, mailbox.as_bytes()));
         self.look(move |view, _| {
-            all.iter()
-                .find_map(|it| view.user_by_mailbox(it).transpose())
-                .transpose()
+            all.iter().find_map(|it| view.user_by_mailbox(it).transpose()).transpose()
         })
         .await
     }
@@ -222,9 +213,7 @@ impl Desk {
         query: impl FnOnce(&LedgerView<'_>, u64) -> Result<T, StateError> + Send + 'static,
     ) -> Result<T, Problem> {
         let now_ms = self.clock.now_ms();
-        let read = self
-            .looks
-            .read(None, move |view| query(view, now_ms.max(view.time_ms()?)));
+        let read = self.looks.read(None, move |view| query(view, now_ms.max(view.time_ms()?)));
         Ok(read.await?.value)
     }
 
@@ -244,11 +233,7 @@ impl Desk {
     pub(super) async fn ready(&self) -> Result<(), Problem> {
         let accounts = self.accounts.clone();
         let read = self.look(move |view, _| {
-            Ok((
-                view.finalized_version()?,
-                view.user_totals()?,
-                accounts.may_seal(view)?,
-            ))
+            Ok((view.finalized_version()?, view.user_totals()?, accounts.may_seal(view)?))
         });
         let (finalized, totals, may_seal) = read.await?;
         if finalized.version < SINCE_VERSION {

@@ -36,9 +36,7 @@ impl Caller {
         self.stepped_up()?;
         self.attempt()?;
         let (accounts, issuer) = (&self.desk.accounts, &*self.desk.issuer);
-        accounts
-            .seal_password(issuer, self.user, &self.name, &new.password)
-            .await
+        accounts.seal_password(issuer, self.user, &self.name, &new.password).await
     }
 }
 
@@ -80,10 +78,7 @@ pub(super) async fn set_totp(
     let (desk, given) = (&caller.desk, of_body(body)?);
     let secret = totp::secret_of(&given.secret);
     let secret = secret.ok_or_else(|| {
-        bad_field(
-            "secret",
-            "must be the secret that the pool generated, unchanged",
-        )
+        bad_field("secret", "must be the secret that the pool generated, unchanged")
     })?;
     let step = totp::step_of(&secret, &given.code, desk.clock.now_ms());
     let why =
@@ -147,9 +142,6 @@ fn draw_codes(caller: &Caller) -> (Vec<String>, RecoveryCodes) {
 }
 
 fn told(index: u64, recovery_codes: Vec<String>) -> Response {
-    let made = RecoveryCodesMade {
-        index,
-        recovery_codes,
-    };
+    let made = RecoveryCodesMade { index, recovery_codes };
     created(index, &made)
 }

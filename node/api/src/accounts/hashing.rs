@@ -46,10 +46,7 @@ pub(super) struct Reserved {
 
 impl Reserved {
     pub(super) fn beside(common: &Hashing) -> Self {
-        Self {
-            lane: common.lane(),
-            tries: Rates::new(FEW_PER_MINUTE),
-        }
+        Self { lane: common.lane(), tries: Rates::new(FEW_PER_MINUTE) }
     }
 
     /// Counts a log-in; gives the lane when it is one of the few and there is room.
@@ -126,9 +123,7 @@ impl Hashing {
     }
 
     fn closed_at(&self) -> MutexGuard<'_, Option<Instant>> {
-        self.closed_at
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        self.closed_at.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn is_closed(&self) -> bool {

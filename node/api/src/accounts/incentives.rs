@@ -66,17 +66,10 @@ pub(super) async fn set_referrer(
     let issuer = &*caller.desk.issuer;
     let payee = issuer.canonical_address(&without_blanks(&of_body(body)?.payee));
     let payee = payee.map_err(|error| bad_field("payee", error))?;
-    let settings = caller
-        .desk
-        .reader
-        .read(None, |view| view.settings())
-        .await?;
+    let settings = caller.desk.reader.read(None, |view| view.settings()).await?;
     let checked = issuer.check_payee(&payee, &settings.value.unwrap_or_default().pool_address);
     checked.map_err(|error| bad_field("payee", error))?;
-    let referrer = SetReferrer {
-        payee,
-        code: referral_code::make(issuer),
-    };
+    let referrer = SetReferrer { payee, code: referral_code::make(issuer) };
     let index = caller.change(Change::SetReferrer(referrer)).await?;
     Ok(not_kept(caller.read_own(Some(index), read).await?))
 }
@@ -102,12 +95,7 @@ pub(super) async fn account_commissions(
     let BackInTime { before, limit } = asked.by;
     let read = caller.read_own(asked.min_index, move |view, caller| {
         let rows = view.commissions(caller.user, before, limit + 1)?;
-        Ok(PageBack::new(
-            rows,
-            limit,
-            |row| row.day,
-            DayCommission::from,
-        ))
+        Ok(PageBack::new(rows, limit, |row| row.day, DayCommission::from))
     });
     Ok(not_kept(read.await?))
 }

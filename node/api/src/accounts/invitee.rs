@@ -45,14 +45,8 @@ async fn accept(_: Asked, visit: Visit, body: Given<AcceptRequest>) -> Result<Re
     let (desk, given) = (&visit.desk, of_body(body)?);
     let Invitation { name, hash, .. } = find(&visit, &given.secret).await?;
     let user_id = random_id(&*desk.issuer);
-    let sealed = desk
-        .accounts
-        .seal_password(&*desk.issuer, user_id, &name, &given.password);
-    let command = AcceptInvitation {
-        hash,
-        user_id,
-        sealed_password: sealed.await?,
-    };
+    let sealed = desk.accounts.seal_password(&*desk.issuer, user_id, &name, &given.password);
+    let command = AcceptInvitation { hash, user_id, sealed_password: sealed.await? };
     let index = desk.propose(Body::AcceptInvitation(command)).await?;
     tracing::info!(account = user_id, index, "operator invitation accepted");
     Ok(done(index))

@@ -188,9 +188,7 @@ async fn time_of(desk: &Desk, challenge: &[u8], session: &[u8]) -> Result<u64, P
         let (time, rest) = challenge.split_first_chunk::<8>()?;
         let (random, hash) = rest.split_at_checked(RANDOM_BYTES)?;
         let made_at_ms = u64::from_be_bytes(*time);
-        let is_ours = desk
-            .keys()
-            .is_hash(CHALLENGE, &[time, random, session], hash);
+        let is_ours = desk.keys().is_hash(CHALLENGE, &[time, random, session], hash);
         (is_ours && now_ms.abs_diff(made_at_ms) < GOOD_FOR_MS).then_some(made_at_ms)
     };
     read().ok_or_else(|| {

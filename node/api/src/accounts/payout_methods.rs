@@ -234,11 +234,7 @@ async fn onboarded(caller: &Caller, ticket: &str) -> Result<String, Problem> {
 /// Whether a Stripe account is one of the caller's destinations, or can become one.
 async fn is_form_closed(caller: &Caller, account: &str) -> Result<bool, Problem> {
     let accounts = &caller.desk.accounts;
-    let stored = caller
-        .record
-        .addresses
-        .iter()
-        .flat_map(|it| &it.destination);
+    let stored = caller.record.addresses.iter().flat_map(|it| &it.destination);
     let mut chosen = stored.filter_map(|it| accounts.open_destination(caller.user, it));
     if chosen.any(|it| it == account) {
         return Ok(true);

@@ -111,29 +111,20 @@ pub(super) async fn register_account(
         sealed_password: desk.seal(Purpose::PASSWORD, user_id, &password::decoy()),
         network_hash: desk.network_hash(visit.ip),
         // The browser names it unasked, so one that is not known is no reason to refuse.
-        time_zone: given
-            .time_zone
-            .and_then(|name| notices::known_zone(&name))
-            .unwrap_or_default(),
+        time_zone: given.time_zone.and_then(|name| notices::known_zone(&name)).unwrap_or_default(),
         session: Some(session.credential.clone()),
     };
     // What would be refused anyway is not worth a hash.
     if let Some(rejection) = desk.refusal_of(Body::RegisterUser(command.clone())).await? {
         return Err(desk.refused(&rejection));
     }
-    let sealed = desk
-        .accounts
-        .seal_password(&*desk.issuer, user_id, &name, &given.password);
+    let sealed = desk.accounts.seal_password(&*desk.issuer, user_id, &name, &given.password);
     command.sealed_password = sealed.await?;
     let mut index = desk.propose(Body::RegisterUser(command)).await?;
     tracing::info!(account = user_id, index, "account registered");
     let user = desk.look(move |view, _| view.user(user_id)).await?;
     if user.is_some_and(|user| user.state() == UserState::Pending) {
-        let waiting = LoggedIn {
-            index,
-            name,
-            expires_at_ms: None,
-        };
+        let waiting = LoggedIn { index, name, expires_at_ms: None };
         return Ok(created(index, &waiting));
     }
     if let Some(miner) = miner {
@@ -200,9 +191,7 @@ pub(super) async fn export_account(asked: Asked, caller: Caller) -> Result<Respo
     });
     let mut response = not_kept(read.await?);
     let file = HeaderValue::from_static("attachment; filename=\"raftpool-account.json\"");
-    response
-        .headers_mut()
-        .insert(header::CONTENT_DISPOSITION, file);
+    response.headers_mut().insert(header::CONTENT_DISPOSITION, file);
     Ok(response)
 }
 
@@ -230,10 +219,8 @@ fn exported(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountExport, Sta
         method.name.take_if(|_| is_email);
     }
     for change in &mut security.pending {
-        let is_contact = matches!(
-            change.kind,
-            PendingKind::ContactAdded | PendingKind::ContactRemoved
-        );
+        let is_contact =
+            matches!(change.kind, PendingKind::ContactAdded | PendingKind::ContactRemoved);
         change.about.take_if(|_| is_contact);
     }
     let mut other_coins = Vec::new();

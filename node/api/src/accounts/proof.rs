@@ -38,13 +38,7 @@ pub(super) async fn check(
         (true, None) => return Err(bad_field("password", "required unless a passkey is used")),
     };
     let proof = second_factor(visit, &user, factors.code, factors.passkey, source).await?;
-    Ok((
-        user,
-        Proof {
-            has_password,
-            ..proof
-        },
-    ))
+    Ok((user, Proof { has_password, ..proof }))
 }
 
 /// Checks a passkey or a code; refuses when the account wants one and none is given.
@@ -55,11 +49,7 @@ pub(super) async fn second_factor(
     passkey: Option<PasskeyAssertion>,
     source: Option<GuessSource>,
 ) -> Result<Proof, Problem> {
-    let mut proof = Proof {
-        secrets_version: user.secrets_version,
-        source,
-        ..Proof::default()
-    };
+    let mut proof = Proof { secrets_version: user.secrets_version, source, ..Proof::default() };
     if let Some(assertion) = passkey {
         proof.passkey = Some(passkeys::check(visit, user, &assertion).await?);
     } else if has_second_factor(user) {
@@ -136,9 +126,7 @@ async fn check_totp(
     // Not by the ledger's time, which one fast clock may have put ahead of every phone.
     match totp::step_of(&secret, typed, desk.clock.now_ms()) {
         Some(step) if step > user.totp_step => Ok(step),
-        Some(_) => Err(wrong(
-            "this code has already been used; wait for the next one",
-        )),
+        Some(_) => Err(wrong("this code has already been used; wait for the next one")),
         None => Err(match note_failure(desk, user.id, true, source).await? {
             Some(rejection) => desk.refused(&rejection),
             None => wrong("wrong code; check the clock of the device that generates it"),
@@ -153,19 +141,10 @@ async fn note_failure(
     is_code: bool,
     source: Option<GuessSource>,
 ) -> Result<Option<Rejection>, Problem> {
-    let body = Body::NoteFailedLogIn(NoteFailedLogIn {
-        source,
-        user_id,
-        is_code,
-    });
+    let body = Body::NoteFailedLogIn(NoteFailedLogIn { source, user_id, is_code });
     let desk = desk.clone();
     let noted = tokio::spawn(async move { desk.submit(body).await }).await;
-    let stopping = |_| {
-        Problem::new(
-            problem::BUSY,
-            "this node is shutting down; try another node",
-        )
-    };
+    let stopping = |_| Problem::new(problem::BUSY, "this node is shutting down; try another node");
     Ok(noted.map_err(stopping)??.err())
 }
 

@@ -101,10 +101,7 @@ pub(super) async fn reset_password(
         (Some(token), None) => by_mail(&visit, &token, given).await?,
         (None, Some(wallet)) => by_wallet(&app, &visit, &wallet, given).await?,
         _ => {
-            return Err(bad_field(
-                "token",
-                "specify exactly one of token and wallet",
-            ));
+            return Err(bad_field("token", "specify exactly one of token and wallet"));
         }
     };
     tracing::info!(index, "password reset");
@@ -152,20 +149,15 @@ async fn by_wallet(
     let aim = Aim::Reset(&name);
     let signed = owners::check_signed(app, &miner, aim, &wallet.text, &wallet.signature).await?;
     let is_of_wallet = |user: &User, now_ms| {
-        !matches!(
-            check_wallet(user, &miner, now_ms),
-            Err(UserRejection::NotOwned(_))
-        )
+        !matches!(check_wallet(user, &miner, now_ms), Err(UserRejection::NotOwned(_)))
     };
     let (named, now_ms) = (desk.user_named(&name).await?, desk.now_ms().await?);
-    let user = named
-        .filter(|user| is_of_wallet(user, now_ms))
-        .ok_or_else(|| {
-            proof::wrong(
-                "no account with this username owns this address; tracking an address is not \
+    let user = named.filter(|user| is_of_wallet(user, now_ms)).ok_or_else(|| {
+        proof::wrong(
+            "no account with this username owns this address; tracking an address is not \
                  enough",
-            )
-        })?;
+        )
+    })?;
     let reset = prepare(visit, user, given).await?;
     let reset = |proof| propose(desk, reset, By::Address(proof));
     owners::spend(app, &miner, signed, reset).await
@@ -181,21 +173,13 @@ async fn prepare(
     let (user_id, secrets_version) = (user.id, user.secrets_version);
     // The hash comes first and the account is read anew after it, so that guesses of a code come one
     // after the other and each meets the lock of those before.
-    let sealed = desk
-        .accounts
-        .seal_password(&*desk.issuer, user_id, &user.name, &given.password);
+    let sealed = desk.accounts.seal_password(&*desk.issuer, user_id, &user.name, &given.password);
     let sealed_password = sealed.await?;
     let present = desk.look(move |view, _| view.user(user_id)).await?;
     let mut user = present.unwrap_or(user);
     restore_factors(&mut user, desk.now_ms().await?);
     let proof = proof::second_factor(visit, &user, given.code, given.passkey, None).await?;
-    Ok(ResetPassword {
-        user_id,
-        secrets_version,
-        sealed_password,
-        proof: Some(proof),
-        by: None,
-    })
+    Ok(ResetPassword { user_id, secrets_version, sealed_password, proof: Some(proof), by: None })
 }
 
 async fn propose(desk: &Desk, mut reset: ResetPassword, by: By) -> Result<u64, Problem> {
@@ -264,12 +248,7 @@ async fn mail(desk: &Desk, user: &User, contact: &Contact) -> Result<(), Problem
 
 impl Link {
     fn text(&self, desk: &Desk) -> String {
-        let numbers = [
-            self.user,
-            self.contact,
-            self.secrets_version,
-            self.expires_at_ms,
-        ];
+        let numbers = [self.user, self.contact, self.secrets_version, self.expires_at_ms];
         let said = numbers.map(u64::to_be_bytes).concat();
         let hash = desk.keys().hash(LINK, &[&said]);
         URL_SAFE_NO_PAD.encode([&said[..], &hash].concat())

@@ -42,9 +42,7 @@ pub(super) async fn account_sales(
     let (miner, BackInTime { before, limit }) = (canonical(&caller.desk, &address)?, asked.by);
     let read = caller.read_own(asked.min_index, move |view, caller| {
         let sales = |before, limit| view.miner_sales(&miner, before, limit);
-        PageBack::some(before, limit, SALES_READ_MAX, sales, |sale| {
-            Ok(own(caller, sale))
-        })
+        PageBack::some(before, limit, SALES_READ_MAX, sales, |sale| Ok(own(caller, sale)))
     });
     Ok(not_kept(read.await?))
 }
@@ -84,10 +82,7 @@ pub(super) fn exported(
         let all = view.miner_sales(&address.miner, None, SALES_READ_MAX)?;
         sales.extend(all.into_iter().filter_map(|sale| own(caller, sale)));
     }
-    Ok(ExportedSales {
-        methods: payout_methods::methods(view, caller)?,
-        sales,
-    })
+    Ok(ExportedSales { methods: payout_methods::methods(view, caller)?, sales })
 }
 
 fn own(caller: &Caller, sale: Sale) -> Option<SaleReceipt> {

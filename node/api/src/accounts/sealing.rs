@@ -67,11 +67,7 @@ pub fn is_key_right(
 impl Accounts {
     /// Whether this node may seal: what a mistyped key sealed, no other node could open.
     pub(crate) fn may_seal(&self, view: &LedgerView<'_>) -> Result<bool, StateError> {
-        let mut last = self
-            .key_check
-            .0
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.key_check.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((is_right, at)) = *last
             && (is_right || at.elapsed() < RECHECK_AFTER)
         {
@@ -117,11 +113,7 @@ fn values_of(view: &LedgerView<'_>, user: &User) -> Result<Vec<Value>, StateErro
     let mut values = Vec::new();
     let mut add = |purpose, sealed: &[u8], way| {
         let sealed = sealed.to_vec();
-        values.extend((!sealed.is_empty()).then_some(Value {
-            purpose,
-            sealed,
-            way,
-        }));
+        values.extend((!sealed.is_empty()).then_some(Value { purpose, sealed, way }));
     };
     add(Purpose::PASSWORD, &user.sealed_password, None);
     add(Purpose::TOTP, &user.sealed_totp, None);
@@ -141,11 +133,7 @@ fn values_of(view: &LedgerView<'_>, user: &User) -> Result<Vec<Value>, StateErro
         }
     }
     for contact in all_contacts(&view.notice_settings(user.id)?) {
-        add(
-            Purpose::CONTACT,
-            &contact.sealed,
-            Way::of(contact.channel()),
-        );
+        add(Purpose::CONTACT, &contact.sealed, Way::of(contact.channel()));
     }
     Ok(values)
 }

@@ -101,11 +101,7 @@ pub(super) fn pending(
     let mut all = Vec::new();
     let mut add = |kind, about, effective_at_ms| {
         if now_ms < effective_at_ms {
-            all.push(PendingChange {
-                kind,
-                about,
-                effective_at_ms,
-            });
+            all.push(PendingChange { kind, about, effective_at_ms });
         }
     };
     let until_ms = |pending| pending_until_ms(pending, now_ms).unwrap_or(0);
@@ -116,11 +112,7 @@ pub(super) fn pending(
         add(PendingKind::PayoutMethodChanged, miner(), until_ms(method));
     }
     for former in &user.former_addresses {
-        add(
-            PendingKind::WalletRemoved,
-            Some(former.miner.clone()),
-            former.until_ms,
-        );
+        add(PendingKind::WalletRemoved, Some(former.miner.clone()), former.until_ms);
     }
     if let Some(former) = &user.former_factors {
         add(PendingKind::FactorsChanged, None, former.until_ms);
@@ -129,36 +121,16 @@ pub(super) fn pending(
         let Some(referrer) = view.in_coin(coin.params.id, |view| view.referrer(user.id))? else {
             continue;
         };
-        add(
-            PendingKind::PayeeChanged,
-            Some(referrer.next_payee),
-            referrer.next_payee_from_ms,
-        );
-        add(
-            PendingKind::PayeeChanged,
-            Some(referrer.payee),
-            referrer.provisional_until_ms,
-        );
+        add(PendingKind::PayeeChanged, Some(referrer.next_payee), referrer.next_payee_from_ms);
+        add(PendingKind::PayeeChanged, Some(referrer.payee), referrer.provisional_until_ms);
     }
     let settings = view.notice_settings(user.id)?;
     let shown = |contact| shown_contact(&caller.desk, user.id, contact);
-    for contact in settings
-        .contacts
-        .iter()
-        .filter(|it| it.state() != ContactState::Unconfirmed)
-    {
-        add(
-            PendingKind::ContactAdded,
-            shown(contact),
-            until_ms(contact.pending),
-        );
+    for contact in settings.contacts.iter().filter(|it| it.state() != ContactState::Unconfirmed) {
+        add(PendingKind::ContactAdded, shown(contact), until_ms(contact.pending));
     }
     for contact in &settings.former_contacts {
-        add(
-            PendingKind::ContactRemoved,
-            shown(contact),
-            contact.kept_until_ms,
-        );
+        add(PendingKind::ContactRemoved, shown(contact), contact.kept_until_ms);
     }
     all.sort_by_key(|change| change.effective_at_ms);
     Ok(all)

@@ -148,20 +148,13 @@ impl NewSession {
             sealed_origin: desk.seal(Purpose::CLIENT, user, visit.ip.to_string().as_bytes()),
             ..credential
         };
-        Ok(Self {
-            text,
-            time_ms,
-            credential,
-        })
+        Ok(Self { text, time_ms, credential })
     }
 
     /// The answer that gives it to the browser.
     pub(super) fn opened(&self, visit: &Visit, index: u64, name: String) -> Response {
-        let logged_in = LoggedIn {
-            index,
-            name,
-            expires_at_ms: Some(self.credential.expires_at_ms),
-        };
+        let logged_in =
+            LoggedIn { index, name, expires_at_ms: Some(self.credential.expires_at_ms) };
         let mut response = created(index, &logged_in);
         let cookie = visit.set_cookie(&self.text, self.time_ms);
         response.headers_mut().insert(header::SET_COOKIE, cookie);
@@ -180,19 +173,12 @@ async fn open(visit: &Visit, given: AccountLogIn) -> Result<Response, Problem> {
     // The account or its password may be new at another node.
     desk.confirm().await?;
     let user = user_meant(visit, &given).await?;
-    let factors = Factors {
-        password: given.password,
-        code: given.code,
-        passkey: given.passkey,
-    };
+    let factors = Factors { password: given.password, code: given.code, passkey: given.passkey };
     let source_id = short_id(&desk.network_hash(visit.ip));
     let (user, proof) = proof::check(visit, lane, user, factors, source_id).await?;
     let session = NewSession::make(visit, user.id).await?;
-    let command = LogIn {
-        user_id: user.id,
-        proof: Some(proof),
-        session: Some(session.credential.clone()),
-    };
+    let command =
+        LogIn { user_id: user.id, proof: Some(proof), session: Some(session.credential.clone()) };
     let index = desk.propose(Body::LogIn(command)).await?;
     tracing::info!(account = user.id, entrance = ?desk.entrance, index, "logged in");
     Ok(session.opened(visit, index, user.name))

@@ -57,12 +57,8 @@ impl Desk {
         let is_local = peer.is_some_and(|peer| peer.is_loopback())
             && !is_from_proxy
             && request.version() != axum::http::Version::HTTP_10
-            && !SIGNS_OF_PROXIES
-                .iter()
-                .any(|name| headers.contains_key(name))
-            && text(headers, "host")
-                .and_then(host_of)
-                .is_some_and(|host| is_loopback(&host));
+            && !SIGNS_OF_PROXIES.iter().any(|name| headers.contains_key(name))
+            && text(headers, "host").and_then(host_of).is_some_and(|host| is_loopback(&host));
         match is_local {
             true => Transport::Loopback,
             false => Transport::Readable,
@@ -102,9 +98,7 @@ impl Visit {
         let transport = parts.extensions.get().copied();
         let visit = Self {
             desk: Desk::of(parts)?,
-            ip: peer.map_or(Ipv4Addr::UNSPECIFIED.into(), |peer| {
-                peer.ip().to_canonical()
-            }),
+            ip: peer.map_or(Ipv4Addr::UNSPECIFIED.into(), |peer| peer.ip().to_canonical()),
             transport: transport.unwrap_or(Transport::Readable),
             headers: parts.headers.clone(),
         };

@@ -17,8 +17,7 @@ pub(super) fn router() -> Router<Admin> {
 
 async fn make(State(admin): State<Admin>) -> Answer<BackupMadeAnswer> {
     let made = admin.backups.back_up().await;
-    made.map(Json)
-        .map_err(|error| Problem::new(problem::NO_BACKUP, error))
+    made.map(Json).map_err(|error| Problem::new(problem::NO_BACKUP, error))
 }
 
 type BackupMadeAnswer = Json<BackupMade>;

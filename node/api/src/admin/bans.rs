@@ -42,9 +42,7 @@ pub(super) async fn list(State(admin): State<Admin>, asked: Asked<After>) -> Ans
     let now_ms = admin.now_ms();
     admin
         .reader
-        .read(asked.min_index, move |view| {
-            Bans::read(view, source, after, of_this_node, now_ms)
-        })
+        .read(asked.min_index, move |view| Bans::read(view, source, after, of_this_node, now_ms))
         .await
 }
 
@@ -54,14 +52,7 @@ pub(super) async fn lift(
     Extension(peer): Extension<Peer>,
     body: Given<LiftRequest>,
 ) -> Answer<Changed> {
-    let LiftRequest {
-        author,
-        reason,
-        miner,
-        worker,
-        network,
-        ip,
-    } = of_body(body)?;
+    let LiftRequest { author, reason, miner, worker, network, ip } = of_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let _turn = admin.turn().await?;
     match (miner, worker, network, ip) {
@@ -103,20 +94,13 @@ async fn lift_broad(
 ) -> Answer<Changed> {
     admin.catch_up().await?;
     let (wanted, now_ms) = (target.clone(), admin.now_ms());
-    let present = admin
-        .reader
-        .read(None, move |view| view.broad_ban(&wanted, now_ms))
-        .await?;
+    let present = admin.reader.read(None, move |view| view.broad_ban(&wanted, now_ms)).await?;
     if present.value.is_none() {
         let detail = format!("{target} is not banned");
         return Err(Problem::new(problem::OVERTAKEN, detail).at(present.index));
     }
     let (miner, network) = target.fields();
-    let body = Body::LiftBroadBan(LiftBroadBan {
-        miner,
-        network,
-        reason,
-    });
+    let body = Body::LiftBroadBan(LiftBroadBan { miner, network, reason });
     admin.propose(author, ChangeKind::BanLifted, body).await
 }
 
@@ -146,11 +130,7 @@ async fn lift_worker(
         };
         return lifted_here(admin, author, is_lifted_here, detail).await;
     }
-    let body = Body::LiftBan(LiftBan {
-        miner,
-        worker,
-        reason,
-    });
+    let body = Body::LiftBan(LiftBan { miner, worker, reason });
     admin.propose(author, ChangeKind::BanLifted, body).await
 }
 
@@ -167,9 +147,5 @@ async fn lifted_here(
     }
     let Author { name, uid, .. } = author;
     tracing::info!(author = name, uid, "local ban lifted");
-    Ok(Changed {
-        index,
-        change: ChangeKind::BanLifted.into(),
-        payout_id: None,
-    })
+    Ok(Changed { index, change: ChangeKind::BanLifted.into(), payout_id: None })
 }

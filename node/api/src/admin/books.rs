@@ -43,14 +43,9 @@ pub(super) async fn export_all(
     let (sender, receiver) = mpsc::channel(CHUNKS_WAITING);
     let cluster = admin.cluster.clone();
     let reading = tokio::task::spawn_blocking(move || {
-        let mut lines = Lines {
-            sender,
-            waiting: Vec::new(),
-        };
+        let mut lines = Lines { sender, waiting: Vec::new() };
         read(cluster.as_ref(), |state| {
-            export(&LedgerView::new(state), &selection, &mut |row| {
-                lines.write(&row)
-            })
+            export(&LedgerView::new(state), &selection, &mut |row| lines.write(&row))
         })?;
         // Who no longer reads misses nothing.
         let _ = lines.flush();
@@ -92,10 +87,7 @@ fn selection(admin: &Admin, wanted: Selected) -> Answer<Selection> {
 }
 
 /// Lines that wait to be sent, and what reads more of them until it has ended.
-type Reading = (
-    mpsc::Receiver<Bytes>,
-    Option<JoinHandle<Result<(), ReadError>>>,
-);
+type Reading = (mpsc::Receiver<Bytes>, Option<JoinHandle<Result<(), ReadError>>>);
 
 async fn next_chunk((mut receiver, reading): Reading) -> Option<(io::Result<Bytes>, Reading)> {
     if let Some(chunk) = receiver.recv().await {
@@ -143,12 +135,7 @@ pub(super) async fn accounts(
     asked: Asked,
 ) -> Answer<At<AccountsAndReserve>> {
     let source = admin.source().await;
-    admin
-        .reader
-        .read(asked.min_index, move |view| {
-            AccountsAndReserve::read(view, source)
-        })
-        .await
+    admin.reader.read(asked.min_index, move |view| AccountsAndReserve::read(view, source)).await
 }
 
 /// `GET /admin/v1/blocks/simulation?amount_atomic=&after=&limit=`

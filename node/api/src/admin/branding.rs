@@ -52,26 +52,16 @@ async fn change(
     let finalized = admin.reader.read(None, |view| view.finalized_version());
     check_finalized(version_needed(&body), finalized.await?.value.version)
         .map_err(|error| Problem::new(problem::NOT_FINALIZED, error.to_string()))?;
-    admin
-        .propose(&author, ChangeKind::BrandingChanged, body)
-        .await
+    admin.propose(&author, ChangeKind::BrandingChanged, body).await
 }
 
 fn command_of(request: BrandingRequest, coin: CoinId) -> Answer<SetBranding> {
-    let logo = request
-        .logo
-        .map(|text| STANDARD.decode(without_blanks(&text)));
-    let logo = logo
-        .transpose()
-        .map_err(|_| Problem::field("logo", "expected base64"))?;
+    let logo = request.logo.map(|text| STANDARD.decode(without_blanks(&text)));
+    let logo = logo.transpose().map_err(|_| Problem::field("logo", "expected base64"))?;
     let links = request.links.map(|links| {
-        let items = links.iter().map(|link| BrandLink {
-            label: line(&link.label),
-            url: url(&link.url),
-        });
-        BrandLinks {
-            items: items.collect(),
-        }
+        let items =
+            links.iter().map(|link| BrandLink { label: line(&link.label), url: url(&link.url) });
+        BrandLinks { items: items.collect() }
     });
     Ok(SetBranding {
         reason: request.reason,

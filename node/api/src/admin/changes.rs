@@ -140,12 +140,7 @@ impl Author {
             }
         };
         check_line("author", &name, AUTHOR_BYTES_MAX)?;
-        Ok(Self {
-            name,
-            uid,
-            session_hash,
-            seen: None,
-        })
+        Ok(Self { name, uid, session_hash, seen: None })
     }
 
     /// What comes from the panel has its session and role judged at its place in the log.
@@ -163,10 +158,7 @@ impl Admin {
     pub(super) fn for_each_coin(parts: AdminParts) -> Vec<Self> {
         let reader = Reader::new(Arc::clone(&parts.cluster), READS_MAX, MIN_INDEX_TIMEOUT);
         let coins = Coins::new(&reader, parts.coins.iter().map(|coin| coin.id));
-        let controls = parts
-            .coins
-            .iter()
-            .map(|it| (it.id, Arc::clone(&it.control)));
+        let controls = parts.coins.iter().map(|it| (it.id, Arc::clone(&it.control)));
         let controls = Arc::new(BTreeMap::from_iter(controls));
         let admins = parts.coins.into_iter().map(|coin| {
             let cluster = CoinCluster::of(Arc::clone(&parts.cluster), coin.id);
@@ -238,10 +230,7 @@ impl Admin {
     pub(super) async fn turn(&self) -> Result<MutexGuard<'_, ()>, Problem> {
         let turn = tokio::time::timeout(TURN_TIMEOUT, self.turn.lock()).await;
         turn.map_err(|_| {
-            Problem::new(
-                problem::BUSY,
-                "another change is in progress; nothing has changed",
-            )
+            Problem::new(problem::BUSY, "another change is in progress; nothing has changed")
         })
     }
 
@@ -258,18 +247,8 @@ impl Admin {
         match proposing::propose(&*self.cluster, command, Audience::Operator).await {
             Ok(index) => {
                 let word = change.word();
-                tracing::info!(
-                    author = name,
-                    uid,
-                    change = word,
-                    index,
-                    "operator change applied"
-                );
-                Ok(Changed {
-                    index,
-                    change: change.into(),
-                    payout_id: None,
-                })
+                tracing::info!(author = name, uid, change = word, index, "operator change applied");
+                Ok(Changed { index, change: change.into(), payout_id: None })
             }
             Err(problem) => {
                 tracing::warn!(

@@ -41,9 +41,7 @@ fn credited(body: &Body) -> Vec<&String> {
         }
         Body::ChangeSettings(command) => {
             let settings = command.settings.iter();
-            settings
-                .flat_map(|it| it.fee_recipients_bps.keys())
-                .collect()
+            settings.flat_map(|it| it.fee_recipients_bps.keys()).collect()
         }
         _ => Vec::new(),
     };

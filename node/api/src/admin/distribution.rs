@@ -69,20 +69,14 @@ pub(super) async fn distribute(
     let request = of_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
     let _turn = admin.turn().await?;
-    let wanted = Wanted {
-        hash: Some(request.hash),
-        scheme: request.scheme,
-        miner: request.miner,
-    };
+    let wanted = Wanted { hash: Some(request.hash), scheme: request.scheme, miner: request.miner };
     let plan = plan(&admin, wanted, request.reason).await?;
     // Whoever acknowledged it may have entered its amount as a deposit.
     if plan.stray.acknowledgement.is_some() && !request.is_forced {
         check_in_wallet(&admin, plan.stray.amount_atomic).await?;
     }
     let body = Body::AdoptBlock(plan.command);
-    admin
-        .propose(&author, ChangeKind::BlockDistributed, body)
-        .await
+    admin.propose(&author, ChangeKind::BlockDistributed, body).await
 }
 
 async fn plan(admin: &Admin, wanted: Wanted, reason: String) -> Answer<Plan> {
@@ -113,11 +107,7 @@ async fn plan(admin: &Admin, wanted: Wanted, reason: String) -> Answer<Plan> {
         network_difficulty: origin.network_difficulty,
         reason,
     };
-    Ok(Plan {
-        stray,
-        weights,
-        command,
-    })
+    Ok(Plan { stray, weights, command })
 }
 
 fn read_scheme(name: Option<&str>) -> Answer<Scheme> {
@@ -125,10 +115,8 @@ fn read_scheme(name: Option<&str>) -> Answer<Scheme> {
         return Ok(Scheme::Pplns);
     };
     scheme_of_name(&trimmed(name).to_ascii_lowercase()).ok_or_else(|| {
-        let detail = format!(
-            "scheme: expected pplns, solo, pps or fpps, got \"{}\"",
-            shorten(name)
-        );
+        let detail =
+            format!("scheme: expected pplns, solo, pps or fpps, got \"{}\"", shorten(name));
         Problem::new(problem::BAD_BODY, detail)
     })
 }

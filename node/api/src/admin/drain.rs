@@ -35,11 +35,7 @@ async fn drain(
     Extension(peer): Extension<Peer>,
     body: Given<DrainRequest>,
 ) -> Answer<Json<DrainStatus>> {
-    let DrainRequest {
-        author,
-        over_ms,
-        is_forced,
-    } = of_body(body)?;
+    let DrainRequest { author, over_ms, is_forced } = of_body(body)?;
     let Author { name, uid, .. } = Author::without_reason(author, peer)?;
     if over_ms.is_some_and(|over_ms| over_ms > OVER_MS_MAX) {
         let detail = format!("over_ms must be at most {OVER_MS_MAX} (1 day)");

@@ -19,15 +19,7 @@ pub(super) async fn move_funds(
     Extension(peer): Extension<Peer>,
     body: Given<MoveRequest>,
 ) -> Answer<Changed> {
-    let MoveRequest {
-        author,
-        reason,
-        from,
-        to,
-        miner,
-        amount_atomic,
-        is_forced,
-    } = of_body(body)?;
+    let MoveRequest { author, reason, from, to, miner, amount_atomic, is_forced } = of_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let account = |field: &str, name: &str| {
         account_of_name(name).ok_or_else(|| {
@@ -37,10 +29,7 @@ pub(super) async fn move_funds(
     };
     let (from, to) = (account("from", &from)?, account("to", &to)?);
     let amount_atomic = u64::try_from(amount_atomic.0).map_err(|_| {
-        Problem::new(
-            problem::BAD_BODY,
-            "amount_atomic: exceeds the maximum amount",
-        )
+        Problem::new(problem::BAD_BODY, "amount_atomic: exceeds the maximum amount")
     })?;
     let miner = miner.map(|miner| address_of(&admin, &miner)).transpose()?;
     let _turn = admin.turn().await?;
@@ -64,11 +53,7 @@ pub(super) async fn reverse(
     Extension(peer): Extension<Peer>,
     body: Given<ReverseRequest>,
 ) -> Answer<Changed> {
-    let ReverseRequest {
-        author,
-        reason,
-        index,
-    } = of_body(body)?;
+    let ReverseRequest { author, reason, index } = of_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let _turn = admin.turn().await?;
     let body = Body::ReverseMove(ReverseMove { index, reason });

@@ -35,18 +35,13 @@ pub(super) fn router() -> Router<Admin> {
 /// Proposes a change of a gateway, a sale or a destination.
 pub(super) async fn propose(admin: &Admin, author: &Author, body: Body) -> Answer<Changed> {
     let _turn = admin.turn().await?;
-    admin
-        .propose(author, ChangeKind::GatewayChanged, body)
-        .await
+    admin.propose(author, ChangeKind::GatewayChanged, body).await
 }
 
 /// `GET /admin/v1/gateways`
 async fn status(State(admin): State<Admin>, asked: Asked) -> Answer<At<GatewayStatus>> {
     let (source, now_ms) = (admin.source().await, admin.now_ms());
-    admin
-        .reader
-        .read(asked.min_index, move |view| read(view, source, now_ms))
-        .await
+    admin.reader.read(asked.min_index, move |view| read(view, source, now_ms)).await
 }
 
 fn read(view: &LedgerView<'_>, source: Source, now_ms: u64) -> Result<GatewayStatus, StateError> {
@@ -138,9 +133,7 @@ async fn confirm(
     let miner = address_of(&admin, &request.address)?;
     admin.catch_up().await?;
     let wanted = miner.clone();
-    let found = admin
-        .reader
-        .read(None, move |view| view.destination(&wanted));
+    let found = admin.reader.read(None, move |view| view.destination(&wanted));
     let missing = || format!("{miner} has no gateway destination");
     let (user, destination) = found.await?.or_not_found(missing)?.value;
     if let Some(verified) = &request.account {

@@ -43,10 +43,7 @@ pub(super) async fn ban(
     admin.catch_up().await?;
     let until_ms = admin.now_ms().saturating_add(request.duration_ms);
     let checked = target.clone();
-    let warning = admin
-        .reader
-        .read(None, move |view| checked.warning(view, until_ms))
-        .await?;
+    let warning = admin.reader.read(None, move |view| checked.warning(view, until_ms)).await?;
     let (kind, body) = target.command(request.reason, until_ms, is_panel);
     Ok(BanImposed {
         changed: admin.propose(&author, kind, body).await?,
@@ -104,11 +101,7 @@ impl Target {
     }
 
     fn command(&self, reason: String, until_ms: u64, is_panel: bool) -> (ChangeKind, Body) {
-        let mut ban = ImposeBan {
-            reason,
-            until_ms,
-            ..ImposeBan::default()
-        };
+        let mut ban = ImposeBan { reason, until_ms, ..ImposeBan::default() };
         let kind = match self {
             Self::Worker { miner, worker } => {
                 (ban.miner, ban.worker) = (miner.clone(), worker.clone());
@@ -124,12 +117,8 @@ impl Target {
         };
         // With a session, the older command is audited too, and it needs no finalized upgrade.
         if is_panel && !ban.worker.is_empty() {
-            let ban = BanWorker {
-                miner: ban.miner,
-                worker: ban.worker,
-                reason: ban.reason,
-                until_ms,
-            };
+            let ban =
+                BanWorker { miner: ban.miner, worker: ban.worker, reason: ban.reason, until_ms };
             return (kind, Body::BanWorker(ban));
         }
         (kind, Body::ImposeBan(ban))

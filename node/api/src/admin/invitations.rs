@@ -56,11 +56,7 @@ async fn create(
     let _turn = admin.turn().await?;
     let kind = ChangeKind::OperatorInvited;
     let Changed { index, change, .. } = admin.propose(&author, kind, body).await?;
-    Ok(Json(InvitationCreated {
-        index,
-        change,
-        secret,
-    }))
+    Ok(Json(InvitationCreated { index, change, secret }))
 }
 
 /// `POST /admin/v1/invitations/revoke`
@@ -77,7 +73,5 @@ async fn revoke(
         ..ChangeInvitation::default()
     });
     let _turn = admin.turn().await?;
-    admin
-        .propose(&author, ChangeKind::InvitationRevoked, body)
-        .await
+    admin.propose(&author, ChangeKind::InvitationRevoked, body).await
 }

@@ -26,10 +26,7 @@ pub(super) async fn change(
 ) -> Answer<Json<MemberAnswer>> {
     let MemberRequest { author, change } = of_body(body)?;
     let author = match &change {
-        MemberChange::Finalize {
-            is_check: false,
-            reason,
-        }
+        MemberChange::Finalize { is_check: false, reason }
         | MemberChange::SetTime { reason, .. } => Author::new(author, reason, peer)?,
         _ => Author::without_reason(author, peer)?,
     };
@@ -48,13 +45,7 @@ pub(super) async fn change(
         Ok(MemberChanged::UnderWay(detail)) => (false, detail),
         Err(refusal) => return Err(problem_of(refusal)),
     };
-    tracing::info!(
-        author = name,
-        uid,
-        is_done,
-        detail,
-        "membership change processed"
-    );
+    tracing::info!(author = name, uid, is_done, detail, "membership change processed");
     Ok(Json(MemberAnswer { is_done, detail }))
 }
 

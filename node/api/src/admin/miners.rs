@@ -34,17 +34,11 @@ pub(super) async fn search(
     State(admin): State<Admin>,
     asked: Asked<MinersPage>,
 ) -> Answer<At<MinersFound>> {
-    let MinersPage {
-        search,
-        after,
-        limit,
-    } = asked.by;
+    let MinersPage { search, after, limit } = asked.by;
     let typed = trimmed(search.as_deref().unwrap_or_default());
     let search = admin.issuer.canonical_address(typed);
     let search = search.unwrap_or_else(|_| typed.to_lowercase());
-    let found = admin.reader.read(asked.min_index, move |view| {
-        find(view, &search, after, limit)
-    });
+    let found = admin.reader.read(asked.min_index, move |view| find(view, &search, after, limit));
     Ok(found.await?.map(|miners| MinersFound { miners }))
 }
 
@@ -54,10 +48,7 @@ fn find(
     after: Option<String>,
     limit: usize,
 ) -> Result<Page<MinerFound>, StateError> {
-    let parts: Vec<_> = search
-        .split('…')
-        .flat_map(|part| part.split("..."))
-        .collect();
+    let parts: Vec<_> = search.split('…').flat_map(|part| part.split("...")).collect();
     // What has the network's prefix is the start of an address, so only that range is read.
     let start = parts.first().copied().filter(|part| part.contains(':'));
     let row = |miner: Miner| {

@@ -16,17 +16,9 @@ use crate::reading::At;
 /// `GET /admin/v1/overview`
 pub(crate) async fn show(State(admin): State<Admin>, asked: Asked) -> Answer<At<PoolOverview>> {
     let offline = OfflineAfter::at_interval(admin.control.share_interval_ms());
-    let active = admin
-        .census
-        .take(&admin.reader, offline)
-        .await?
-        .value
-        .active;
+    let active = admin.census.take(&admin.reader, offline).await?.value.active;
     let now_ms = admin.now_ms();
-    let query = SeriesQuery {
-        step: Step::Hour,
-        ..last_day(now_ms)
-    };
+    let query = SeriesQuery { step: Step::Hour, ..last_day(now_ms) };
     admin
         .reader
         .read(asked.min_index, move |view| {

@@ -58,11 +58,7 @@ takes! {
 
 /// `GET /admin/v1/payouts?before=&limit=&payees=1`
 async fn history(State(admin): State<Admin>, asked: Asked<HistoryPage>) -> Answer<At<History>> {
-    let HistoryPage {
-        before,
-        limit,
-        payees,
-    } = asked.by;
+    let HistoryPage { before, limit, payees } = asked.by;
     let with_payees = payees.is_some_and(|wanted| wanted > 0);
     let source = admin.source().await;
     let stable_topoheight = admin.payouts.stable_topoheight().await;
@@ -72,11 +68,7 @@ async fn history(State(admin): State<Admin>, asked: Asked<HistoryPage>) -> Answe
             let payouts = view.payouts(before, limit + 1)?;
             let entry = |payout| HistoryEntry::new(payout, stable_topoheight, with_payees);
             let payouts = PageBack::new(payouts, limit, |payout| payout.id, entry);
-            Ok(History {
-                source,
-                stable_topoheight,
-                payouts,
-            })
+            Ok(History { source, stable_topoheight, payouts })
         })
         .await
 }
@@ -87,10 +79,7 @@ async fn proof(
     Named(id): Named<OfPayout>,
     asked: Asked,
 ) -> Answer<At<PaymentProof>> {
-    let found = admin
-        .reader
-        .read(asked.min_index, move |view| view.stored_payout(id))
-        .await?;
+    let found = admin.reader.read(asked.min_index, move |view| view.stored_payout(id)).await?;
     payment_proof(found.or_not_found(|| format!("payout {id} not found"))?)
 }
 
@@ -98,10 +87,7 @@ async fn proof(
 async fn simulation(State(admin): State<Admin>, asked: Asked) -> Answer<At<Simulation>> {
     let simulated = admin.payouts.simulate().await;
     let simulated = simulated.map_err(|error| Problem::new(problem::NOT_SIMULATED, error))?;
-    admin
-        .reader
-        .read(asked.min_index, move |_| Ok(simulated))
-        .await
+    admin.reader.read(asked.min_index, move |_| Ok(simulated)).await
 }
 
 /// `POST /admin/v1/payouts/approve`
@@ -132,11 +118,7 @@ async fn approve_or_reject(
     change: ChangeKind,
     make: impl FnOnce(u64, String) -> Body,
 ) -> Answer<Changed> {
-    let DecisionRequest {
-        author,
-        reason,
-        payout_id,
-    } = of_body(body)?;
+    let DecisionRequest { author, reason, payout_id } = of_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     decide(admin, &author, change, payout_id, make(payout_id, reason)).await
 }
@@ -147,12 +129,7 @@ async fn abandon(
     Extension(peer): Extension<Peer>,
     body: Given<AbandonRequest>,
 ) -> Answer<Changed> {
-    let AbandonRequest {
-        author,
-        reason,
-        payout_id,
-        is_forced,
-    } = of_body(body)?;
+    let AbandonRequest { author, reason, payout_id, is_forced } = of_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     if is_forced {
         let (name, uid) = (&author.name, author.uid);
@@ -162,19 +139,8 @@ async fn abandon(
     }
     // By force, nobody knows that the nonce is gone: the next payout finds out, and takes it if it
     // is free, so that at most one of both executes.
-    let body = Body::AbandonPayout(AbandonPayout {
-        payout_id,
-        reason,
-        keeps_nonce: is_forced,
-    });
-    decide(
-        &admin,
-        &author,
-        ChangeKind::PayoutAbandoned,
-        payout_id,
-        body,
-    )
-    .await
+    let body = Body::AbandonPayout(AbandonPayout { payout_id, reason, keeps_nonce: is_forced });
+    decide(&admin, &author, ChangeKind::PayoutAbandoned, payout_id, body).await
 }
 
 /// Only what the leader has seen on the chain allows to give a signed payout up.
@@ -217,10 +183,7 @@ async fn decide(
 ) -> Answer<Changed> {
     let _turn = admin.turn().await?;
     let changed = admin.propose(author, change, body).await?;
-    Ok(Changed {
-        payout_id: Some(payout_id),
-        ..changed
-    })
+    Ok(Changed { payout_id: Some(payout_id), ..changed })
 }
 
 /// `GET /admin/v1/holds?after=&limit=`
@@ -251,11 +214,8 @@ async fn hold(
         false => ChangeKind::AddressNotHeld,
     };
     let _turn = admin.turn().await?;
-    let body = Body::HoldAddress(HoldAddress {
-        miner,
-        is_held: request.is_held,
-        reason: request.reason,
-    });
+    let body =
+        Body::HoldAddress(HoldAddress { miner, is_held: request.is_held, reason: request.reason });
     admin.propose(&author, change, body).await
 }
 
@@ -306,7 +266,5 @@ async fn prefer(
         scheme: wanted.into(),
         reason: request.reason,
     });
-    admin
-        .propose(&author, ChangeKind::PreferencesSet, body)
-        .await
+    admin.propose(&author, ChangeKind::PreferencesSet, body).await
 }

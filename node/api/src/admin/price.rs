@@ -54,12 +54,7 @@ async fn change(
     let author = Author::new(request.author, &request.reason, peer)?;
     let _turn = admin.turn().await?;
     let (action, price) = match request.change {
-        PriceChange::Set {
-            currency,
-            price_nano,
-            lifetime_ms,
-            is_confirmed,
-        } => {
+        PriceChange::Set { currency, price_nano, lifetime_ms, is_confirmed } => {
             let set_at_ms = admin.now_ms();
             let price = Price {
                 currency,

@@ -35,12 +35,7 @@ async fn reconcile(
     Extension(peer): Extension<Peer>,
     body: Given<ReconcileRequest>,
 ) -> Answer<Changed> {
-    let ReconcileRequest {
-        author,
-        reason,
-        mut paid,
-        write_off,
-    } = of_body(body)?;
+    let ReconcileRequest { author, reason, mut paid, write_off } = of_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let _turn = admin.turn().await?;
     for transfer in &mut paid {
@@ -64,11 +59,7 @@ async fn reconcile(
             stable_height,
             reason: reason.clone(),
         });
-        changed = Some(
-            admin
-                .propose(&author, ChangeKind::PayoutsReconciled, body)
-                .await?,
-        );
+        changed = Some(admin.propose(&author, ChangeKind::PayoutsReconciled, body).await?);
     }
     changed.ok_or_else(|| Problem::new(problem::NOT_RECONCILED, "nothing was proposed".to_owned()))
 }

@@ -22,9 +22,8 @@ pub(super) async fn sealer(admin: &Admin) -> Answer<Accounts> {
     let detail = "accounts are disabled on this node; set `accounts.key_file`";
     let accounts = admin.accounts.clone();
     let accounts = accounts.ok_or_else(|| Problem::new(problem::ACCOUNTS_OFF, detail))?;
-    let checked = admin.reader.read(None, move |view| {
-        Ok(accounts.may_seal(view)?.then_some(accounts))
-    });
+    let checked =
+        admin.reader.read(None, move |view| Ok(accounts.may_seal(view)?.then_some(accounts)));
     checked.await?.value.ok_or_else(key_missing)
 }
 
@@ -54,28 +53,13 @@ pub(super) async fn step(
     let (values, next_after) = read.await?.value;
     let resealed = values.len() as u64;
     if resealed > 0 {
-        let command = compose(
-            &author.name,
-            admin.now_ms(),
-            Body::Reseal(Reseal { values }),
-        );
+        let command = compose(&author.name, admin.now_ms(), Body::Reseal(Reseal { values }));
         let index =
             proposing::propose(&*admin.cluster, command, proposing::Audience::Operator).await?;
-        tracing::info!(
-            author = author.name,
-            key_id,
-            resealed,
-            index,
-            "secrets re-encrypted"
-        );
+        tracing::info!(author = author.name, key_id, resealed, index, "secrets re-encrypted");
     }
     let totals = admin.reader.read(None, |view| view.user_totals()).await?;
     let others = totals.value.sealing_keys.into_iter();
     let left = others.filter_map(|(id, count)| (id != key_id).then_some(count));
-    Ok(axum::Json(ResealStep {
-        key_id,
-        resealed,
-        left: left.sum(),
-        next_after,
-    }))
+    Ok(axum::Json(ResealStep { key_id, resealed, left: left.sum(), next_after }))
 }

@@ -60,10 +60,7 @@ pub(super) async fn review(
                 replaces: None,
             });
             let restriction = view.panel_restriction(&present, &body)?;
-            let command = Command {
-                coin,
-                ..compose("review", now_ms, body)
-            };
+            let command = Command { coin, ..compose("review", now_ms, body) };
             let rejection = view.refusal_of(&command)?;
             let is_restricted = rejection.is_none();
             let rejection = rejection.or(restriction.filter(|_| is_in_panel));
@@ -125,10 +122,7 @@ mod tests {
         let with = |spread_bps, fee_bps, fee_minor| {
             let mut terms = Box::new(usual.clone());
             (terms.spread_bps, terms.fee_bps, terms.fee_minor) = (spread_bps, fee_bps, fee_minor);
-            Settings {
-                gateway: Some(terms),
-                ..Settings::default()
-            }
+            Settings { gateway: Some(terms), ..Settings::default() }
         };
         let (usual, harsh) = (with(200, 100, 25), with(2_000, 2_000, 390));
         let warnings = sale_warnings(&usual, &harsh);
@@ -143,10 +137,7 @@ mod tests {
 
     #[test]
     fn only_a_steep_rise_or_a_rise_above_ten_percent_is_implausible() {
-        let with = |pplns_fee_bps| Settings {
-            pplns_fee_bps,
-            ..Settings::default()
-        };
+        let with = |pplns_fee_bps| Settings { pplns_fee_bps, ..Settings::default() };
         let warnings = |before, after| fee_warnings(&with(before), &with(after));
         assert!(warnings(90, 9_000)[0].contains("PPLNS fee rises from 0.90% to 90.00%"));
         for (before, after) in [(90, 900), (0, 200), (900, 1_001)] {

@@ -54,10 +54,7 @@ pub(crate) fn resources() -> Router<Admin> {
         .route(paths::PAUSE.path(), post(pause))
         .route(paths::RESUME.path(), post(resume))
         .route(paths::RELEASE.path(), post(release))
-        .route(
-            paths::SETTINGS.path(),
-            get(settings::show).post(settings::change),
-        )
+        .route(paths::SETTINGS.path(), get(settings::show).post(settings::change))
         .route(paths::FORECAST.path(), post(forecast::forecast))
         .route(paths::EXPORT.path(), get(books::export_all))
         .route(paths::ACCOUNTS.path(), get(books::accounts))
@@ -105,9 +102,7 @@ async fn status(State(admin): State<Admin>, client: Client, asked: Asked) -> Ans
     let source = admin.source().await;
     let nonce = admin.payouts.nonce();
     // Only who leads knows why a payout does not move.
-    let ClusterStatus {
-        nodes, leader_id, ..
-    } = admin.control.status().await;
+    let ClusterStatus { nodes, leader_id, .. } = admin.control.status().await;
     let leader = nodes.into_iter().find(|node| Some(node.id) == leader_id);
     admin
         .reader
@@ -142,11 +137,7 @@ async fn changes(
     client: Client,
     asked: Asked<ChangesPage>,
 ) -> Answer<At<PageBack<ChangeByHand>>> {
-    let ChangesPage {
-        search,
-        before,
-        limit,
-    } = asked.by;
+    let ChangesPage { search, before, limit } = asked.by;
     let search = search.unwrap_or_default();
     admin
         .reader
@@ -200,11 +191,7 @@ async fn set_paused(
         false => ChangeKind::PayoutsResumed,
     };
     let _turn = admin.turn().await?;
-    let body = Body::PausePayouts(PausePayouts {
-        paused,
-        reason,
-        ..PausePayouts::default()
-    });
+    let body = Body::PausePayouts(PausePayouts { paused, reason, ..PausePayouts::default() });
     admin.propose(&author, name, body).await
 }
 
@@ -214,11 +201,7 @@ async fn release(
     Extension(peer): Extension<Peer>,
     body: Given<ReleaseRequest>,
 ) -> Answer<Changed> {
-    let ReleaseRequest {
-        author,
-        reason,
-        payout_id,
-    } = of_body(body)?;
+    let ReleaseRequest { author, reason, payout_id } = of_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let _turn = admin.turn().await?;
     let payout_id = match payout_id {
@@ -227,23 +210,15 @@ async fn release(
     };
     // Taken now, so that the ledger refuses the command when it is written in another term.
     let term = admin.cluster.leadership().term;
-    let finalized = admin
-        .reader
-        .read(None, |view| view.finalized_version())
-        .await?;
+    let finalized = admin.reader.read(None, |view| view.finalized_version()).await?;
     let body = Body::ReleasePayout(ReleasePayout {
         is_manual: finalized.value.version >= SECURITY_VERSION,
         payout_id,
         reason,
         term,
     });
-    let released = admin
-        .propose(&author, ChangeKind::PayoutReleased, body)
-        .await?;
-    Ok(Changed {
-        payout_id: Some(payout_id),
-        ..released
-    })
+    let released = admin.propose(&author, ChangeKind::PayoutReleased, body).await?;
+    Ok(Changed { payout_id: Some(payout_id), ..released })
 }
 
 /// Everything that has no resource.
@@ -262,8 +237,5 @@ async fn unknown_path(
 /// Every other method on a resource.
 pub(crate) async fn wrong_method(method: Method, OriginalUri(uri): OriginalUri) -> Problem {
     let (method, path) = (shorten(method.as_str()), shorten(uri.path()));
-    Problem::new(
-        problem::WRONG_METHOD,
-        format!("method {method} is not allowed for {path}"),
-    )
+    Problem::new(problem::WRONG_METHOD, format!("method {method} is not allowed for {path}"))
 }

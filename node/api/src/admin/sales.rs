@@ -50,14 +50,8 @@ takes! {
 
 /// `GET /admin/v1/sales?address=&before=&limit=`
 async fn list(State(admin): State<Admin>, asked: Asked<SalesQuery>) -> Answer<At<SalesPage>> {
-    let SalesQuery {
-        address,
-        before,
-        limit,
-    } = asked.by;
-    let miner = address
-        .map(|typed| address_of(&admin, &typed))
-        .transpose()?;
+    let SalesQuery { address, before, limit } = asked.by;
+    let miner = address.map(|typed| address_of(&admin, &typed)).transpose()?;
     // Catches up with the leader, if there is one.
     admin.source().await;
     let read = admin.reader.read(asked.min_index, move |view| {
@@ -80,10 +74,7 @@ async fn approve(
 ) -> Answer<Changed> {
     let request = of_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
-    let body = Body::ApproveSale(ApproveSale {
-        sale_id: request.sale_id,
-        reason: request.reason,
-    });
+    let body = Body::ApproveSale(ApproveSale { sale_id: request.sale_id, reason: request.reason });
     propose(&admin, &author, body).await
 }
 

@@ -66,9 +66,7 @@ pub(super) async fn export(
     let coin = admin.currency()?;
     // Catches up with the leader, if there is one.
     admin.source().await;
-    let read = admin.reader.read(asked.min_index, move |view| {
-        view.sales(before, SALES_READ_MAX)
-    });
+    let read = admin.reader.read(asked.min_index, move |view| view.sales(before, SALES_READ_MAX));
     let read = read.await?;
     let csv = table(&read.value, &month, coin, before.is_none()).map_err(|error| {
         let detail = format!("cannot write the export: {error}");

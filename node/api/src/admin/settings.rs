@@ -90,9 +90,7 @@ pub(super) async fn change(
         reason: request.reason,
         replaces,
     });
-    admin
-        .propose(&author, ChangeKind::SettingsChanged, body)
-        .await
+    admin.propose(&author, ChangeKind::SettingsChanged, body).await
 }
 
 /// What was sent as the ledger would hold it; what its sender does not know stays as it is.

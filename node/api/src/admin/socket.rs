@@ -77,14 +77,10 @@ impl Socket {
     pub(super) async fn bind(path: &Path) -> Result<Self, AdminError> {
         check_place(path)?;
         remove_stale(path).await?;
-        let listener = UnixListener::bind(path).map_err(|source| AdminError::Listen {
-            path: path.into(),
-            source,
-        })?;
-        let owner_id = protect(path).map_err(|source| AdminError::Protect {
-            path: path.into(),
-            source,
-        })?;
+        let listener = UnixListener::bind(path)
+            .map_err(|source| AdminError::Listen { path: path.into(), source })?;
+        let owner_id =
+            protect(path).map_err(|source| AdminError::Protect { path: path.into(), source })?;
         Ok(Self { listener, owner_id })
     }
 }
@@ -105,10 +101,7 @@ fn check_place(path: &Path) -> Result<(), AdminError> {
 
 /// Removes the socket of a process that has ended: nobody accepts connections there.
 async fn remove_stale(path: &Path) -> Result<(), AdminError> {
-    let probe_failed = |source| AdminError::Probe {
-        path: path.into(),
-        source,
-    };
+    let probe_failed = |source| AdminError::Probe { path: path.into(), source };
     match std::fs::symlink_metadata(path) {
         Ok(found) if found.file_type().is_socket() => {}
         Ok(_) => return Err(AdminError::NotASocket(path.into())),
@@ -122,10 +115,8 @@ async fn remove_stale(path: &Path) -> Result<(), AdminError> {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
         Err(error) if error.kind() == ErrorKind::ConnectionRefused => {
             tracing::info!(path = %path.display(), "replacing stale admin socket");
-            std::fs::remove_file(path).map_err(|source| AdminError::Remove {
-                path: path.into(),
-                source,
-            })
+            std::fs::remove_file(path)
+                .map_err(|source| AdminError::Remove { path: path.into(), source })
         }
         Err(error) => Err(probe_failed(error)),
     }

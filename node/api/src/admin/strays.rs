@@ -35,21 +35,12 @@ pub(super) async fn acknowledge(
     Extension(peer): Extension<Peer>,
     body: Given<AcknowledgeRequest>,
 ) -> Answer<Changed> {
-    let AcknowledgeRequest {
-        author,
-        reason,
-        hash,
-    } = of_body(body)?;
+    let AcknowledgeRequest { author, reason, hash } = of_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let hash = read_hash(&hash)?;
     let _turn = admin.turn().await?;
-    let body = Body::AcknowledgeBlock(AcknowledgeBlock {
-        hash: hash.to_vec(),
-        reason,
-    });
-    admin
-        .propose(&author, ChangeKind::BlockAcknowledged, body)
-        .await
+    let body = Body::AcknowledgeBlock(AcknowledgeBlock { hash: hash.to_vec(), reason });
+    admin.propose(&author, ChangeKind::BlockAcknowledged, body).await
 }
 
 /// `POST /admin/v1/blocks/discard`
@@ -70,9 +61,7 @@ pub(super) async fn discard(
         keeps_weights: true,
         is_manual: true,
     });
-    admin
-        .propose(&author, ChangeKind::BlockDiscarded, body)
-        .await
+    admin.propose(&author, ChangeKind::BlockDiscarded, body).await
 }
 
 /// `POST /admin/v1/blocks/confirm`
@@ -84,12 +73,7 @@ pub(super) async fn confirm(
     Extension(peer): Extension<Peer>,
     body: Given<ConfirmRequest>,
 ) -> Answer<Changed> {
-    let ConfirmRequest {
-        author,
-        reason,
-        hash,
-        amount_atomic,
-    } = of_body(body)?;
+    let ConfirmRequest { author, reason, hash, amount_atomic } = of_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let hash = read_hash(&hash)?;
     let _turn = admin.turn().await?;
@@ -115,9 +99,7 @@ pub(super) async fn confirm(
         topoheight: paid.topoheight,
         reason,
     });
-    admin
-        .propose(&author, ChangeKind::BlockConfirmed, body)
-        .await
+    admin.propose(&author, ChangeKind::BlockConfirmed, body).await
 }
 
 pub(super) fn read_hash(given: &str) -> Answer<[u8; 32]> {

@@ -70,9 +70,7 @@ async fn tokens(
                 source,
                 address,
                 is_required: gate.is_required,
-                items: items
-                    .map(|token| Token::new(token, now_ms, beginning.as_ref()))
-                    .collect(),
+                items: items.map(|token| Token::new(token, now_ms, beginning.as_ref())).collect(),
             })
         })
         .await
@@ -104,13 +102,7 @@ async fn make(
         reason: request.reason,
     });
     let Changed { index, change, .. } = admin.propose(&author, ChangeKind::TokenMade, body).await?;
-    Ok(TokenMade {
-        index,
-        change,
-        address,
-        id: token.id(),
-        token: token.text,
-    })
+    Ok(TokenMade { index, change, address, id: token.id(), token: token.text })
 }
 
 /// `POST /admin/v1/tokens/revoke`
@@ -131,11 +123,7 @@ async fn revoke(
         Problem::new(problem::BAD_BODY, detail)
     })?;
     let _turn = admin.turn().await?;
-    let body = Body::RevokeToken(RevokeToken {
-        miner,
-        token_id,
-        reason: request.reason,
-    });
+    let body = Body::RevokeToken(RevokeToken { miner, token_id, reason: request.reason });
     admin.propose(&author, ChangeKind::TokenRevoked, body).await
 }
 

@@ -41,22 +41,10 @@ pub(super) fn router() -> Router<Admin> {
         .route(paths::CONFIRM_PAYEE.path(), post(confirm_payee))
         .route(paths::SET_ROLE.path(), post(set_role))
         .route(paths::SUSPEND_USER.path(), post(suspend))
-        .route(
-            paths::RESET_FACTORS.path(),
-            doing(Action::RemoveFactors(true), C::FactorsRemoved),
-        )
-        .route(
-            paths::UNLOCK_USER.path(),
-            doing(Action::Unlock(true), C::AccountUnlocked),
-        )
-        .route(
-            paths::LOG_OUT_USER.path(),
-            doing(Action::EndCredentials(true), C::AccountLoggedOut),
-        )
-        .route(
-            paths::DELETE_USER.path(),
-            doing(Action::Delete(true), C::AccountDeleted),
-        )
+        .route(paths::RESET_FACTORS.path(), doing(Action::RemoveFactors(true), C::FactorsRemoved))
+        .route(paths::UNLOCK_USER.path(), doing(Action::Unlock(true), C::AccountUnlocked))
+        .route(paths::LOG_OUT_USER.path(), doing(Action::EndCredentials(true), C::AccountLoggedOut))
+        .route(paths::DELETE_USER.path(), doing(Action::Delete(true), C::AccountDeleted))
 }
 
 takes! {
@@ -85,13 +73,7 @@ enum Selection {
 
 /// `GET /admin/v1/users?search=&operators=1&pending=1&after=&limit=`
 async fn list(State(admin): State<Admin>, asked: Asked<UsersPage>) -> Answer<At<Users>> {
-    let UsersPage {
-        search,
-        operators,
-        pending,
-        after,
-        limit,
-    } = asked.by;
+    let UsersPage { search, operators, pending, after, limit } = asked.by;
     let search = trimmed(search.as_deref().unwrap_or_default());
     let selection = match (search, operators > Some(0), pending > Some(0)) {
         ("", true, false) => Selection::Operators,
@@ -111,12 +93,7 @@ async fn list(State(admin): State<Admin>, asked: Asked<UsersPage>) -> Answer<At<
     let source = admin.source().await;
     let read = admin.reader.read(asked.min_index, move |view| {
         let users = select(view, &selection, after.as_deref(), limit + 1)?;
-        let users = Page::new(
-            users,
-            limit,
-            |user| user.name.clone(),
-            |user| UserRow::from(&user),
-        );
+        let users = Page::new(users, limit, |user| user.name.clone(), |user| UserRow::from(&user));
         Ok(Users { source, users })
     });
     read.await
@@ -134,8 +111,7 @@ fn select(
         Selection::Operators => view.operators()?,
         Selection::Following(address) => {
             let ids = view.followers(address)?.into_iter();
-            ids.filter_map(|id| view.user(id).transpose())
-                .collect::<Result<_, _>>()?
+            ids.filter_map(|id| view.user(id).transpose()).collect::<Result<_, _>>()?
         }
     };
     few.retain(|user| Some(user.name.as_str()) > after);
@@ -175,9 +151,7 @@ async fn create(
         reason: request.reason,
     });
     let _turn = admin.turn().await?;
-    admin
-        .propose(&author, ChangeKind::AccountCreated, body)
-        .await
+    admin.propose(&author, ChangeKind::AccountCreated, body).await
 }
 
 /// `POST /admin/v1/users/password`
@@ -189,9 +163,7 @@ async fn set_password(
     let request = of_body(body)?;
     let order = Order::new(&admin, peer, request.author, request.reason, &request.name).await?;
     let sealed = seal(&admin, order.user.id, &order.user.name, &request.password).await?;
-    order
-        .give(Action::SetPassword(sealed), ChangeKind::PasswordSet)
-        .await
+    order.give(Action::SetPassword(sealed), ChangeKind::PasswordSet).await
 }
 
 /// `POST /admin/v1/users/confirm-payee`
@@ -235,13 +207,11 @@ async fn suspend(
 
 /// The handler of a change that takes nothing but the account's name.
 fn doing(action: Action, change: ChangeKind) -> MethodRouter<Admin> {
-    post(
-        move |State(admin): State<Admin>, Extension(peer), body: Given<UserRequest>| async move {
-            let request = of_body(body)?;
-            let order = Order::new(&admin, peer, request.author, request.reason, &request.name);
-            order.await?.give(action, change).await
-        },
-    )
+    post(move |State(admin): State<Admin>, Extension(peer), body: Given<UserRequest>| async move {
+        let request = of_body(body)?;
+        let order = Order::new(&admin, peer, request.author, request.reason, &request.name);
+        order.await?.give(action, change).await
+    })
 }
 
 /// Who changes which account, and why.
@@ -263,12 +233,7 @@ impl<'a> Order<'a> {
         let author = Author::new(author, &reason, peer)?;
         admin.catch_up().await?;
         let user = find(admin, name, None).await?.value;
-        Ok(Self {
-            admin,
-            author,
-            reason,
-            user,
-        })
+        Ok(Self { admin, author, reason, user })
     }
 
     async fn give(self, action: Action, change: ChangeKind) -> Answer<Changed> {
@@ -285,17 +250,13 @@ impl<'a> Order<'a> {
 async fn find(admin: &Admin, typed: &str, min_index: Option<u64>) -> Answer<At<User>> {
     let name = trimmed(typed).to_lowercase();
     let unknown = format!("account \"{}\" does not exist", shorten(&name));
-    let found = admin
-        .reader
-        .read(min_index, move |view| view.user_by_name(&name));
+    let found = admin.reader.read(min_index, move |view| view.user_by_name(&name));
     found.await?.or_not_found(|| unknown)
 }
 
 async fn seal(admin: &Admin, user_id: u64, name: &str, password: &str) -> Answer<Vec<u8>> {
     let accounts = super::reseal::sealer(admin).await?;
-    accounts
-        .seal_password(&*admin.issuer, user_id, name, password)
-        .await
+    accounts.seal_password(&*admin.issuer, user_id, name, password).await
 }
 
 pub(super) fn role_of(typed: Option<&str>) -> Answer<Role> {

@@ -54,28 +54,20 @@ takes! {
 /// `GET /admin/v1/ledger/verify?full=`
 async fn verify(State(admin): State<Admin>, asked: Asked<Extent>) -> Answer<At<Verified>> {
     let (verifier, is_full) = (admin.verifier.clone(), asked.by.full.unwrap_or(false));
-    let reading = admin
-        .reader
-        .read(asked.min_index, move |view| verifier.verify(view, is_full));
+    let reading = admin.reader.read(asked.min_index, move |view| verifier.verify(view, is_full));
     reading.await
 }
 
 /// `GET /admin/v1/ledger/verify/progress`
 async fn progress(State(admin): State<Admin>, asked: Asked) -> Answer<At<VerifyProgress>> {
     let progress = admin.verifier.progress();
-    admin
-        .reader
-        .read(asked.min_index, move |_| Ok(progress))
-        .await
+    admin.reader.read(asked.min_index, move |_| Ok(progress)).await
 }
 
 /// `GET /admin/v1/ledger/archive`
 async fn archive(State(admin): State<Admin>, asked: Asked) -> Answer<At<ArchiveStatus>> {
     let verifier = admin.verifier.clone();
-    admin
-        .reader
-        .read(asked.min_index, move |view| verifier.archive(view))
-        .await
+    admin.reader.read(asked.min_index, move |view| verifier.archive(view)).await
 }
 
 impl Kind for bool {
@@ -85,10 +77,7 @@ impl Kind for bool {
 
     fn read(name: &str, text: &str) -> Result<Self, Problem> {
         text.to_ascii_lowercase().parse().map_err(|_| {
-            let problem = format!(
-                "invalid value \"{}\": expected true or false",
-                shorten(text)
-            );
+            let problem = format!("invalid value \"{}\": expected true or false", shorten(text));
             Problem::parameter(name, problem)
         })
     }

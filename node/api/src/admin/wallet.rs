@@ -20,16 +20,12 @@ pub(super) async fn move_wallet(
 ) -> Answer<Changed> {
     let request = of_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
-    let parsed = admin
-        .issuer
-        .pool_address(&request.network, &request.address);
+    let parsed = admin.issuer.pool_address(&request.network, &request.address);
     let (network, pool_address) =
         parsed.map_err(|detail| Problem::new(problem::BAD_BODY, detail))?;
     let _turn = admin.turn().await?;
     admin.catch_up().await?;
-    let abandoned = admin
-        .reader
-        .read(None, |view| view.executable_abandoned_ids());
+    let abandoned = admin.reader.read(None, |view| view.executable_abandoned_ids());
     // A coin with the wrong network has no usable daemon, and must be correctable without one.
     let defunct = match abandoned.await?.value.is_empty() {
         true => Ok(Vec::new()),
@@ -45,7 +41,5 @@ pub(super) async fn move_wallet(
         defunct_payout_ids,
         reason: request.reason,
     });
-    admin
-        .propose(&author, ChangeKind::SettingsChanged, body)
-        .await
+    admin.propose(&author, ChangeKind::SettingsChanged, body).await
 }

@@ -40,9 +40,7 @@ pub(super) async fn largest(
     Ok(At {
         index: counted.index,
         ledger_time_ms: counted.ledger_time_ms,
-        value: LargestMiners {
-            items: items.collect(),
-        },
+        value: LargestMiners { items: items.collect() },
     })
 }
 
@@ -74,9 +72,7 @@ pub(super) async fn list(
     let now_ms = admin.now_ms();
     admin
         .reader
-        .read(asked.min_index, move |view| {
-            read_page(view, &query, connections, now_ms, offline)
-        })
+        .read(asked.min_index, move |view| read_page(view, &query, connections, now_ms, offline))
         .await
 }
 
@@ -89,16 +85,13 @@ fn read_page(
 ) -> Result<MinerWorkers, StateError> {
     let (address, limit) = (query.address.as_str(), query.workers_max - 1);
     let known = view.workers(address, query.after.as_deref(), query.workers_max)?;
-    let mut workers: BTreeMap<String, view::Worker> = known
-        .into_iter()
-        .map(|worker| (worker.name.clone(), worker))
-        .collect();
+    let mut workers: BTreeMap<String, view::Worker> =
+        known.into_iter().map(|worker| (worker.name.clone(), worker)).collect();
     // The ledger has no record of a worker before its first accepted share.
     for name in connections.by_worker.keys() {
-        workers.entry(name.clone()).or_insert_with(|| view::Worker {
-            name: name.clone(),
-            ..view::Worker::default()
-        });
+        workers
+            .entry(name.clone())
+            .or_insert_with(|| view::Worker { name: name.clone(), ..view::Worker::default() });
     }
     let workers: Vec<view::Worker> = workers.into_values().collect();
     let page = Page::new(workers, limit, |worker| worker.name.clone(), |row| row);

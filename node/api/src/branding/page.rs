@@ -30,21 +30,13 @@ pub(crate) fn with_branding(html: &str, branding: &Branding) -> Option<String> {
 /// Replaces the content of a `meta` element, in which it must directly follow the name.
 fn with_meta(html: &str, name: &str, text: &str) -> Option<String> {
     let (before, rest) = html.split_once(&format!("=\"{name}\""))?;
-    let (_, after) = rest
-        .trim_start()
-        .strip_prefix("content=\"")?
-        .split_once('"')?;
-    Some(format!(
-        "{before}=\"{name}\" content=\"{}\"{after}",
-        escaped(text)
-    ))
+    let (_, after) = rest.trim_start().strip_prefix("content=\"")?.split_once('"')?;
+    Some(format!("{before}=\"{name}\" content=\"{}\"{after}", escaped(text)))
 }
 
 /// Text for an element or a quoted attribute.
 fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;")
-        .replace('<', "&lt;")
-        .replace('"', "&quot;")
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('"', "&quot;")
 }
 
 #[cfg(test)]

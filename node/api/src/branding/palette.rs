@@ -17,10 +17,7 @@ const CONTRAST_MIN: f64 = 4.7;
 const TINT_PERCENT: u32 = 10;
 
 pub(crate) fn palette(accent: Rgb) -> Palette {
-    Palette {
-        light: theme(accent, WHITE, BLACK),
-        dark: theme(accent, DARK_SURFACE, WHITE),
-    }
+    Palette { light: theme(accent, WHITE, BLACK), dark: theme(accent, DARK_SURFACE, WHITE) }
 }
 
 fn theme(accent: Rgb, surface: Rgb, opposite: Rgb) -> ThemeColours {
@@ -30,10 +27,7 @@ fn theme(accent: Rgb, surface: Rgb, opposite: Rgb) -> ThemeColours {
         .map(|percent| mix(accent, opposite, percent))
         .find(|colour| contrast(*colour, worst_background) >= CONTRAST_MIN)
         .unwrap_or(opposite);
-    ThemeColours {
-        accent: css(readable),
-        soft: css(mix(surface, readable, TINT_PERCENT)),
-    }
+    ThemeColours { accent: css(readable), soft: css(mix(surface, readable, TINT_PERCENT)) }
 }
 
 fn mix(base: Rgb, other: Rgb, percent: u32) -> Rgb {
@@ -82,14 +76,7 @@ mod tests {
 
     #[test]
     fn every_accent_colour_leaves_text_readable_in_both_themes() {
-        let beside_accent = [
-            "ground",
-            "surface",
-            "raised",
-            "warn-soft",
-            "bad-soft",
-            "accent-ink",
-        ];
+        let beside_accent = ["ground", "surface", "raised", "warn-soft", "bad-soft", "accent-ink"];
         let on_tint = ["ink", "muted", "warn", "bad", "good"];
         let channel = |step: u32| u8::try_from(step % 6 * 51).unwrap();
         for step in 0..216 {

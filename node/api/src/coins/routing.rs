@@ -43,9 +43,7 @@ impl Unserved {
 pub(crate) fn by_coin(coins: Arc<Coins>, by_id: BTreeMap<CoinId, Router>) -> Router {
     let default = by_id.get(&CoinId::DEFAULT).cloned().unwrap_or_default();
     let routers = Arc::new(Routers { coins, by_id });
-    Router::new()
-        .fallback_service(default)
-        .layer(middleware::from_fn_with_state(routers, dispatch))
+    Router::new().fallback_service(default).layer(middleware::from_fn_with_state(routers, dispatch))
 }
 
 /// The coin's name and the rest of a path that begins with `/coins/{name}`.
@@ -114,10 +112,7 @@ mod tests {
             ("/api/v1/coins/a/readyz?verbose", Some("a /readyz?verbose")),
             ("/api/v1/coins/a/coins/b/x", Some("a /api/v1/coins/b/x")),
             ("/api/v1/coins/a", Some("a /api/v1")),
-            (
-                "https://h/admin/v1/coins/a/status",
-                Some("a https://h/admin/v1/status"),
-            ),
+            ("https://h/admin/v1/coins/a/status", Some("a https://h/admin/v1/status")),
             ("/api/v1/coins", None),
             ("/api/v1/coins//pool", None),
             ("/api/v10/coins/a/pool", None),

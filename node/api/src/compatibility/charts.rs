@@ -28,11 +28,7 @@ impl Chart {
     /// The running span of ten minutes and the one before it.
     pub(super) fn recent(now_ms: u64) -> Self {
         let step = Step::TenMinutes;
-        Self {
-            step,
-            range_ms: step.length_ms() + now_ms % step.length_ms(),
-            now_ms,
-        }
+        Self { step, range_ms: step.length_ms() + now_ms % step.length_ms(), now_ms }
     }
 
     /// What to read from the ledger.
@@ -46,10 +42,7 @@ impl Chart {
 
     /// The mean share rate over the whole range.
     pub(super) fn shares_per_second(self, spans: &[Span]) -> f64 {
-        let shares: f64 = spans
-            .iter()
-            .map(|span| span.shares as f64)
-            .fold(0.0, |a, b| a + b);
+        let shares: f64 = spans.iter().map(|span| span.shares as f64).fold(0.0, |a, b| a + b);
         shares * 1_000.0 / self.range_ms as f64
     }
 

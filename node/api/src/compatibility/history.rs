@@ -26,10 +26,7 @@ pub(super) struct Payment {
 impl Payment {
     /// The sum of the transfers.
     pub(super) fn amount_atomic(&self) -> u128 {
-        self.transfers
-            .iter()
-            .map(|(_, amount)| u128::from(*amount))
-            .sum()
+        self.transfers.iter().map(|(_, amount)| u128::from(*amount)).sum()
     }
 }
 
@@ -38,11 +35,7 @@ pub(super) fn scan_blocks(
     view: &LedgerView<'_>,
     visit: impl FnMut(view::Block) -> Result<bool, StateError>,
 ) -> Result<(), StateError> {
-    scan(
-        BLOCKS_SCANNED_MAX,
-        |before| view.blocks(before, CHUNK_ROWS),
-        visit,
-    )
+    scan(BLOCKS_SCANNED_MAX, |before| view.blocks(before, CHUNK_ROWS), visit)
 }
 
 /// Visits recent confirmed payouts, newest first, while `visit` returns true. With `miner`, only the
@@ -57,12 +50,7 @@ pub(super) fn scan_payments(
         None => view.payouts(before, CHUNK_ROWS),
     };
     scan(PAYOUTS_SCANNED_MAX, read, |payout| {
-        let PayoutStatus::Confirmed {
-            tx_hash,
-            confirmed_at_ms,
-            ..
-        } = payout.status
-        else {
+        let PayoutStatus::Confirmed { tx_hash, confirmed_at_ms, .. } = payout.status else {
             return Ok(true);
         };
         let transfers = payout

@@ -24,10 +24,7 @@ pub(super) fn routes(coins: &Arc<Coins>, apps: &[App]) -> Router<App> {
         ("/{pool}/performance", get(pool::performance)),
         ("/{pool}/miners", get(pool::miners)),
         ("/{pool}/miners/{address}", get(miner::summary)),
-        (
-            "/{pool}/miners/{address}/performance",
-            get(miner::performance),
-        ),
+        ("/{pool}/miners/{address}/performance", get(miner::performance)),
         ("/{pool}/miners/{address}/settings", get(miner::settings)),
     ];
     let lists = [
@@ -35,14 +32,8 @@ pub(super) fn routes(coins: &Arc<Coins>, apps: &[App]) -> Router<App> {
         ("/{pool}/payments", get(payments::payments)),
         ("/{pool}/miners/{address}/blocks", get(blocks::blocks)),
         ("/{pool}/miners/{address}/payments", get(payments::payments)),
-        (
-            "/{pool}/miners/{address}/balancechanges",
-            get(payments::balance_changes),
-        ),
-        (
-            "/{pool}/miners/{address}/earnings/daily",
-            get(payments::daily_earnings),
-        ),
+        ("/{pool}/miners/{address}/balancechanges", get(payments::balance_changes)),
+        ("/{pool}/miners/{address}/earnings/daily", get(payments::daily_earnings)),
     ];
     let first = unversioned.into_iter().chain(lists.clone());
     let first = first.map(|(path, handler)| (format!("/api/pools{path}"), handler));

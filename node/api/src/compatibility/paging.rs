@@ -14,13 +14,7 @@ pub(super) struct Pager {
 impl Pager {
     /// `page` counts from 0.
     pub(super) fn new(page: usize, size: usize, is_counted: bool) -> Self {
-        Self {
-            offset: page.saturating_mul(size),
-            size,
-            is_counted,
-            count: 0,
-            rows: Vec::new(),
-        }
+        Self { offset: page.saturating_mul(size), size, is_counted, count: 0, rows: Vec::new() }
     }
 
     /// The number of rows before the page.

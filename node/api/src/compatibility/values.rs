@@ -45,25 +45,15 @@ pub(super) fn link(template: Option<&str>, placeholder: &str, value: &str) -> Op
 }
 
 /// A response without null fields. The log index is only in a header, because many bodies are arrays.
-pub(super) fn respond(
-    At {
-        index, mut value, ..
-    }: At<Value>,
-) -> Reply {
+pub(super) fn respond(At { index, mut value, .. }: At<Value>) -> Reply {
     remove_nulls(&mut value);
     let body = json::to_text(&value).map_err(|error| {
         tracing::error!(%error, "failed to serialize an API response");
-        Problem::new(
-            problem::LEDGER_UNREADABLE,
-            "failed to serialize the response",
-        )
+        Problem::new(problem::LEDGER_UNREADABLE, "failed to serialize the response")
     })?;
     let headers = [
         (INDEX_HEADER, HeaderValue::from(index)),
-        (
-            header::CONTENT_TYPE,
-            HeaderValue::from_static("application/json"),
-        ),
+        (header::CONTENT_TYPE, HeaderValue::from_static("application/json")),
         (header::CACHE_CONTROL, HeaderValue::from_static("no-cache")),
         (header::ETAG, entity_tag(body.as_bytes())),
     ];

@@ -160,16 +160,10 @@ fn withdrawals(view: &LedgerView<'_>, miner: Option<&str>) -> Result<Vec<Value>,
 }
 
 fn day_chart(now_ms: u64) -> Chart {
-    Chart {
-        step: Step::TenMinutes,
-        range_ms: DAY_MS,
-        now_ms,
-    }
+    Chart { step: Step::TenMinutes, range_ms: DAY_MS, now_ms }
 }
 
 fn points(chart: Chart, spans: &[Span]) -> Value {
     let samples = chart.samples(spans).into_iter();
-    samples
-        .map(|sample| json!({ "t": unix_time(sample.start_ms), "h": sample.hashrate }))
-        .collect()
+    samples.map(|sample| json!({ "t": unix_time(sample.start_ms), "h": sample.hashrate })).collect()
 }

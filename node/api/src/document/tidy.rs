@@ -59,12 +59,8 @@ fn inside(value: &Value) -> impl Iterator<Item = &Value> {
 
 /// Names of the schemas with fields, by what they say.
 fn named(schemas: &Map<String, Value>) -> BTreeMap<String, String> {
-    let with_fields = schemas
-        .iter()
-        .filter(|(_, schema)| schema.get("properties").is_some());
-    with_fields
-        .map(|(name, schema)| (schema.to_string(), name.clone()))
-        .collect()
+    let with_fields = schemas.iter().filter(|(_, schema)| schema.get("properties").is_some());
+    with_fields.map(|(name, schema)| (schema.to_string(), name.clone())).collect()
 }
 
 /// Puts a reference wherever a named schema is written out.
@@ -107,9 +103,7 @@ fn rewrite(value: &mut Value, is_answer: bool) {
 /// further keys, but for `additionalProperties` generators emit types that accept a misspelt one.
 fn rewrite_map(fields: &mut Map<String, Value>) -> bool {
     let is_map = fields.contains_key("properties")
-        && fields
-            .get("additionalProperties")
-            .is_some_and(Value::is_object);
+        && fields.get("additionalProperties").is_some_and(Value::is_object);
     if is_map && let Some(values) = fields.remove("additionalProperties") {
         fields.insert("unevaluatedProperties".into(), values);
     }
@@ -134,10 +128,8 @@ fn raise_description(fields: &mut Map<String, Value>) {
         return;
     };
     let is_nullable = forms.iter().any(|form| form["type"] == "null");
-    let described = forms
-        .iter_mut()
-        .filter_map(Value::as_object_mut)
-        .find(|form| form.contains_key("$ref"));
+    let described =
+        forms.iter_mut().filter_map(Value::as_object_mut).find(|form| form.contains_key("$ref"));
     let description = described.and_then(|form| form.remove("description"));
     if is_nullable && let Some(description) = description {
         fields.insert("description".into(), description);

@@ -192,13 +192,6 @@ impl NodeBan {
 
     /// An IP address, or a /64 by its first one.
     pub fn of_ip(ip: IpAddr, reason: String, until_ms: u64) -> Self {
-        Self {
-            kind: BanKind::Ip.into(),
-            miner: None,
-            worker: None,
-            ip: Some(ip),
-            reason,
-            until_ms,
-        }
+        Self { kind: BanKind::Ip.into(), miner: None, worker: None, ip: Some(ip), reason, until_ms }
     }
 }

@@ -155,10 +155,7 @@ impl From<view::Block> for Block {
                 settled_at_ms: Some(settled_at_ms),
                 ..found
             },
-            BlockStatus::Orphaned { reason } => Self {
-                orphan_reason: Some(reason),
-                ..found
-            },
+            BlockStatus::Orphaned { reason } => Self { orphan_reason: Some(reason), ..found },
         }
     }
 }

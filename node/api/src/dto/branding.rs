@@ -166,10 +166,10 @@ impl BrandingSettings {
 }
 
 fn links_of(stored: &ledger::Branding) -> Vec<BrandLink> {
-    let links = stored.links.iter().map(|link| BrandLink {
-        label: link.label.clone(),
-        url: link.url.clone(),
-    });
+    let links = stored
+        .links
+        .iter()
+        .map(|link| BrandLink { label: link.label.clone(), url: link.url.clone() });
     links.collect()
 }
 

@@ -48,15 +48,7 @@ impl ChangeByHand {
     pub(crate) fn rows(view: &LedgerView<'_>, mut audit: Audit) -> Result<Vec<Self>, StateError> {
         let mut changes = std::mem::take(&mut audit.more);
         changes.insert(0, audit.change.clone());
-        let row = |change| {
-            Self::read(
-                view,
-                Audit {
-                    change,
-                    ..audit.clone()
-                },
-            )
-        };
+        let row = |change| Self::read(view, Audit { change, ..audit.clone() });
         changes.into_iter().rev().map(row).collect()
     }
 
@@ -79,9 +71,7 @@ impl ChangeByHand {
         let about = self.about.as_deref().unwrap_or_default();
         let text =
             format!("{} {} {about} {}", self.author, self.change, self.reason).to_lowercase();
-        search
-            .split_whitespace()
-            .all(|word| text.contains(&word.to_lowercase()))
+        search.split_whitespace().all(|word| text.contains(&word.to_lowercase()))
     }
 }
 
@@ -122,9 +112,7 @@ impl From<&view::Change> for ChangeKind {
             view::Change::Resumed => Self::PayoutsResumed,
             view::Change::TokenMade { .. } => Self::TokenMade,
             view::Change::TokenRevoked { .. } => Self::TokenRevoked,
-            view::Change::TokenRequired {
-                is_required: true, ..
-            } => Self::TokenRequired,
+            view::Change::TokenRequired { is_required: true, .. } => Self::TokenRequired,
             view::Change::TokenRequired { .. } => Self::TokenNotRequired,
             view::Change::FundsMoved(_) => Self::FundsMoved,
             view::Change::MoveReversed { .. } => Self::MoveReversed,
@@ -172,26 +160,11 @@ fn amount(view: &LedgerView<'_>, change: &view::Change) -> Result<Option<u64>, S
             let payout = view.payout(*payout_id)?;
             payout.map(|it| it.payees.iter().map(|payee| payee.debit_atomic).sum())
         }
-        C::PreferencesSet {
-            threshold_atomic: atomic,
-            ..
-        }
-        | C::StrayAcknowledged {
-            amount_atomic: atomic,
-            ..
-        }
-        | C::BlockConfirmed {
-            amount_atomic: atomic,
-            ..
-        }
-        | C::BlockAdopted {
-            amount_atomic: atomic,
-            ..
-        } => Some(*atomic),
-        C::FundsMoved(funds)
-        | C::MoveReversed {
-            original: funds, ..
-        } => Some(funds.amount_atomic),
+        C::PreferencesSet { threshold_atomic: atomic, .. }
+        | C::StrayAcknowledged { amount_atomic: atomic, .. }
+        | C::BlockConfirmed { amount_atomic: atomic, .. }
+        | C::BlockAdopted { amount_atomic: atomic, .. } => Some(*atomic),
+        C::FundsMoved(funds) | C::MoveReversed { original: funds, .. } => Some(funds.amount_atomic),
         C::BalancesImported(summary) => Some(summary.amount_atomic),
         _ => None,
     })

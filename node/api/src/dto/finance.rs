@@ -92,10 +92,7 @@ impl From<view::IncomePage> for IncomePage {
             network_fees_atomic: income.network_fees_atomic.to_string(),
             net_atomic: income.net_atomic().to_string(),
         });
-        Self {
-            days: days.collect(),
-            next_from_index: page.next_index,
-        }
+        Self { days: days.collect(), next_from_index: page.next_index }
     }
 }
 
@@ -134,10 +131,6 @@ impl SettingError {
             Rejection::Invalid { field, problem } => (Some(field.to_owned()), problem),
             other => (None, other.to_string()),
         };
-        Self {
-            field,
-            problem,
-            is_restricted,
-        }
+        Self { field, problem, is_restricted }
     }
 }

@@ -44,9 +44,8 @@ fn reject_reasons() -> impl Iterator<Item = &'static str> {
 
 /// Any key may be absent, and a later release may add keys.
 fn map<V: PartialSchema>(about: &str, keys: impl Iterator<Item = &'static str>) -> RefOr<Schema> {
-    let open = ObjectBuilder::new()
-        .description(Some(about))
-        .additional_properties(Some(V::schema()));
+    let open =
+        ObjectBuilder::new().description(Some(about)).additional_properties(Some(V::schema()));
     let named = keys.fold(open, |object, key| object.property(key, V::schema()));
     RefOr::T(Schema::Object(named.build()))
 }

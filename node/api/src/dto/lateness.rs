@@ -107,8 +107,5 @@ fn worth(fate: Fate, on_time: Fate) -> Option<String> {
     if blocks == 0 {
         return None;
     }
-    ratio(
-        fate.amount_atomic * blocks_on_time,
-        on_time.amount_atomic * blocks,
-    )
+    ratio(fate.amount_atomic * blocks_on_time, on_time.amount_atomic * blocks)
 }

@@ -65,11 +65,7 @@ impl Network {
         facts: NodeFacts,
         now_ms: u64,
     ) -> Self {
-        let height = facts
-            .daemons
-            .iter()
-            .filter_map(|daemon| daemon.height)
-            .max();
+        let height = facts.daemons.iter().filter_map(|daemon| daemon.height).max();
         let daemons = DaemonAgreement::of(&facts.daemons);
         let template = facts.template;
         let stability_heights = facts.stability_heights;
@@ -86,9 +82,7 @@ impl Network {
             template_age_ms: template
                 .as_ref()
                 .map(|template| age_ms(now_ms, template.received_at_ms)),
-            difficulty: template
-                .as_ref()
-                .map(|template| template.network_difficulty.clone()),
+            difficulty: template.as_ref().map(|template| template.network_difficulty.clone()),
             hashrate: template.map(|template| template.network_hashrate),
             average_fees_atomic: average_fees_atomic.into(),
             block_time_ms: about.block_time_ms,
@@ -106,9 +100,7 @@ impl DaemonAgreement {
         Self {
             configured: daemons.len() as u64,
             healthy: healthy().count() as u64,
-            heights_apart: apart
-                .filter(|_| heights().count() > 1)
-                .map(|(max, min)| max - min),
+            heights_apart: apart.filter(|_| heights().count() > 1).map(|(max, min)| max - min),
         }
     }
 }

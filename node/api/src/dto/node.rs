@@ -126,17 +126,7 @@ impl From<Vec<Condition>> for Readiness {
 
 impl From<Condition> for ConditionState {
     fn from(condition: Condition) -> Self {
-        let Condition {
-            name,
-            met,
-            detail,
-            is_hint,
-        } = condition;
-        Self {
-            name,
-            met,
-            detail,
-            is_hint,
-        }
+        let Condition { name, met, detail, is_hint } = condition;
+        Self { name, met, detail, is_hint }
     }
 }

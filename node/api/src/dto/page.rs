@@ -46,10 +46,7 @@ impl<T> Page<T> {
         let has_more = rows.len() > limit;
         rows.truncate(limit);
         let next_after = rows.last().filter(|_| has_more).map(cursor);
-        Self {
-            items: rows.into_iter().map(row).collect(),
-            next_after,
-        }
+        Self { items: rows.into_iter().map(row).collect(), next_after }
     }
 }
 
@@ -63,10 +60,7 @@ impl<T> Page<T> {
     ) -> Result<Self, StateError> {
         let Page { items, next_after } = Page::new(rows, limit, cursor, row);
         let items = items.into_iter().filter_map(Result::transpose);
-        Ok(Self {
-            items: items.collect::<Result<_, _>>()?,
-            next_after,
-        })
+        Ok(Self { items: items.collect::<Result<_, _>>()?, next_after })
     }
 }
 
@@ -86,10 +80,7 @@ impl<T> PageBack<T> {
         let has_more = rows.len() > limit;
         rows.truncate(limit);
         let next_before = rows.last().filter(|_| has_more).map(cursor);
-        Self {
-            items: rows.into_iter().map(row).collect(),
-            next_before,
-        }
+        Self { items: rows.into_iter().map(row).collect(), next_before }
     }
 }
 
@@ -148,10 +139,7 @@ impl<T> PageBack<T> {
             let is_last = found.len() < chunk;
             for one in found {
                 if items.len() == limit {
-                    return Ok(Self {
-                        items,
-                        next_before: before,
-                    });
+                    return Ok(Self { items, next_before: before });
                 }
                 before = Some(one.number());
                 looked_at += 1;

@@ -111,16 +111,9 @@ pub struct AccountPayouts {
 
 impl From<&view::Payout> for PayoutSummary {
     fn from(payout: &view::Payout) -> Self {
-        let debit: u128 = payout
-            .payees
-            .iter()
-            .map(|payee| u128::from(payee.debit_atomic))
-            .sum();
-        let transfer: u128 = payout
-            .payees
-            .iter()
-            .map(|payee| u128::from(payee.transfer_atomic))
-            .sum();
+        let debit: u128 = payout.payees.iter().map(|payee| u128::from(payee.debit_atomic)).sum();
+        let transfer: u128 =
+            payout.payees.iter().map(|payee| u128::from(payee.transfer_atomic)).sum();
         let reserved = Self {
             id: payout.id,
             status: PayoutStage::from(&payout.status).into(),
@@ -140,12 +133,7 @@ impl From<&view::Payout> for PayoutSummary {
         };
         match &payout.status {
             PayoutStatus::Reserved | PayoutStatus::Signed => reserved,
-            PayoutStatus::Confirmed {
-                tx_hash,
-                block_hash,
-                topoheight,
-                confirmed_at_ms,
-            } => Self {
+            PayoutStatus::Confirmed { tx_hash, block_hash, topoheight, confirmed_at_ms } => Self {
                 tx_hash: Some(Hash(*tx_hash)),
                 fee_atomic: fee_of(payout, tx_hash),
                 block_hash: Some(Hash(*block_hash)),
@@ -153,23 +141,18 @@ impl From<&view::Payout> for PayoutSummary {
                 confirmed_at_ms: Some(*confirmed_at_ms),
                 ..reserved
             },
-            PayoutStatus::Abandoned { reason, .. } => Self {
-                release_reason: Some(reason.clone()),
-                ..reserved
-            },
-            PayoutStatus::Released { reason } => Self {
-                release_reason: Some(reason.clone()),
-                ..reserved
-            },
+            PayoutStatus::Abandoned { reason, .. } => {
+                Self { release_reason: Some(reason.clone()), ..reserved }
+            }
+            PayoutStatus::Released { reason } => {
+                Self { release_reason: Some(reason.clone()), ..reserved }
+            }
         }
     }
 }
 
 fn fee_of(payout: &view::Payout, tx_hash: &[u8; 32]) -> Option<Decimal> {
-    let variant = payout
-        .variants
-        .iter()
-        .find(|variant| variant.tx_hash == *tx_hash)?;
+    let variant = payout.variants.iter().find(|variant| variant.tx_hash == *tx_hash)?;
     Some(variant.fee_atomic.into())
 }
 
@@ -181,11 +164,7 @@ impl From<view::Payout> for PayoutDetail {
             fee_atomic: variant.fee_atomic.into(),
             reference_topoheight: variant.reference_topoheight,
         });
-        Self {
-            summary,
-            transfers: transfers_of(payout.payees),
-            variants: variants.collect(),
-        }
+        Self { summary, transfers: transfers_of(payout.payees), variants: variants.collect() }
     }
 }
 
@@ -206,12 +185,8 @@ impl MinerPayout {
 
     /// The payout, with the total amounts for several recipients.
     pub(crate) fn of_addresses(payout: &view::Payout, addresses: &[&str]) -> Self {
-        let own = || {
-            payout
-                .payees
-                .iter()
-                .filter(|payee| addresses.contains(&payee.address.as_str()))
-        };
+        let own =
+            || payout.payees.iter().filter(|payee| addresses.contains(&payee.address.as_str()));
         let debit: u128 = own().map(|payee| u128::from(payee.debit_atomic)).sum();
         let transfer: u128 = own().map(|payee| u128::from(payee.transfer_atomic)).sum();
         Self {

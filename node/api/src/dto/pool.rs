@@ -247,10 +247,7 @@ impl From<Settings> for PoolSettings {
         Self {
             schemes: schemes.collect(),
             has_incentives: settings.incentives.is_some(),
-            has_gateways: settings
-                .gateway
-                .as_ref()
-                .is_some_and(|it| !it.providers.is_empty()),
+            has_gateways: settings.gateway.as_ref().is_some_and(|it| !it.providers.is_empty()),
             network_fee_payer: settings.network_fee_payer().into(),
             network: settings.network,
             pool_address: settings.pool_address,

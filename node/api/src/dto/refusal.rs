@@ -46,10 +46,6 @@ impl Refusals {
         workers.sort_by(|a, b| (b.last_at_ms, &a.name).cmp(&(a.last_at_ms, &b.name)));
         let is_complete = workers.len() <= WORKERS_MAX;
         workers.truncate(WORKERS_MAX);
-        Self {
-            node_id,
-            is_complete,
-            items: workers,
-        }
+        Self { node_id, is_complete, items: workers }
     }
 }

@@ -61,10 +61,7 @@ impl AdminSettings {
             .0
             .iter()
             .map(|(key, value)| {
-                (
-                    key.as_str(),
-                    written(key, value).unwrap_or_else(|_| value.clone()),
-                )
+                (key.as_str(), written(key, value).unwrap_or_else(|_| value.clone()))
             })
             .collect();
         entries.sort_by_key(|(key, _)| FIRST.iter().take_while(|first| *first != key).count());
@@ -104,10 +101,7 @@ impl TryFrom<AdminSettings> for Settings {
 
     /// Only what cannot be said in the ledger's own terms fails; the ledger judges the rest.
     fn try_from(mut sent: AdminSettings) -> Result<Self, SettingsError> {
-        if let Some(key) = FIRST[..REQUIRED]
-            .iter()
-            .find(|key| !sent.0.contains_key(**key))
-        {
+        if let Some(key) = FIRST[..REQUIRED].iter().find(|key| !sent.0.contains_key(**key)) {
             return Err(wrong(key, "is missing: provide the complete settings"));
         }
         let [network, pool_address] = ["network", "pool_address"].map(|key| {
@@ -153,10 +147,9 @@ fn written(key: &str, sent: &Value) -> Result<Value, SettingsError> {
 /// The numbers in a value that travel as text, with their keys.
 fn amounts<'a>(key: &'a str, value: &'a mut Value) -> Vec<(&'a str, &'a mut Value)> {
     match value {
-        Value::Object(table) => table
-            .iter_mut()
-            .flat_map(|(key, value)| amounts(key, value))
-            .collect(),
+        Value::Object(table) => {
+            table.iter_mut().flat_map(|(key, value)| amounts(key, value)).collect()
+        }
         Value::Array(rows) => rows.iter_mut().flat_map(|row| amounts(key, row)).collect(),
         Value::Null => Vec::new(),
         _ if key.ends_with("_atomic") || key == "hashrate_min" => vec![(key, value)],

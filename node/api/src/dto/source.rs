@@ -20,16 +20,7 @@ pub struct Source {
 
 impl Source {
     pub(crate) fn new(leadership: Leadership, is_current: bool) -> Self {
-        let Leadership {
-            node_id,
-            term,
-            leader_id,
-        } = leadership;
-        Self {
-            node_id,
-            leader_id,
-            term,
-            is_current,
-        }
+        let Leadership { node_id, term, leader_id } = leadership;
+        Self { node_id, leader_id, term, is_current }
     }
 }

@@ -144,16 +144,8 @@ pub struct TokenMade {
 
 impl From<view::TokenRule> for TokenRule {
     fn from(rule: view::TokenRule) -> Self {
-        let view::TokenRule {
-            address,
-            is_required,
-            tokens,
-        } = rule;
-        Self {
-            address,
-            is_required,
-            tokens,
-        }
+        let view::TokenRule { address, is_required, tokens } = rule;
+        Self { address, is_required, tokens }
     }
 }
 

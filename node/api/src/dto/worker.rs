@@ -134,14 +134,10 @@ impl Hashrates {
     pub(crate) fn new(ten_minutes: u64, work: u128, spans: &[view::Span], now_ms: u64) -> Self {
         let (hour, shares_of_hour) = rate_since(spans, now_ms, HOUR_MS);
         let (day, _) = rate_since(spans, now_ms, DAY_MS);
-        let recent_work = spans
-            .iter()
-            .fold(0, |sum, span| span.work.saturating_add(sum));
+        let recent_work = spans.iter().fold(0, |sum, span| span.work.saturating_add(sum));
         let first = spans.iter().find(|span| span.work > 0);
         Self {
-            started_ms: first
-                .filter(|_| recent_work == work)
-                .map(|span| span.start_ms),
+            started_ms: first.filter(|_| recent_work == work).map(|span| span.start_ms),
             ten_minutes,
             hour,
             day,
@@ -156,10 +152,7 @@ fn rate_since(spans: &[view::Span], now_ms: u64, window_ms: u64) -> (u64, u64) {
     let start_ms = now_ms.saturating_sub(window_ms).div_ceil(step_ms) * step_ms;
     let recent = spans.iter().filter(|span| span.start_ms >= start_ms);
     let (work, shares) = recent.fold((0_u128, 0_u64), |(work, shares), span| {
-        (
-            work.saturating_add(span.work),
-            shares.saturating_add(span.shares),
-        )
+        (work.saturating_add(span.work), shares.saturating_add(span.shares))
     });
     let elapsed_ms = u128::from(now_ms.saturating_sub(start_ms).max(1));
     let rate = work.saturating_mul(1_000) / elapsed_ms;

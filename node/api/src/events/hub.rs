@@ -204,11 +204,7 @@ impl Hub {
 
     fn tell(&self, index: u64, ledger_time_ms: u64, looked: Looked, nodes: Option<Arc<str>>) {
         let pool = looked.pool.and_then(|value| {
-            let at = At {
-                index,
-                ledger_time_ms,
-                value,
-            };
+            let at = At { index, ledger_time_ms, value };
             to_text(&at).ok().map(Arc::from)
         });
         let miners = looked.news.into_iter().filter_map(|news| {
@@ -266,10 +262,7 @@ impl Hub {
         for address in addresses {
             *watched.entry(address.clone()).or_default() += 1;
         }
-        Watched {
-            hub: Arc::clone(self),
-            addresses: addresses.to_vec(),
-        }
+        Watched { hub: Arc::clone(self), addresses: addresses.to_vec() }
     }
 }
 
@@ -324,9 +317,7 @@ fn look(
         from,
         changes,
         // Counted anew: nobody may be told anything after this for a long time.
-        pool: pool
-            .map(|kept| kept.read(view, Some(view.index()?)))
-            .transpose()?,
+        pool: pool.map(|kept| kept.read(view, Some(view.index()?))).transpose()?,
         news: Vec::new(),
         known: before,
     };
@@ -340,10 +331,8 @@ fn look(
         if last == Some(&now) {
             continue;
         }
-        let since_ms = last.map_or_else(
-            || now.last_share_ms.saturating_sub(NEWS_MS),
-            |last| last.last_share_ms,
-        );
+        let since_ms = last
+            .map_or_else(|| now.last_share_ms.saturating_sub(NEWS_MS), |last| last.last_share_ms);
         let news = news_of(view, address, Some(miner), window_score, since_ms)?;
         looked.news.push(news);
         looked.known.insert(address.clone(), now);

@@ -114,27 +114,17 @@ fn begin(
         index,
         changes: changes_after(view, last_id.unwrap_or(index))?,
         pool: match topics.pool {
-            true => Some(At {
-                index,
-                ledger_time_ms,
-                value: pool.read(view, None)?,
-            }),
+            true => Some(At { index, ledger_time_ms, value: pool.read(view, None)? }),
             false => None,
         },
-        miners: miners
-            .map(|address| first_news(view, address))
-            .collect::<Result<_, _>>()?,
+        miners: miners.map(|address| first_news(view, address)).collect::<Result<_, _>>()?,
     })
 }
 
 impl Client {
     fn greet(&mut self, node_id: u64, beginning: Beginning, last_id: Option<u64>) {
         let index = beginning.index;
-        let hello = Hello {
-            node_id,
-            index,
-            build: self.hub.build.clone(),
-        };
+        let hello = Hello { node_id, index, build: self.hub.build.clone() };
         // Without an id: what was missed is not told yet.
         self.push(None, "hello", &json(&hello));
         self.position = last_id.unwrap_or(index);
@@ -218,10 +208,7 @@ impl Client {
         let (from, until) = (self.position, tick.index);
         let query = move |view: &LedgerView<'_>| changes_after(view, from);
         match self.hub.reader.read(None, query).await {
-            Ok(At {
-                value: Some(mut changes),
-                ..
-            }) => {
+            Ok(At { value: Some(mut changes), .. }) => {
                 changes.retain(|change| change.index <= until);
                 self.tell(&changes);
                 self.position = until;

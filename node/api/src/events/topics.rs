@@ -21,13 +21,7 @@ pub(crate) struct Topics {
 
 impl Default for Topics {
     fn default() -> Self {
-        Self {
-            pool: true,
-            blocks: true,
-            payouts: true,
-            nodes: false,
-            miners: Vec::new(),
-        }
+        Self { pool: true, blocks: true, payouts: true, nodes: false, miners: Vec::new() }
     }
 }
 
@@ -38,12 +32,7 @@ impl Kind for Topics {
     }
 
     fn read(name: &str, text: &str) -> Result<Self, Problem> {
-        let mut topics = Self {
-            pool: false,
-            blocks: false,
-            payouts: false,
-            ..Self::default()
-        };
+        let mut topics = Self { pool: false, blocks: false, payouts: false, ..Self::default() };
         for topic in String::read(name, text)?.split(',') {
             match topic {
                 "pool" => topics.pool = true,
@@ -59,10 +48,8 @@ impl Kind for Topics {
         topics.miners.sort_unstable();
         topics.miners.dedup();
         if topics.miners.len() > MINERS_MAX {
-            let detail = format!(
-                "lists {} miners; the maximum is {MINERS_MAX}",
-                topics.miners.len()
-            );
+            let detail =
+                format!("lists {} miners; the maximum is {MINERS_MAX}", topics.miners.len());
             return Err(Problem::parameter(name, detail));
         }
         Ok(topics)
@@ -89,15 +76,7 @@ mod tests {
         assert_eq!(topics.miners, ["xel:a", "xel:b"]);
         let usual = Topics::default();
         assert!(usual.pool && usual.blocks && usual.payouts && !usual.nodes);
-        for wrong in [
-            "",
-            "block",
-            "pool,",
-            "miner:",
-            "miner:a b",
-            "pool;blocks",
-            "POOL",
-        ] {
+        for wrong in ["", "block", "pool,", "miner:", "miner:a b", "pool;blocks", "POOL"] {
             assert!(read(wrong).is_err(), "{wrong}");
         }
         let many = "miner:a,miner:b,miner:c,miner:d,miner:e";

@@ -41,8 +41,7 @@ impl Selection {
 
     /// Whether all later entries are too late.
     pub(crate) fn ends_before(&self, entry: &JournalEntry) -> bool {
-        self.until_ms
-            .is_some_and(|until_ms| entry.time_ms >= until_ms)
+        self.until_ms.is_some_and(|until_ms| entry.time_ms >= until_ms)
     }
 
     /// The entry as far as it is wanted.

@@ -46,11 +46,7 @@ pub(super) fn export_work(
 /// Oldest first.
 fn work_of(view: &LedgerView<'_>, miner: &str) -> Result<Vec<ExportRow>, StateError> {
     let mut rows = Vec::new();
-    let mut query = SeriesQuery {
-        step: Step::Day,
-        since_ms: 0,
-        before_ms: u64::MAX,
-    };
+    let mut query = SeriesQuery { step: Step::Day, since_ms: 0, before_ms: u64::MAX };
     loop {
         let spans = view.miner_series(miner, query)?.unwrap_or_default();
         for span in spans.iter().rev().filter(|span| span.work > 0) {

@@ -165,9 +165,10 @@ pub(super) async fn clear_workers(
 
 async fn known_group(caller: &Caller, id: u64) -> Result<Group, Problem> {
     let user = caller.user;
-    let found = caller.desk.reader.read(None, move |view| {
-        Ok(view.groups(user)?.into_iter().find(|group| group.id == id))
-    });
+    let found = caller
+        .desk
+        .reader
+        .read(None, move |view| Ok(view.groups(user)?.into_iter().find(|group| group.id == id)));
     Ok(found.await?.or_not_found(|| unknown_group(id))?.value)
 }
 
@@ -175,10 +176,9 @@ fn label(field: &str, typed: &str) -> Result<String, Problem> {
     let label = naming::label(typed).map_err(|_| wrong(field, "must be a single line of text"))?;
     match label.len() {
         ..=LABEL_BYTES_MAX => Ok(label),
-        bytes => Err(wrong(
-            field,
-            format!("is {bytes} bytes long; the maximum is {LABEL_BYTES_MAX}"),
-        )),
+        bytes => {
+            Err(wrong(field, format!("is {bytes} bytes long; the maximum is {LABEL_BYTES_MAX}")))
+        }
     }
 }
 
@@ -199,10 +199,7 @@ fn prefixes(user: &User, given: Vec<GroupPrefix>) -> Result<Vec<Prefix>, Problem
             );
             return Err(wrong("prefixes", why));
         }
-        Ok(Prefix {
-            miner: address(user, given.address.as_deref())?,
-            text: text.to_owned(),
-        })
+        Ok(Prefix { miner: address(user, given.address.as_deref())?, text: text.to_owned() })
     };
     given.into_iter().map(prefix).collect()
 }

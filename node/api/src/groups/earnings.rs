@@ -32,10 +32,7 @@ impl GroupEarnings {
         };
         let mut sources = Vec::new();
         for part in parts {
-            sources.push((
-                Work::read(view, part, query)?,
-                Credits::for_work(part.address),
-            ));
+            sources.push((Work::read(view, part, query)?, Credits::for_work(part.address)));
         }
         let (mut items, mut lines_left) = (Vec::new(), LINES_READ_MAX);
         'days: for back in 0..DAYS {
@@ -48,17 +45,9 @@ impl GroupEarnings {
                 done = done.saturating_add(work.of_group(start_ms));
                 earned += work.part_of(credited, start_ms);
             }
-            items.push(GroupDay {
-                start_ms,
-                work: done.into(),
-                earned_atomic: earned.into(),
-            });
+            items.push(GroupDay { start_ms, work: done.into(), earned_atomic: earned.into() });
         }
-        Ok(Self {
-            is_shortened: (items.len() as u64) < DAYS,
-            items,
-            is_complete,
-        })
+        Ok(Self { is_shortened: (items.len() as u64) < DAYS, items, is_complete })
     }
 }
 

@@ -66,10 +66,7 @@ impl WorkersWanted {
         offline: OfflineAfter,
     ) -> Result<Page<AccountWorker>, StateError> {
         let now_ms = now_ms.max(view.time_ms()?);
-        let search = self
-            .search
-            .as_deref()
-            .map(|text| text.trim().to_lowercase());
+        let search = self.search.as_deref().map(|text| text.trim().to_lowercase());
         let cursor = self.page.after.as_deref().unwrap_or_default();
         let (first, behind) = cursor.split_once('/').unwrap_or((cursor, ""));
         let (mut items, mut looked_at) = (Vec::new(), 0);

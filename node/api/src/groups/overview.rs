@@ -109,7 +109,5 @@ fn recent_payouts(view: &LedgerView<'_>, user: &User) -> Result<AccountPayouts, 
     }
     let newest = payouts.values().rev().take(PAYOUTS_MAX);
     let items = newest.map(|payout| MinerPayout::of_addresses(payout, &addresses));
-    Ok(AccountPayouts {
-        items: items.collect(),
-    })
+    Ok(AccountPayouts { items: items.collect() })
 }

@@ -92,9 +92,7 @@ pub(super) async fn group_series(
             GroupSeries::read(view, &Part::all(&roster, group), roster.is_complete, query)
         })
     });
-    Ok(not_kept(
-        found.await?.or_not_found(|| unknown_group(group))?,
-    ))
+    Ok(not_kept(found.await?.or_not_found(|| unknown_group(group))?))
 }
 
 /// Returns a group's earnings for today and the previous 7 days.
@@ -124,9 +122,7 @@ pub(super) async fn group_earnings(
             GroupEarnings::read(view, &Part::all(&roster, group), roster.is_complete, now_ms)
         })
     });
-    Ok(not_kept(
-        found.await?.or_not_found(|| unknown_group(group))?,
-    ))
+    Ok(not_kept(found.await?.or_not_found(|| unknown_group(group))?))
 }
 
 /// Lists the workers of the account's addresses, ordered by address and name.
@@ -153,13 +149,9 @@ pub(super) async fn account_workers(
     check_followed(&caller, wanted.address.as_deref())?;
     let group = wanted.group.unwrap_or(UNGROUPED);
     let found = app.reader.read(asked.min_index, move |view| {
-        about_group(view, caller.user, group, |user| {
-            wanted.find(view, user, now_ms, offline)
-        })
+        about_group(view, caller.user, group, |user| wanted.find(view, user, now_ms, offline))
     });
-    Ok(not_kept(
-        found.await?.or_not_found(|| unknown_group(group))?,
-    ))
+    Ok(not_kept(found.await?.or_not_found(|| unknown_group(group))?))
 }
 
 pub(super) fn unknown_group(group: u64) -> String {
@@ -183,9 +175,6 @@ fn check_followed(caller: &Caller, address: Option<&str>) -> Result<(), Problem>
     let is_followed = |address: &str| followed.any(|it| it.miner.eq_ignore_ascii_case(address));
     match address.map(trimmed).is_none_or(is_followed) {
         true => Ok(()),
-        false => Err(Problem::parameter(
-            "address",
-            "the account does not track this address",
-        )),
+        false => Err(Problem::parameter("address", "the account does not track this address")),
     }
 }

@@ -59,10 +59,7 @@ impl Roster {
             left -= workers.len();
             addresses.push((address.to_owned(), workers));
         }
-        Ok(Self {
-            addresses,
-            is_complete,
-        })
+        Ok(Self { addresses, is_complete })
     }
 }
 
@@ -91,11 +88,7 @@ impl Groups {
             prefixes: group.prefixes.into_iter().map(Into::into).collect(),
             figures: figures(group.id),
         });
-        Ok(Self {
-            items: items.collect(),
-            ungrouped,
-            is_complete: roster.is_complete,
-        })
+        Ok(Self { items: items.collect(), ungrouped, is_complete: roster.is_complete })
     }
 }
 
@@ -144,9 +137,6 @@ impl From<Sums> for GroupFigures {
 
 impl From<Prefix> for GroupPrefix {
     fn from(prefix: Prefix) -> Self {
-        Self {
-            text: prefix.text,
-            address: Some(prefix.miner).filter(|miner| !miner.is_empty()),
-        }
+        Self { text: prefix.text, address: Some(prefix.miner).filter(|miner| !miner.is_empty()) }
     }
 }

@@ -31,9 +31,7 @@ impl<'a> Part<'a> {
     /// One for each address that has members.
     pub(super) fn all(roster: &'a Roster, group: u64) -> Vec<Self> {
         let addresses = roster.addresses.iter();
-        addresses
-            .filter_map(|(address, workers)| Self::of(address, workers, group))
-            .collect()
+        addresses.filter_map(|(address, workers)| Self::of(address, workers, group)).collect()
     }
 
     /// One for each address of the account, with all of its workers.
@@ -58,12 +56,7 @@ impl<'a> Part<'a> {
         let is_rest = others.len() < members.len();
         let fewer = if is_rest { others } else { members };
         let names = fewer.into_iter().map(|seen| seen.worker.name.as_str());
-        Some(Self {
-            address,
-            workers: names.collect(),
-            is_rest,
-            work,
-        })
+        Some(Self { address, workers: names.collect(), is_rest, work })
     }
 
     /// How many spans of each series may be read.
@@ -88,11 +81,7 @@ impl<'a> Part<'a> {
             false => u128::saturating_add,
         };
         for worker in &self.workers {
-            book(
-                sums,
-                view.worker_series(self.address, worker, query)?,
-                change,
-            );
+            book(sums, view.worker_series(self.address, worker, query)?, change);
         }
         Ok(())
     }
@@ -123,14 +112,9 @@ impl GroupSeries {
     ) -> Result<Self, StateError> {
         let step_ms = asked.step.length_ms();
         let end_ms = asked.before_ms.min(view.time_ms()?.saturating_add(1));
-        let first = end_ms
-            .div_ceil(step_ms)
-            .saturating_sub(Part::spans_max(parts));
+        let first = end_ms.div_ceil(step_ms).saturating_sub(Part::spans_max(parts));
         let since_ms = asked.since_ms.max(first * step_ms);
-        let older = SeriesQuery {
-            before_ms: since_ms,
-            ..asked
-        };
+        let older = SeriesQuery { before_ms: since_ms, ..asked };
         let (mut sums, mut has_older) = (Spans::new(), false);
         let mut first_shares_ms = Vec::new();
         for part in parts {

@@ -82,12 +82,7 @@ impl Checks {
         live: Arc<dyn LiveFacts>,
         reader: Reader,
     ) -> Arc<Self> {
-        Arc::new(Self {
-            cluster,
-            live,
-            reader,
-            quorum: Arc::default(),
-        })
+        Arc::new(Self { cluster, live, reader, quorum: Arc::default() })
     }
 
     /// The checks of another coin, which reuse the same confirmations of the quorum.
@@ -153,11 +148,7 @@ impl Checks {
             Ok(Err(error)) => Condition::new(NAME, false, error.to_string()),
             Err(_) => {
                 let waited_ms = QUORUM_TIMEOUT.as_millis();
-                Condition::new(
-                    NAME,
-                    false,
-                    format!("no confirmation within {waited_ms} ms"),
-                )
+                Condition::new(NAME, false, format!("no confirmation within {waited_ms} ms"))
             }
         };
         *newest = Some((Instant::now(), condition.clone()));
@@ -180,11 +171,9 @@ impl Checks {
         let leadership = self.cluster.leadership();
         let term = leadership.term;
         match leadership.leader_id {
-            Some(id) => Condition::new(
-                NAME,
-                true,
-                format!("node {id} is the leader in term {term}"),
-            ),
+            Some(id) => {
+                Condition::new(NAME, true, format!("node {id} is the leader in term {term}"))
+            }
             None => Condition::new(NAME, false, format!("no leader is known in term {term}")),
         }
     }

@@ -119,10 +119,7 @@ fn router(parts: HealthParts) -> Router {
         let new = || Checks::new(cluster.clone(), live.clone(), reader.clone());
         let shared = shared.get_or_insert_with(new);
         let own_reader = reader.over(&CoinCluster::of(cluster.clone(), id));
-        let health = Health {
-            checks: shared.for_coin(live, own_reader),
-            scraped: scraped.clone(),
-        };
+        let health = Health { checks: shared.for_coin(live, own_reader), scraped: scraped.clone() };
         routers.insert(id, of_coin(health));
     }
     let served = Coins::new(&reader, routers.keys().copied());
@@ -137,10 +134,7 @@ fn of_coin(health: Health) -> Router {
         .route("/metrics", get(show_metrics))
         .fallback(unknown_path)
         .method_not_allowed_fallback(routes::method_not_allowed)
-        .layer(SetResponseHeaderLayer::if_not_present(
-            header::CACHE_CONTROL,
-            no_store,
-        ))
+        .layer(SetResponseHeaderLayer::if_not_present(header::CACHE_CONTROL, no_store))
         .with_state(health)
 }
 

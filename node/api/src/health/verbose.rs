@@ -52,9 +52,6 @@ mod tests {
             lines("readyz", &conditions),
             "[+]leader_known ok\n[-]template_fresh failed: 61 s old\nreadyz check failed\n"
         );
-        assert_eq!(
-            lines("readyz", &conditions[..1]),
-            "[+]leader_known ok\nreadyz check passed\n"
-        );
+        assert_eq!(lines("readyz", &conditions[..1]), "[+]leader_known ok\nreadyz check passed\n");
     }
 }

@@ -61,13 +61,7 @@ impl PoolCollector {
         let name = "raftpool_ledger_readable";
         let desc = Desc::new(name.into(), help.into(), vec![], Default::default())?;
         let (cluster, live) = (Arc::downgrade(cluster), Arc::downgrade(live));
-        Ok(Self {
-            coin,
-            cluster,
-            clock,
-            live,
-            desc,
-        })
+        Ok(Self { coin, cluster, clock, live, desc })
     }
 
     fn collect_from(&self, cluster: &dyn Cluster, live: &dyn LiveFacts) -> Vec<MetricFamily> {
@@ -134,10 +128,7 @@ impl Books {
         families.push(gauges(
             "raftpool_coin_unit_atomic",
             "Atomic units in one coin, with the coin's ticker symbol (`symbol`).",
-            [(
-                [("symbol", currency.symbol())],
-                currency.one_atomic() as f64,
-            )],
+            [([("symbol", currency.symbol())], currency.one_atomic() as f64)],
         ));
         self.collect_accounts(families);
         if let Some(reserve) = &self.reserve {
@@ -203,11 +194,7 @@ impl Books {
             blocks.map(|(status, count)| ([("status", status)], count as f64)),
         ));
         let help = "Shares credited in the ledger.";
-        families.push(counter(
-            "raftpool_shares_accepted_total",
-            help,
-            totals.shares as f64,
-        ));
+        families.push(counter("raftpool_shares_accepted_total", help, totals.shares as f64));
         let refused = rejects(&totals.rejects).into_iter();
         families.push(counters(
             "raftpool_shares_rejected_total",
@@ -215,17 +202,9 @@ impl Books {
             refused.map(|(reason, count)| ([("reason", reason)], count as f64)),
         ));
         let help = "Accepted work in expected hashes.";
-        families.push(counter(
-            "raftpool_work_hashes_total",
-            help,
-            totals.work as f64,
-        ));
+        families.push(counter("raftpool_work_hashes_total", help, totals.work as f64));
         let help = "Estimated hashrate over roughly the last 10 minutes, in hashes per second.";
-        families.push(gauge(
-            "raftpool_pool_hashrate",
-            help,
-            totals.hashrate as f64,
-        ));
+        families.push(gauge("raftpool_pool_hashrate", help, totals.hashrate as f64));
         let help = "Work in the PPLNS window, in expected blocks.";
         let window = totals.window_score as f64 / SCORE_ONE;
         families.push(gauge("raftpool_pplns_window_blocks", help, window));
@@ -244,11 +223,7 @@ impl Books {
             self.totals.payouts as f64,
         ));
         let help = "Whether payouts are paused.";
-        families.push(gauge(
-            "raftpool_payouts_paused",
-            help,
-            number(self.is_paused),
-        ));
+        families.push(gauge("raftpool_payouts_paused", help, number(self.is_paused)));
         let open = &self.open_payouts;
         let is_in = |signed: bool| {
             let is_signed = |payout: &Payout| payout.status == PayoutStatus::Signed;
@@ -257,20 +232,11 @@ impl Books {
         families.push(gauges(
             "raftpool_payout_open",
             "Whether a payout is open, by status.",
-            [
-                ([("status", "reserved")], is_in(false)),
-                ([("status", "signed")], is_in(true)),
-            ],
+            [([("status", "reserved")], is_in(false)), ([("status", "signed")], is_in(true))],
         ));
         let help = "Age of the oldest open payout; 0 when none is open.";
-        let age = open
-            .first()
-            .map_or(0, |payout| age_ms(now_ms, payout.reserved_at_ms));
-        families.push(gauge(
-            "raftpool_payout_open_age_seconds",
-            help,
-            seconds(age),
-        ));
+        let age = open.first().map_or(0, |payout| age_ms(now_ms, payout.reserved_at_ms));
+        families.push(gauge("raftpool_payout_open_age_seconds", help, seconds(age)));
     }
 }
 
@@ -291,11 +257,7 @@ fn collect_process(facts: &NodeFacts, families: &mut Vec<MetricFamily>) {
         [(build, 1.0)],
     ));
     let help = "Process start time, in seconds since the Unix epoch.";
-    families.push(gauge(
-        "raftpool_start_time_seconds",
-        help,
-        seconds(facts.started_at_ms),
-    ));
+    families.push(gauge("raftpool_start_time_seconds", help, seconds(facts.started_at_ms)));
 }
 
 fn collect_chain(facts: &NodeFacts, now_ms: u64, families: &mut Vec<MetricFamily>) {
@@ -303,9 +265,7 @@ fn collect_chain(facts: &NodeFacts, now_ms: u64, families: &mut Vec<MetricFamily
     families.push(gauges(
         "raftpool_daemon_healthy",
         "Whether each daemon is currently in use.",
-        daemons
-            .clone()
-            .map(|daemon| ([("daemon", daemon.name.as_str())], number(daemon.healthy))),
+        daemons.clone().map(|daemon| ([("daemon", daemon.name.as_str())], number(daemon.healthy))),
     ));
     let heights = daemons.filter_map(|daemon| daemon.height.map(|height| (daemon, height)));
     families.push(gauges(
@@ -318,11 +278,7 @@ fn collect_chain(facts: &NodeFacts, now_ms: u64, families: &mut Vec<MetricFamily
         let age = age_ms(now_ms, template.received_at_ms);
         families.push(gauge("raftpool_template_age_seconds", help, seconds(age)));
         let help = "Height of the latest block template.";
-        families.push(gauge(
-            "raftpool_template_height",
-            help,
-            template.height as f64,
-        ));
+        families.push(gauge("raftpool_template_height", help, template.height as f64));
     }
     families.retain(|family| !family.get_metric().is_empty());
 }

@@ -11,11 +11,8 @@ use crate::dto::lateness::difference;
 pub(super) fn collect(lateness: &Lateness, families: &mut Vec<MetricFamily>) {
     let classes = || LATENESS_CLASSES.into_iter().zip(lateness.fates);
     let blocks = classes().flat_map(|(class, fate)| {
-        let by_status = [
-            ("maturing", fate.maturing),
-            ("settled", fate.settled),
-            ("orphaned", fate.orphaned),
-        ];
+        let by_status =
+            [("maturing", fate.maturing), ("settled", fate.settled), ("orphaned", fate.orphaned)];
         by_status.map(|(status, count)| {
             let labels = [("heights_late", class), ("status", status)];
             (labels, count as f64)

@@ -24,10 +24,7 @@ pub(super) fn collect(
         ));
     }
     let acknowledged = strays.kept.saturating_sub(strays.unacknowledged);
-    let counts = [
-        ("open", strays.unacknowledged),
-        ("acknowledged", acknowledged),
-    ];
+    let counts = [("open", strays.unacknowledged), ("acknowledged", acknowledged)];
     families.push(gauges(
         "raftpool_stray_blocks",
         "Blocks that pay the pool but are not in its ledger, by whether an operator has \

@@ -8,12 +8,8 @@ use crate::dto::names::level_name;
 
 /// Adds how safe the reserve is. What it holds is an account.
 pub(super) fn collect(reserve: &Reserve, families: &mut Vec<MetricFamily>) {
-    let levels = [
-        ReserveLevel::Safe,
-        ReserveLevel::Low,
-        ReserveLevel::Exhausted,
-        ReserveLevel::Stopped,
-    ];
+    let levels =
+        [ReserveLevel::Safe, ReserveLevel::Low, ReserveLevel::Exhausted, ReserveLevel::Stopped];
     let is_level = |level| f64::from(u8::from(reserve.level == level));
     families.push(gauges(
         "raftpool_reserve_level",
@@ -25,10 +21,6 @@ pub(super) fn collect(reserve: &Reserve, families: &mut Vec<MetricFamily>) {
     families.push(gauge("raftpool_reserve_ruin_ratio", help, ruin));
     if let Some(required) = reserve.required_atomic {
         let help = "Required size of the PPS and FPPS reserve, in atomic units.";
-        families.push(gauge(
-            "raftpool_reserve_required_atomic",
-            help,
-            required as f64,
-        ));
+        families.push(gauge("raftpool_reserve_required_atomic", help, required as f64));
     }
 }

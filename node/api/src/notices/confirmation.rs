@@ -31,17 +31,11 @@ pub(super) async fn ask(
     let desk = &caller.desk;
     let number = random_id(&*desk.issuer) % 10_u64.pow(CODE_DIGITS as u32);
     let code = format!("{number:0CODE_DIGITS$}");
-    let code_hash = desk
-        .keys()
-        .hash(CODE, &[&contact_id.to_be_bytes(), code.as_bytes()]);
+    let code_hash = desk.keys().hash(CODE, &[&contact_id.to_be_bytes(), code.as_bytes()]);
     let contact = AddContact {
         contact_id,
         channel: receiver.way.channel().into(),
-        sealed: desk.seal(
-            Purpose::CONTACT,
-            caller.user,
-            receiver.to_plain().as_bytes(),
-        ),
+        sealed: desk.seal(Purpose::CONTACT, caller.user, receiver.to_plain().as_bytes()),
         fingerprint: fingerprint(desk, &receiver),
         code_hash: code_hash.to_vec(),
         network_hash: desk.network_hash(caller.ip),
@@ -58,13 +52,7 @@ pub(super) async fn ask(
     }
     // Browsers do not send the fragment, so no server or proxy logs the code.
     let page = format!("verify#{contact_id}.{code}");
-    let sending = send(
-        desk,
-        receiver,
-        ("confirmation", "Verification code"),
-        text,
-        &page,
-    );
+    let sending = send(desk, receiver, ("confirmation", "Verification code"), text, &page);
     Ok((index, sending.await))
 }
 
@@ -76,10 +64,7 @@ pub(super) async fn try_code(
 ) -> Result<u64, Problem> {
     let code: String = typed.chars().filter(char::is_ascii_digit).collect();
     if code.len() != CODE_DIGITS {
-        return Err(wrong(
-            "code",
-            format!("must have {CODE_DIGITS} digits, got {}", code.len()),
-        ));
+        return Err(wrong("code", format!("must have {CODE_DIGITS} digits, got {}", code.len())));
     }
     let keys = caller.desk.keys();
     let parts: [&[u8]; 2] = [&contact.id.to_be_bytes(), code.as_bytes()];
@@ -102,8 +87,5 @@ pub(super) fn wrong_code(contact: &Contact) -> Problem {
         0 => "request a new code".into(),
         left => format!("attempts remaining: {left}"),
     };
-    wrong(
-        "code",
-        format!("does not match the most recent code; {next}"),
-    )
+    wrong("code", format!("does not match the most recent code; {next}"))
 }

@@ -39,9 +39,7 @@ use crate::reading::At;
 pub(super) async fn contacts(asked: Asked, caller: Caller) -> Result<Response, Problem> {
     caller.session_only()?;
     let (desk, user) = (&caller.desk, caller.user);
-    let found = desk
-        .reader
-        .read(asked.min_index, move |view| view.notice_settings(user));
+    let found = desk.reader.read(asked.min_index, move |view| view.notice_settings(user));
     Ok(not_kept(found.await?.map(|settings| Contacts {
         items: shown(desk, user, &settings.contacts),
         contacts_max: CONTACTS_MAX as u64,
@@ -70,17 +68,9 @@ pub(super) async fn add_contact(
     caller.session_only()?;
     let receiver = receivers::of_typed(&caller.desk, of_body(body)?)?;
     let id = new_id(&*caller.desk.issuer);
-    let secret = receiver
-        .secret
-        .clone()
-        .filter(|_| receiver.way == Way::Webhook);
+    let secret = receiver.secret.clone().filter(|_| receiver.way == Way::Webhook);
     let (index, sending) = confirmation::ask(&caller, id, receiver).await?;
-    let added = ContactAdded {
-        index,
-        id,
-        secret,
-        sending,
-    };
+    let added = ContactAdded { index, id, secret, sending };
     Ok(created(index, &added))
 }
 
@@ -100,10 +90,7 @@ pub(super) async fn send_contact_code(
 ) -> Result<Response, Problem> {
     let contact = known(&caller, id, None).await?.value;
     if is_confirmed(&contact) {
-        return Err(Problem::new(
-            problem::REFUSED,
-            "the contact is already verified",
-        ));
+        return Err(Problem::new(problem::REFUSED, "the contact is already verified"));
     }
     let receiver = opened(&caller.desk, caller.user, &contact)?;
     if receiver.to.is_empty() {
@@ -196,9 +183,7 @@ pub(super) async fn change_contact(
 ) -> Result<Response, Problem> {
     let given = of_body(body)?;
     let contact = known(&caller, id, None).await?.value;
-    let is_on = given
-        .is_on
-        .unwrap_or(contact.state() == view::ContactState::On);
+    let is_on = given.is_on.unwrap_or(contact.state() == view::ContactState::On);
     let muted_kinds = match given.muted_kinds {
         None => contact.muted_kinds,
         Some(kinds) => {
@@ -206,11 +191,7 @@ pub(super) async fn change_contact(
             kinds.collect::<Result<_, _>>()?
         }
     };
-    let change = command::ChangeContact {
-        contact_id: id,
-        is_on,
-        muted_kinds,
-    };
+    let change = command::ChangeContact { contact_id: id, is_on, muted_kinds };
     Ok(done(caller.change(Change::ChangeContact(change)).await?))
 }
 
@@ -244,9 +225,7 @@ async fn known(
         let mut contacts = view.notice_settings(user)?.contacts.into_iter();
         Ok(contacts.find(|contact| contact.id == id))
     });
-    found
-        .await?
-        .or_not_found(|| format!("the account has no contact {id}"))
+    found.await?.or_not_found(|| format!("the account has no contact {id}"))
 }
 
 fn is_confirmed(contact: &view::Contact) -> bool {

@@ -69,10 +69,6 @@ impl Receiver {
     pub(crate) fn of_plain(way: Way, plain: &[u8]) -> Self {
         let plain = String::from_utf8_lossy(plain);
         let mut lines = plain.splitn(2, '\n').map(str::to_owned);
-        Self {
-            way,
-            to: lines.next().unwrap_or_default(),
-            secret: lines.next(),
-        }
+        Self { way, to: lines.next().unwrap_or_default(), secret: lines.next() }
     }
 }

@@ -32,12 +32,7 @@ pub(super) async fn notices(asked: Asked<BackInTime>, caller: Caller) -> Result<
     let found = caller.desk.reader.read(asked.min_index, move |view| {
         let rows = view.user_notices(user, before, limit + 1)?;
         let coins = view.coins()?;
-        Ok(PageBack::new(
-            rows,
-            limit,
-            |row| row.id,
-            |row| Notice::new(row, &coins),
-        ))
+        Ok(PageBack::new(rows, limit, |row| row.id, |row| Notice::new(row, &coins)))
     });
     Ok(not_kept(found.await?))
 }
@@ -45,9 +40,7 @@ pub(super) async fn notices(asked: Asked<BackInTime>, caller: Caller) -> Result<
 impl Notice {
     pub(super) fn new(row: view::Notice, coins: &[Coin]) -> Self {
         // The field is 0 for the default coin, which is no coin's number.
-        let coin = coins
-            .iter()
-            .find(|coin| coin.params.id.number() == row.coin);
+        let coin = coins.iter().find(|coin| coin.params.id.number() == row.coin);
         let said = |text: &str| (!text.is_empty()).then(|| text.to_owned());
         let subjects = row.facts.iter().map(|fact| NoticeSubject {
             address: said(&fact.miner),

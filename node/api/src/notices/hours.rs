@@ -66,21 +66,14 @@ fn quiet_hours(given: &NoticeHours) -> Result<QuietHours, Problem> {
     if from_minute == until_minute {
         return Err(wrong("quiet_until", "must differ from quiet_from"));
     }
-    Ok(QuietHours {
-        from_minute,
-        until_minute,
-    })
+    Ok(QuietHours { from_minute, until_minute })
 }
 
 /// Of `7`, `7:30` or `07.30`.
 fn minute_of(typed: &str) -> Option<u32> {
     let typed = trimmed(typed);
     let (hour, minute) = typed.split_once([':', '.']).unwrap_or((typed, "00"));
-    match (
-        hour.parse::<u32>().ok()?,
-        minute.parse::<u32>().ok()?,
-        minute.len(),
-    ) {
+    match (hour.parse::<u32>().ok()?, minute.parse::<u32>().ok()?, minute.len()) {
         (24, 0, 2) => Some(0),
         (hour @ ..24, minute @ ..60, 2) => Some(hour * 60 + minute),
         _ => None,

@@ -49,12 +49,8 @@ fn is_token(text: &str) -> bool {
 }
 
 pub(super) fn opened(desk: &Desk, user: u64, contact: &Contact) -> Result<Receiver, Problem> {
-    let unknown = || {
-        Problem::new(
-            problem::REFUSED,
-            "this node does not support the contact's channel",
-        )
-    };
+    let unknown =
+        || Problem::new(problem::REFUSED, "this node does not support the contact's channel");
     let way = Way::of(contact.channel()).ok_or_else(unknown)?;
     let plain = desk.open(Purpose::CONTACT, user, &contact.sealed)?;
     Ok(Receiver::of_plain(way, &plain))
@@ -96,9 +92,5 @@ pub(super) fn shown(receiver: &Receiver) -> String {
     let url = receiver.to.parse::<Uri>().unwrap_or_default();
     let path = url.path();
     let ending = path.get(path.len() - ENDING_CHARS.min(path.len() / 2)..);
-    format!(
-        "{}/…{}",
-        url.host().unwrap_or_default(),
-        ending.unwrap_or_default()
-    )
+    format!("{}/…{}", url.host().unwrap_or_default(), ending.unwrap_or_default())
 }

@@ -91,10 +91,7 @@ fn rule_of(user: &User, given: &NoticeRule) -> Result<command::NoticeRule, Probl
             NoticeScope::Account => "the account as a whole",
             _ => "addresses, not to workers or groups",
         };
-        return Err(wrong(
-            "kind",
-            format!("{} applies only to {what}", given.kind),
-        ));
+        return Err(wrong("kind", format!("{} applies only to {what}", given.kind)));
     }
     let percent = match given.percent {
         None => 0,

@@ -25,10 +25,7 @@ pub(super) async fn send(
 ) -> Sending {
     let pool_name = desk.branding_name().await;
     let random = desk.issuer.random();
-    let site = desk
-        .accounts
-        .site_url()
-        .map(|url| url.trim_end_matches('/'));
+    let site = desk.accounts.site_url().map(|url| url.trim_end_matches('/'));
     let letter = Letter {
         id: std::array::from_fn(|place| random[place]),
         kind,

@@ -39,10 +39,7 @@ pub fn unsubscribe_url(keys: &Keyring, site_url: &str, user: u64, contact: u64) 
     let ids = [user.to_be_bytes(), contact.to_be_bytes()].concat();
     let hash = keys.hash(UNSUBSCRIBE, &[&ids]);
     let token = URL_SAFE_NO_PAD.encode([&ids[..], &hash[..IDS_BYTES]].concat());
-    format!(
-        "{}/api/v1/account/unsubscribe/{token}",
-        site_url.trim_end_matches('/')
-    )
+    format!("{}/api/v1/account/unsubscribe/{token}", site_url.trim_end_matches('/'))
 }
 
 /// Redirects to the unsubscribe confirmation page, without changing anything.
@@ -89,10 +86,7 @@ pub(super) async fn unsubscribe(
     if !is_on.value {
         return Ok(done(is_on.index));
     }
-    let unsubscribe = Unsubscribe {
-        user_id,
-        contact_id,
-    };
+    let unsubscribe = Unsubscribe { user_id, contact_id };
     Ok(done(desk.propose(Body::Unsubscribe(unsubscribe)).await?))
 }
 
@@ -102,9 +96,7 @@ type Unread = Result<Bytes, BytesRejection>;
 fn token(text: String) -> Result<Token, Problem> {
     let bytes = URL_SAFE_NO_PAD.decode(text).unwrap_or_default();
     let detail = "the link is incomplete; copy the entire link from the email";
-    bytes
-        .try_into()
-        .map_err(|_| Problem::new(problem::BAD_PATH, detail))
+    bytes.try_into().map_err(|_| Problem::new(problem::BAD_PATH, detail))
 }
 
 fn ids_of(keys: &Keyring, token: &Token) -> Result<(u64, u64), Problem> {

@@ -93,10 +93,7 @@ impl Aim<'_> {
             Self::Reset(name) => format!("set a new password for the account {name}"),
             Self::Destination(provider, account) => {
                 let account = abbreviated(account, DESTINATION_BYTES_MAX);
-                format!(
-                    "send your payouts to {} {account}",
-                    provider_title(provider)
-                )
+                format!("send your payouts to {} {account}", provider_title(provider))
             }
             Self::Payee(payee) => {
                 let payee = abbreviated(payee, PAYEE_BYTES_MAX);
@@ -176,12 +173,7 @@ impl Challenge {
                 (miner, Place::Pool { address })
             }
         };
-        Some(Self {
-            miner: miner.to_owned(),
-            place,
-            made_at_ms: made_at_ms.parse().ok()?,
-            nonce,
-        })
+        Some(Self { miner: miner.to_owned(), place, made_at_ms: made_at_ms.parse().ok()?, nonce })
     }
 
     /// Whether it is for this miner and this pool, and still good.
@@ -226,9 +218,7 @@ mod tests {
     fn old() -> Challenge {
         Challenge {
             miner: "xel:a".into(),
-            place: Place::Pool {
-                address: "xel:p".into(),
-            },
+            place: Place::Pool { address: "xel:p".into() },
             made_at_ms: 5_000_000,
             nonce: [0xab; NONCE_BYTES],
         }
@@ -236,10 +226,7 @@ mod tests {
 
     fn new() -> Challenge {
         Challenge {
-            place: Place::Site {
-                site: "pool.example".into(),
-                cluster: "0123456789abcdef".into(),
-            },
+            place: Place::Site { site: "pool.example".into(), cluster: "0123456789abcdef".into() },
             ..old()
         }
     }
@@ -291,31 +278,15 @@ mod tests {
             assert_eq!(checked.is_ok(), is_good, "{now_ms}");
         }
         let refused = |here: Here<'_>| new().check(&here).unwrap_err();
-        refused(Here {
-            miner: "xel:b",
-            ..here()
-        });
-        refused(Here {
-            cluster_id: "1123456789abcdef",
-            ..here()
-        });
+        refused(Here { miner: "xel:b", ..here() });
+        refused(Here { cluster_id: "1123456789abcdef", ..here() });
         let elsewhere = ["other.example".to_owned()];
-        let site = refused(Here {
-            sites: &elsewhere,
-            ..here()
-        });
+        let site = refused(Here { sites: &elsewhere, ..here() });
         assert!(site.contains("pool.example"), "{site}");
-        let unpublished = Here {
-            sites: &[],
-            ..here()
-        };
+        let unpublished = Here { sites: &[], ..here() };
         assert_eq!(new().check(&unpublished), Ok(()));
         assert!(old().check(&here()).is_err());
-        let mixed = |pool_address| Here {
-            takes_old: true,
-            pool_address,
-            ..here()
-        };
+        let mixed = |pool_address| Here { takes_old: true, pool_address, ..here() };
         assert_eq!(old().check(&mixed("xel:p")), Ok(()));
         assert!(old().check(&mixed("xel:q")).is_err());
     }
@@ -329,13 +300,8 @@ mod tests {
             nonce: [0; NONCE_BYTES],
         };
         let places = [
-            Place::Pool {
-                address: "x".repeat(63),
-            },
-            Place::Site {
-                site: "x".repeat(64),
-                cluster: "0".repeat(CLUSTER_DIGITS),
-            },
+            Place::Pool { address: "x".repeat(63) },
+            Place::Site { site: "x".repeat(64), cluster: "0".repeat(CLUSTER_DIGITS) },
         ];
         for place in places {
             let challenge = longest(place);

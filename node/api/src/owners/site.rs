@@ -28,10 +28,7 @@ pub(super) fn site_for(headers: &HeaderMap, sites: &[String]) -> String {
     let text = |value: &HeaderValue| value.to_str().map(str::to_owned).ok();
     let origin = headers.get(header::ORIGIN).and_then(text);
     let host = headers.get(header::HOST).and_then(text);
-    let asked = [
-        origin.as_deref().and_then(site_of_url),
-        host.as_deref().and_then(site),
-    ];
+    let asked = [origin.as_deref().and_then(site_of_url), host.as_deref().and_then(site)];
     let mut asked = asked.into_iter().flatten();
     let known = asked.clone().find(|site| sites.contains(site));
     let first = || sites.first().cloned();
@@ -86,10 +83,7 @@ mod tests {
         // The page of one node may ask another one: its reader sees the page.
         assert_eq!(named(Some("https://one.pool.example"), two, &sites), one);
         assert_eq!(named(Some("https://evil.example"), two, &sites), two);
-        assert_eq!(
-            named(Some("https://evil.example"), "evil.example", &sites),
-            one
-        );
+        assert_eq!(named(Some("https://evil.example"), "evil.example", &sites), one);
         assert_eq!(named(None, "127.0.0.1:8000", &sites), one);
     }
 

@@ -17,9 +17,7 @@ impl Gauges {
     /// For each disk that has a forecast, its name and the time until it is full.
     pub fn disks_full_in_ms(&self) -> Vec<(&'static str, u64)> {
         let data = self.disk_full_in_ms.map(|left_ms| ("data", left_ms));
-        let backup = self
-            .backup_disk_full_in_ms
-            .map(|left_ms| ("backup", left_ms));
+        let backup = self.backup_disk_full_in_ms.map(|left_ms| ("backup", left_ms));
         data.into_iter().chain(backup).collect()
     }
 

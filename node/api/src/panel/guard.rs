@@ -87,17 +87,13 @@ impl Guard {
         let ip = ip.ok_or_else(|| Problem::new(problem::FORBIDDEN, detail))?;
         let is_file = request.uri().path().starts_with("/assets/");
         let rates = self.rates.as_ref().filter(|_| !is_file);
-        rates
-            .and_then(|rates| rates.count(ip).1)
-            .map_or(Ok(()), Err)
+        rates.and_then(|rates| rates.count(ip).1).map_or(Ok(()), Err)
     }
 
     /// A stranger's page can have its own name lead here, but cannot make the browser send ours.
     fn check_host(&self, request: &Request) -> Result<(), Problem> {
         let lines = request.headers().get_all(header::HOST).iter();
-        let mut named: Vec<_> = lines
-            .map(|line| line.to_str().unwrap_or_default())
-            .collect();
+        let mut named: Vec<_> = lines.map(|line| line.to_str().unwrap_or_default()).collect();
         // HTTP/2 has it in the address.
         named.extend(request.uri().authority().map(Authority::as_str));
         let is_ours = |text: &str| host_of(text).is_some_and(|host| self.hosts.contains(&host));

@@ -103,10 +103,7 @@ pub fn findings(
     found.of_cluster(cluster);
     found.of_price(cluster);
     if let Some(reason) = payouts_paused_reason {
-        found.add(
-            Alert::PayoutsPaused,
-            format!("payouts are paused: {reason}"),
-        );
+        found.add(Alert::PayoutsPaused, format!("payouts are paused: {reason}"));
     }
     for node in &cluster.nodes {
         found.node_id = Some(node.id);
@@ -137,10 +134,7 @@ impl Found {
     fn of_cluster(&mut self, cluster: &ClusterStatus) {
         let nodes = || cluster.nodes.iter();
         let voters = nodes().filter(|node| node.is_voter);
-        let (all, there) = (
-            voters.clone().count(),
-            voters.filter(|node| node.reachable).count(),
-        );
+        let (all, there) = (voters.clone().count(), voters.filter(|node| node.reachable).count());
         // A node goes on naming its last leader until it has heard of another.
         let leader = nodes().find(|node| Some(node.id) == cluster.leader_id);
         if there <= all / 2 {
@@ -162,10 +156,7 @@ impl Found {
         }
         let digests: BTreeSet<_> = nodes().filter_map(|node| node.digest.as_ref()).collect();
         if digests.len() > 1 {
-            self.add(
-                Alert::LedgerDiverged,
-                "the ledgers of the nodes have diverged",
-            );
+            self.add(Alert::LedgerDiverged, "the ledgers of the nodes have diverged");
         }
         let versions: BTreeSet<_> = nodes().filter_map(|node| node.build()).collect();
         if versions.len() > 1 {
@@ -233,46 +224,27 @@ impl Found {
         for Daemon { name, problem, .. } in daemons.iter().filter(|daemon| !daemon.healthy) {
             let problem = problem.as_deref().unwrap_or("no response yet");
             let summary = format!("daemon {name} is not in use: {problem}");
-            self.add_about(
-                &format!("daemon {name}"),
-                Some(Alert::DaemonUnhealthy),
-                summary,
-            );
+            self.add_about(&format!("daemon {name}"), Some(Alert::DaemonUnhealthy), summary);
         }
         let heights = || daemons.iter().filter_map(|daemon| daemon.height);
         let apart = heights().max().unwrap_or(0) - heights().min().unwrap_or(0);
         if apart > DAEMONS_APART_HEIGHTS_MAX {
-            self.add(
-                Alert::DaemonsApart,
-                format!("daemon heights differ by {apart}"),
-            );
+            self.add(Alert::DaemonsApart, format!("daemon heights differ by {apart}"));
         }
     }
 
     fn of_process(&mut self, gauges: &Gauges, now_ms: u64) {
-        if let Some(age_ms) = gauges
-            .template_age_ms
-            .filter(|age| *age > TEMPLATE_AGE_MS_MAX)
-        {
+        if let Some(age_ms) = gauges.template_age_ms.filter(|age| *age > TEMPLATE_AGE_MS_MAX) {
             let summary = format!("no new block template for {} seconds", age_ms / 1_000);
             self.add(Alert::TemplateStale, summary);
         }
-        if gauges
-            .stopped_at_ms
-            .is_some_and(|at_ms| now_ms.saturating_sub(at_ms) < HOUR_MS)
-        {
-            self.add(
-                Alert::NodeStoppedBefore,
-                "storage or consensus stopped within the last hour",
-            );
+        if gauges.stopped_at_ms.is_some_and(|at_ms| now_ms.saturating_sub(at_ms) < HOUR_MS) {
+            self.add(Alert::NodeStoppedBefore, "storage or consensus stopped within the last hour");
         }
         if gauges.is_ledger_unreadable {
             self.add(Alert::LedgerUnreadable, "cannot read the ledger");
         }
-        if let Some(wait_ms) = gauges
-            .notice_wait_ms
-            .filter(|wait| *wait > NOTICE_WAIT_MS_MAX)
-        {
+        if let Some(wait_ms) = gauges.notice_wait_ms.filter(|wait| *wait > NOTICE_WAIT_MS_MAX) {
             let wait = duration(wait_ms - wait_ms % MINUTE_MS);
             let summary = format!("a notification is {wait} overdue");
             self.add(Alert::NoticesStuck, summary);
@@ -296,10 +268,7 @@ impl Found {
         let behind_ms = at_ms.saturating_sub(gauges.backup_copied_at_ms.unwrap_or(0));
         let is_late = age_ms > BACKUP_COPY_MS_MAX || behind_ms > BACKUP_AGE_MS_MAX;
         if gauges.backup_copy_failures > 0 && behind_ms > 0 && is_late {
-            self.add(
-                Alert::BackupNotCopied,
-                "the latest backup has not been copied off the node",
-            );
+            self.add(Alert::BackupNotCopied, "the latest backup has not been copied off the node");
         }
     }
 
@@ -331,10 +300,7 @@ impl Found {
             self.add_about(&about, Some(Alert::CertificateExpiring), summary);
         }
         if gauges.is_api_certificate_faulty {
-            self.add(
-                Alert::CertificateFaulty,
-                "there is a problem with the API certificate",
-            );
+            self.add(Alert::CertificateFaulty, "there is a problem with the API certificate");
         }
     }
 

@@ -105,9 +105,7 @@ fn pauses(view: &LedgerView<'_>) -> Result<BTreeMap<CoinId, String>, StateError>
 async fn runbook(name: Result<Path<String>, PathRejection>) -> Result<Json<Runbook>, Problem> {
     let text = name.ok().and_then(|Path(name)| runbooks::text_of(&name));
     let text = text.ok_or_else(|| Problem::new(problem::UNKNOWN_PATH, "runbook not found"))?;
-    Ok(Json(Runbook {
-        markdown: text.into(),
-    }))
+    Ok(Json(Runbook { markdown: text.into() }))
 }
 
 /// The public pages have no API here, so they lead to the panel's.

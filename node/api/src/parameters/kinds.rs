@@ -166,9 +166,7 @@ impl Kind for Address {
 /// An account of the books.
 impl Kind for Account {
     fn form() -> Object {
-        text()
-            .enum_values(Some(accounts().map(account_name)))
-            .build()
+        text().enum_values(Some(accounts().map(account_name))).build()
     }
 
     fn read(name: &str, text: &str) -> Result<Self, Problem> {
@@ -190,10 +188,7 @@ impl<T: Words> Kind for T {
         found.ok_or_else(|| {
             let known: Vec<_> = T::all().map(T::word).collect();
             let (known, given) = (known.join(", "), shorten(text));
-            Problem::parameter(
-                name,
-                format!("invalid value \"{given}\": expected one of {known}"),
-            )
+            Problem::parameter(name, format!("invalid value \"{given}\": expected one of {known}"))
         })
     }
 }

@@ -159,10 +159,7 @@ fn worker((miner, worker): (String, String)) -> Result<(String, String), Problem
 fn hash(text: String) -> Result<[u8; 32], Problem> {
     parse_hash(&text).ok_or_else(|| {
         let given = shorten(&text);
-        Problem::new(
-            problem::BAD_PATH,
-            format!("invalid hash \"{given}\": expected 64 hex digits"),
-        )
+        Problem::new(problem::BAD_PATH, format!("invalid hash \"{given}\": expected 64 hex digits"))
     })
 }
 
@@ -198,10 +195,7 @@ fn number(what: &str, text: &str) -> Result<u64, Problem> {
     let is_number = text.bytes().all(|byte| byte.is_ascii_digit());
     text.parse().ok().filter(|_| is_number).ok_or_else(|| {
         let given = shorten(text);
-        Problem::new(
-            problem::BAD_PATH,
-            format!("invalid {what} \"{given}\": expected a number"),
-        )
+        Problem::new(problem::BAD_PATH, format!("invalid {what} \"{given}\": expected a number"))
     })
 }
 
@@ -209,10 +203,7 @@ fn token((miner, id): (String, String)) -> Result<(String, Vec<u8>), Problem> {
     let miner = address(miner)?;
     let mut token_id = vec![0; TOKEN_ID_BYTES];
     hex::decode_to_slice(&id, &mut token_id).map_err(|_| {
-        let detail = format!(
-            "invalid token ID \"{}\": expected 16 hex digits",
-            shorten(&id)
-        );
+        let detail = format!("invalid token ID \"{}\": expected 16 hex digits", shorten(&id));
         Problem::new(problem::BAD_PATH, detail)
     })?;
     Ok((miner, token_id))

@@ -21,12 +21,7 @@ impl Block {
         }
         Ok(match is_finder_hidden {
             false => shown,
-            true => Self {
-                miner: None,
-                worker: None,
-                is_finder_hidden,
-                ..shown
-            },
+            true => Self { miner: None, worker: None, is_finder_hidden, ..shown },
         })
     }
 }
@@ -50,12 +45,7 @@ impl<'a> Whose<'a> {
     ) -> Result<Option<Self>, StateError> {
         let blocks = view.totals()?.blocks;
         let number = view.miner_number(address)?;
-        Ok(number.map(|number| Self {
-            address,
-            number,
-            blocks,
-            kept,
-        }))
+        Ok(number.map(|number| Self { address, number, blocks, kept }))
     }
 }
 
@@ -69,11 +59,9 @@ impl Reward {
         let status = BlockState::from(&block.status);
         let (amount, settled_at_ms) = match block.status {
             BlockStatus::Maturing => (block.expected_atomic, None),
-            BlockStatus::Settled {
-                amount_atomic,
-                settled_at_ms,
-                ..
-            } => (amount_atomic, Some(settled_at_ms)),
+            BlockStatus::Settled { amount_atomic, settled_at_ms, .. } => {
+                (amount_atomic, Some(settled_at_ms))
+            }
             BlockStatus::Orphaned { .. } => return Ok(None),
         };
         let weight = || of.kept.of(view, block.number, of.number, of.blocks);

@@ -71,9 +71,7 @@ impl Spend {
         let own = uncertain.iter().filter(|(hash, _)| *hash == spend.tx_hash);
         let uncertain = Vec::from_iter(own.map(|(_, transfer)| transfer.clone()));
         let unknown = uncertain.iter().filter(|it| it.guess.is_none());
-        let unknown_atomic = unknown
-            .map(|it| it.amount_atomic.0)
-            .reduce(u128::saturating_add);
+        let unknown_atomic = unknown.map(|it| it.amount_atomic.0).reduce(u128::saturating_add);
         let mut payees = Vec::new();
         for paid in spend.payees {
             let miner = view.miner(&paid.address)?;

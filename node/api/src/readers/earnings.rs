@@ -46,11 +46,7 @@ impl MinerEarnings {
                 earned_atomic: (later_atomic + u128::from(amount_atomic)).into(),
             });
         }
-        Ok(Self {
-            last_day_atomic,
-            is_shortened: (items.len() as u64) < DAYS,
-            items,
-        })
+        Ok(Self { last_day_atomic, is_shortened: (items.len() as u64) < DAYS, items })
     }
 }
 
@@ -67,19 +63,11 @@ pub(crate) struct Credits<'a> {
 impl<'a> Credits<'a> {
     /// Without commissions, which no worker of the address has earned.
     pub(crate) fn for_work(address: &'a str) -> Self {
-        Self {
-            has_commissions: false,
-            ..Self::all(address)
-        }
+        Self { has_commissions: false, ..Self::all(address) }
     }
 
     fn all(address: &'a str) -> Self {
-        Self {
-            address,
-            has_commissions: true,
-            read: VecDeque::new(),
-            before: Some(u64::MAX),
-        }
+        Self { address, has_commissions: true, read: VecDeque::new(), before: Some(u64::MAX) }
     }
 
     /// The sum of all that is left from a time on; none when no more lines may be read.
@@ -112,8 +100,7 @@ impl<'a> Credits<'a> {
         let page = statement_page(view, self.address, self.before, LINES_AT_ONCE)?;
         self.before = page.next_before;
         for (entry, line) in &page.items {
-            self.read
-                .push_back((entry.time_ms, self.earned(entry, line)));
+            self.read.push_back((entry.time_ms, self.earned(entry, line)));
         }
         Ok(())
     }

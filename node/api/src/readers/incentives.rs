@@ -67,11 +67,7 @@ impl<'v, 's> Today<'v, 's> {
         let is_counted_with_others = stands.is_some_and(|stands| stands.addresses > 1);
         let alone = stands.filter(|_| !is_counted_with_others);
         let standing = alone.map(|stands| self.standing(address, stands, today.rebate_bps));
-        Ok(MinerIncentives {
-            standing: standing.transpose()?,
-            is_counted_with_others,
-            today,
-        })
+        Ok(MinerIncentives { standing: standing.transpose()?, is_counted_with_others, today })
     }
 
     pub(crate) fn referral(&self, address: &str) -> Result<OwnReferral> {

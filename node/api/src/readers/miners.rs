@@ -26,10 +26,7 @@ impl TopMiners {
             miner: Miner::new(miner.clone(), counted.window_score),
             hashrate: *hashrate,
         };
-        Self {
-            by: by.into(),
-            items: rows.iter().take(limit).map(item).collect(),
-        }
+        Self { by: by.into(), items: rows.iter().take(limit).map(item).collect() }
     }
 }
 
@@ -62,9 +59,7 @@ impl MinerDetail {
         let newest = view.blocks(None, 1)?.pop();
         let newest = newest.map(|block| (amount_of(&block), block.network_difficulty));
         let if_block_now = newest.map(|(amount, _)| view.window_part_of(amount, address));
-        let fee = settings
-            .as_ref()
-            .map_or(0, |settings| fee_bps(settings, terms.scheme));
+        let fee = settings.as_ref().map_or(0, |settings| fee_bps(settings, terms.scheme));
         let estimate = |(amount, difficulty): (u64, u128)| {
             estimated_day_atomic(hashrate, amount, difficulty, fee).into()
         };
@@ -99,9 +94,7 @@ fn next_block(
     view: &LedgerView<'_>,
     template: Option<&TemplateFacts>,
 ) -> Result<Option<(u64, u128)>, StateError> {
-    let fees_atomic = view
-        .network_fees()?
-        .map_or(0, |fees| fees.average_fees_atomic);
+    let fees_atomic = view.network_fees()?.map_or(0, |fees| fees.average_fees_atomic);
     Ok(template.and_then(|template| {
         let amount_atomic = template.miner_reward_atomic?.saturating_add(fees_atomic);
         Some((amount_atomic, template.network_difficulty.parse().ok()?))

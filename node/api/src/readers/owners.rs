@@ -38,10 +38,7 @@ impl OwnerSettings {
             is_owned_by_account: view.owning_user(miner)?.is_some(),
             destination,
             tokens: gate.tokens.into_iter().map(token).collect(),
-            labels: labels
-                .into_iter()
-                .map(|(worker, label)| OwnLabel { worker, label })
-                .collect(),
+            labels: labels.into_iter().map(|(worker, label)| OwnLabel { worker, label }).collect(),
         })
     }
 }

@@ -105,10 +105,7 @@ impl PayoutQueue {
             Some(settings) => view.payable(settings.payout_threshold_atomic, QUEUE_MAX)?,
             None => Vec::new(),
         };
-        let amount: u128 = payable
-            .iter()
-            .map(|(_, balance)| u128::from(*balance))
-            .sum();
+        let amount: u128 = payable.iter().map(|(_, balance)| u128::from(*balance)).sum();
         Ok(Self {
             index: view.index()?,
             miners: payable.len() as u64,

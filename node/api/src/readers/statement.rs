@@ -44,11 +44,7 @@ impl Statement {
         for (entry, line) in page.items {
             let block = block_of(view, &entry)?;
             let sale = view.sale_of_entry(&entry, address)?;
-            items.push(StatementLine::new(
-                (entry, line),
-                block.as_ref(),
-                sale.as_ref(),
-            ));
+            items.push(StatementLine::new((entry, line), block.as_ref(), sale.as_ref()));
         }
         let miner = view.miner(address)?.unwrap_or_default();
         Ok(Self {

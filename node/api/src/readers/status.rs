@@ -46,11 +46,7 @@ impl Status {
         let (open_payout, approvals, approvals_needed) = match open.first() {
             Some(payout) => {
                 let oldest = OpenPayout::new(payout.clone());
-                (
-                    Some(oldest.payout),
-                    oldest.approvals,
-                    oldest.approvals_needed,
-                )
+                (Some(oldest.payout), oldest.approvals, oldest.approvals_needed)
             }
             None => (None, Vec::new(), 0),
         };
@@ -118,14 +114,8 @@ impl Bans {
 
 impl StrayCounts {
     pub(crate) fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
-        let view::StrayCounts {
-            kept,
-            unacknowledged,
-        } = view.stray_counts()?;
-        Ok(Self {
-            kept,
-            unacknowledged,
-        })
+        let view::StrayCounts { kept, unacknowledged } = view.stray_counts()?;
+        Ok(Self { kept, unacknowledged })
     }
 }
 

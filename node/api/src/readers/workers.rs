@@ -18,16 +18,14 @@ impl WorkerHealth {
         offline: OfflineAfter,
     ) -> Result<Self, StateError> {
         let time_ms = view.time_ms()?;
-        let spans = view
-            .worker_series(address, &worker.name, last_day(time_ms))?
-            .unwrap_or_default();
+        let spans =
+            view.worker_series(address, &worker.name, last_day(time_ms))?.unwrap_or_default();
         let now_ms = time_ms.max(now_ms);
         let presence = view.presence(address, &worker, now_ms, offline)?;
         let ban = match &presence {
-            Presence::Banned(ban) => Some(WorkerBan {
-                reason: ban.reason.clone(),
-                until_ms: ban.until_ms,
-            }),
+            Presence::Banned(ban) => {
+                Some(WorkerBan { reason: ban.reason.clone(), until_ms: ban.until_ms })
+            }
             _ => None,
         };
         let (state, state_detail) = describe(&worker, presence, &spans, now_ms);
@@ -91,11 +89,8 @@ mod tests {
 
     #[test]
     fn only_an_online_worker_is_low() {
-        let worker = view::Worker {
-            hashrate: 499,
-            last_share_ms: NOW_MS,
-            ..view::Worker::default()
-        };
+        let worker =
+            view::Worker { hashrate: 499, last_share_ms: NOW_MS, ..view::Worker::default() };
         let described = |presence| describe(&worker, presence, &spans(12, 600_000), NOW_MS);
         let low = (WorkerState::Low, "499 H/s, usually 1000 H/s".to_owned());
         assert_eq!(described(Presence::Online), low);

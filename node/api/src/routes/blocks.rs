@@ -59,11 +59,7 @@ pub(crate) async fn blocks(
     State(app): State<App>,
     asked: Asked<BlocksPage>,
 ) -> Answer<PageBack<Block>> {
-    let BlocksPage {
-        status,
-        miner,
-        page,
-    } = asked.by;
+    let BlocksPage { status, miner, page } = asked.by;
     app.reader
         .read(asked.min_index, move |view| {
             let is_wanted = |block: &view::Block| {
@@ -72,9 +68,7 @@ pub(crate) async fn blocks(
             };
             let read = |before, count| view.blocks(before, count);
             PageBack::some(page.before, page.limit, LOOKED_AT_MAX, read, |block| {
-                is_wanted(&block)
-                    .then(|| Block::read(view, block))
-                    .transpose()
+                is_wanted(&block).then(|| Block::read(view, block)).transpose()
             })
         })
         .await
@@ -125,11 +119,7 @@ pub(crate) async fn block_shares(
     Named(hash): Named<OfBlock>,
     asked: Asked<Shares>,
 ) -> Answer<BlockShares> {
-    let Shares {
-        amount_atomic: given,
-        miner,
-        page: ByName { after, limit },
-    } = asked.by;
+    let Shares { amount_atomic: given, miner, page: ByName { after, limit } } = asked.by;
     let selection = Selection::Listed.or_named(miner.as_deref());
     let found = app.reader.read(asked.min_index, move |view| {
         let Some(block) = view.block(&hash)? else {
@@ -150,28 +140,14 @@ pub(crate) async fn block_shares(
                 shares.push((miner, share));
             }
         }
-        let row = |(miner, share): (String, u64)| MinerShare {
-            miner,
-            share_atomic: share.into(),
-        };
+        let row = |(miner, share): (String, u64)| MinerShare { miner, share_atomic: share.into() };
         let shares = Page::new(shares, limit, |(miner, _)| miner.clone(), row);
-        Ok(Some(Some(BlockShares {
-            amount_atomic: amount.into(),
-            shares,
-        })))
+        Ok(Some(Some(BlockShares { amount_atomic: amount.into(), shares })))
     });
-    let At {
-        index,
-        ledger_time_ms,
-        value,
-    } = found.await?.or_not_found(|| unknown_block(&hash))?;
+    let At { index, ledger_time_ms, value } = found.await?.or_not_found(|| unknown_block(&hash))?;
     let value = value.ok_or_else(|| {
         let detail = "required because the block is maturing and its reward is unknown";
         Problem::parameter("amount_atomic", detail).at(index)
     })?;
-    Ok(At {
-        index,
-        ledger_time_ms,
-        value,
-    })
+    Ok(At { index, ledger_time_ms, value })
 }

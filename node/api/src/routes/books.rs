@@ -86,14 +86,7 @@ pub(crate) async fn journal(
     State(app): State<App>,
     asked: Asked<JournalPage>,
 ) -> Answer<Page<Entry>> {
-    let JournalPage {
-        block,
-        payout,
-        account,
-        since_ms,
-        after,
-        limit,
-    } = asked.by;
+    let JournalPage { block, payout, account, since_ms, after, limit } = asked.by;
     let after = after.map(|Place(after)| after);
     if let Some(account) = account {
         let others = [
@@ -226,12 +219,7 @@ pub(crate) async fn block_proof(
     Named(hash): Named<OfBlock>,
     asked: Asked<Parts>,
 ) -> Answer<BlockProof> {
-    let Parts {
-        amount_atomic,
-        miner,
-        after,
-        limit,
-    } = asked.by;
+    let Parts { amount_atomic, miner, after, limit } = asked.by;
     let selection = Selection::Listed.or_named(miner.as_deref());
     let found = app.reader.read(asked.min_index, move |view| {
         let Some(block) = view.block(&hash)? else {
@@ -246,13 +234,7 @@ pub(crate) async fn block_proof(
             total: block.weights_total,
         };
         let (fee_bps, parts) = (block.fee_bps, page(parts, limit));
-        Ok(Some(BlockProof::new(
-            Some(&block),
-            fee_bps,
-            amount,
-            weights,
-            parts,
-        )))
+        Ok(Some(BlockProof::new(Some(&block), fee_bps, amount, weights, parts)))
     });
     found.await?.or_not_found(|| unknown_block(&hash))
 }
@@ -285,12 +267,7 @@ pub(crate) async fn simulate_block(reader: &Reader, asked: Asked<Parts>) -> Answ
 }
 
 async fn simulate(reader: &Reader, asked: Asked<Parts>, all: Selection) -> Answer<BlockProof> {
-    let Parts {
-        amount_atomic,
-        miner,
-        after,
-        limit,
-    } = asked.by;
+    let Parts { amount_atomic, miner, after, limit } = asked.by;
     let selection = all.or_named(miner.as_deref());
     reader
         .read(asked.min_index, move |view| {
@@ -306,10 +283,7 @@ async fn simulate(reader: &Reader, asked: Asked<Parts>, all: Selection) -> Answe
                 Ok(parts)
             })?;
             let settings = view.settings()?.unwrap_or_default();
-            let weights = Weights {
-                window_milli: settings.pplns_window_milli,
-                total,
-            };
+            let weights = Weights { window_milli: settings.pplns_window_milli, total };
             let (fee_bps, parts) = (settings.pplns_fee_bps, page(parts, limit));
             Ok(BlockProof::new(None, fee_bps, amount, weights, parts))
         })

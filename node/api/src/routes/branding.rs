@@ -23,9 +23,7 @@ use crate::reading::{At, entity_tag};
 pub(crate) async fn branding(State(app): State<App>, asked: Asked) -> Answer<Branding> {
     let stored = app.reader.read(asked.min_index, |view| view.branding());
     let configured_name = app.about.pool_name.as_deref();
-    Ok(stored
-        .await?
-        .map(|it| Branding::new(it, app.coin_id, configured_name)))
+    Ok(stored.await?.map(|it| Branding::new(it, app.coin_id, configured_name)))
 }
 
 /// Get the pool's terms of service.
@@ -40,9 +38,7 @@ pub(crate) async fn branding(State(app): State<App>, asked: Asked) -> Answer<Bra
     ))
 )]
 pub(crate) async fn service_terms(State(app): State<App>, asked: Asked) -> Answer<ServiceTerms> {
-    let read = app
-        .reader
-        .read(asked.min_index, |view| view.branding_terms());
+    let read = app.reader.read(asked.min_index, |view| view.branding_terms());
     Ok(read.await?.map(|lines| ServiceTerms { lines }))
 }
 
@@ -73,9 +69,7 @@ pub(crate) async fn logo(
         let image = view.branding_logo()?;
         Ok(image.and_then(|image| Some((image_type(&image)?, image))))
     });
-    let found = found
-        .await?
-        .or_not_found(|| "the pool has no logo with this hash".into())?;
+    let found = found.await?.or_not_found(|| "the pool has no logo with this hash".into())?;
     let (media_type, image) = found.value;
     let lifetime = HeaderValue::from_static("public, max-age=31536000, immutable");
     let headers = [

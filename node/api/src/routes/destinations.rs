@@ -104,19 +104,14 @@ async fn remove_destination(
     request: Parts,
 ) -> Result<Response, Problem> {
     let session = owner_of(&app, address, &request).await?;
-    let change = ChangeByOwner {
-        removes_destination: true,
-        ..ChangeByOwner::default()
-    };
+    let change = ChangeByOwner { removes_destination: true, ..ChangeByOwner::default() };
     Ok(done(owners::change(&app, &session, change).await?))
 }
 
 /// The ID, provider and decrypted account of the address's destination.
 async fn stored(app: &App, miner: &str) -> Result<(u64, Provider, String), Problem> {
     let wanted = miner.to_owned();
-    let found = app
-        .private
-        .read(None, move |view| view.destination(&wanted));
+    let found = app.private.read(None, move |view| view.destination(&wanted));
     let missing = || format!("{miner} has no payment destination");
     let (user, destination) = found.await?.or_not_found(missing)?.value;
     let desk = app.desk.as_ref();

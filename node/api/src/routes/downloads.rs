@@ -93,13 +93,11 @@ pub(crate) async fn payouts_csv(
     Named(address): Named<OfMiner>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let found = app
-        .downloads
-        .about_miner(asked.min_index, address, |view, address| {
-            let payouts = view.miner_payouts(address, None, ROWS_MAX)?;
-            let row = |payout| Line::from(MinerPayout::new(payout, address));
-            Ok(payouts.iter().map(row).collect::<Vec<_>>())
-        });
+    let found = app.downloads.about_miner(asked.min_index, address, |view, address| {
+        let payouts = view.miner_payouts(address, None, ROWS_MAX)?;
+        let row = |payout| Line::from(MinerPayout::new(payout, address));
+        Ok(payouts.iter().map(row).collect::<Vec<_>>())
+    });
     let At { index, value, .. } = found.await?;
     let head = [
         "payout_id",
@@ -152,12 +150,10 @@ pub(crate) async fn statement_csv(
             MINERS_ACCOUNTS.map(|account| line.amounts.get(&account).copied()),
         )
     };
-    let found = app
-        .downloads
-        .about_miner(asked.min_index, address, move |view, address| {
-            let lines = statement_page(view, address, before, ROWS_MAX)?.items;
-            Ok(lines.into_iter().map(row).collect::<Vec<_>>())
-        });
+    let found = app.downloads.about_miner(asked.min_index, address, move |view, address| {
+        let lines = statement_page(view, address, before, ROWS_MAX)?.items;
+        Ok(lines.into_iter().map(row).collect::<Vec<_>>())
+    });
     let At { index, value, .. } = found.await?;
     let mut head = vec!["index", "kind", "time_ms"];
     head.extend(["block_number", "payout_id", "day", "fee_atomic"]);
@@ -203,16 +199,14 @@ pub(crate) async fn yearly_csv(
             MINERS_ACCOUNTS.map(|account| total.amounts.get(&account).copied()),
         )
     };
-    let found = app
-        .downloads
-        .about_miner(asked.min_index, address, move |view, address| {
-            let today = date_of(day_of(view.time_ms()?));
-            let current = today.map_or(0, |date| u64::from(date.year().unsigned_abs()));
-            let year = year.unwrap_or(current);
-            let start = |year| first_day_of_year(year).map_or(u64::MAX, start_ms);
-            let days = view.statement_days(address, start(year), start(year + 1))?;
-            Ok(days.into_iter().map(row).collect::<Vec<_>>())
-        });
+    let found = app.downloads.about_miner(asked.min_index, address, move |view, address| {
+        let today = date_of(day_of(view.time_ms()?));
+        let current = today.map_or(0, |date| u64::from(date.year().unsigned_abs()));
+        let year = year.unwrap_or(current);
+        let start = |year| first_day_of_year(year).map_or(u64::MAX, start_ms);
+        let days = view.statement_days(address, start(year), start(year + 1))?;
+        Ok(days.into_iter().map(row).collect::<Vec<_>>())
+    });
     let At { index, value, .. } = found.await?;
     let mut head = vec!["date", "kind", "entries", "fee_atomic"];
     head.extend(miners_accounts());
@@ -268,10 +262,7 @@ fn table(
     // The head is written even when there is no row.
     let written = writer
         .write_record(head.iter().copied().chain(coin_head))
-        .and_then(|()| {
-            rows.iter()
-                .try_for_each(|row| writer.serialize(&(row, &coin_cells)))
-        });
+        .and_then(|()| rows.iter().try_for_each(|row| writer.serialize(&(row, &coin_cells))));
     let written = written.is_ok() && writer.flush().is_ok();
     drop(writer);
     if !written {
@@ -280,10 +271,7 @@ fn table(
     }
     let disposition = format!("attachment; filename=\"{name}.csv\"");
     let headers = [
-        (
-            header::CONTENT_TYPE,
-            HeaderValue::from_static("text/csv; charset=utf-8"),
-        ),
+        (header::CONTENT_TYPE, HeaderValue::from_static("text/csv; charset=utf-8")),
         (
             header::CONTENT_DISPOSITION,
             HeaderValue::try_from(disposition).unwrap_or(HeaderValue::from_static("attachment")),

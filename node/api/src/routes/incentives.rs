@@ -56,11 +56,7 @@ pub(super) fn resources() -> OpenApiRouter<App> {
 )]
 async fn incentives(State(app): State<App>, asked: Asked) -> Answer<PoolIncentives> {
     let now_ms = app.clock.now_ms();
-    app.reader
-        .read(asked.min_index, move |view| {
-            Today::read(view, now_ms)?.pool()
-        })
-        .await
+    app.reader.read(asked.min_index, move |view| Today::read(view, now_ms)?.pool()).await
 }
 
 /// Check a referral code.
@@ -86,10 +82,7 @@ async fn referral_code_status(
         .read(asked.min_index, move |view| {
             let is_valid = view.is_referral_code_valid(&code)?;
             let is_upgraded = view.finalized_version()?.version >= LOGIN_REFERRALS_VERSION;
-            Ok(ReferralCodeStatus {
-                is_valid,
-                applies_at_login: is_valid && is_upgraded,
-            })
+            Ok(ReferralCodeStatus { is_valid, applies_at_login: is_valid && is_upgraded })
         })
         .await
 }

@@ -176,9 +176,7 @@ pub(crate) async fn worker(
             worker.map(|worker| WorkerHealth::read(view, &wanted, worker, now_ms, offline));
         health.transpose()
     });
-    let found = found
-        .await?
-        .or_not_found(|| unknown_worker(&address, &name))?;
+    let found = found.await?.or_not_found(|| unknown_worker(&address, &name))?;
     let sessions = app.live.sessions(&address, &name).into_iter();
     let sessions_node_id = app.cluster.leadership().node_id;
     Ok(found.map(|health| WorkerDetail {
@@ -237,9 +235,7 @@ pub(crate) fn rewards_of(
         return Ok(PageBack::new(Vec::new(), limit, |_| 0, |row| row));
     };
     let read = |before, count| view.blocks(before, count);
-    PageBack::some(before, limit, looked_at_max, read, |block| {
-        Reward::read(view, &block, &whose)
-    })
+    PageBack::some(before, limit, looked_at_max, read, |block| Reward::read(view, &block, &whose))
 }
 
 /// List the top miners.
@@ -259,9 +255,7 @@ pub(crate) fn rewards_of(
 pub(crate) async fn top_miners(State(app): State<App>, asked: Asked<First>) -> Answer<TopMiners> {
     let First { by, limit } = asked.by;
     let counted = app.census.take(&app.reader, app.offline_after()).await?;
-    let is_old = asked
-        .min_index
-        .is_some_and(|min_index| counted.index < min_index);
+    let is_old = asked.min_index.is_some_and(|min_index| counted.index < min_index);
     if is_old {
         let detail = format!(
             "min_index is above {}, the index of the ranking, which is updated every ten seconds",
@@ -275,11 +269,7 @@ pub(crate) async fn top_miners(State(app): State<App>, asked: Asked<First>) -> A
         top.items = listed(view, top.items, |it| it.miner.address.as_str())?;
         Ok(top)
     });
-    Ok(At {
-        index: counted.index,
-        ledger_time_ms: counted.ledger_time_ms,
-        value: top.await?.value,
-    })
+    Ok(At { index: counted.index, ledger_time_ms: counted.ledger_time_ms, value: top.await?.value })
 }
 
 /// List the responding node's rejections of a miner's workers that are not in the ledger.

@@ -96,11 +96,7 @@ async fn open_session(
 ) -> Result<Response, Problem> {
     let proof = of_body(body)?;
     let (index, session, expires_at_ms) = owners::open(&app, &address, &proof).await?;
-    let opened = SessionOpened {
-        index,
-        session,
-        expires_at_ms,
-    };
+    let opened = SessionOpened { index, session, expires_at_ms };
     Ok(created(index, &opened))
 }
 
@@ -163,10 +159,7 @@ async fn evict_account(
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let session = session_of(&app, address, &headers).await?;
-    let change = ChangeByOwner {
-        evicts_account: true,
-        ..ChangeByOwner::default()
-    };
+    let change = ChangeByOwner { evicts_account: true, ..ChangeByOwner::default() };
     Ok(done(owners::change(&app, &session, change).await?))
 }
 
@@ -236,10 +229,8 @@ async fn set_label(
 ) -> Result<Response, Problem> {
     let session = owner_of(&app, address, &request).await?;
     let label = naming::label(&of_body(body)?.label)?;
-    let change = ChangeByOwner {
-        label: Some(WorkerLabel { worker, label }),
-        ..ChangeByOwner::default()
-    };
+    let change =
+        ChangeByOwner { label: Some(WorkerLabel { worker, label }), ..ChangeByOwner::default() };
     change_and_read(&app, session, change).await
 }
 
@@ -276,16 +267,9 @@ async fn make_token(
         expires_at_ms: wanted.expires_at_ms.unwrap_or(0),
         reason: String::new(),
     };
-    let change = ChangeByOwner {
-        token: Some(Box::new(token)),
-        ..ChangeByOwner::default()
-    };
+    let change = ChangeByOwner { token: Some(Box::new(token)), ..ChangeByOwner::default() };
     let index = owners::change(&app, &session, change).await?;
-    let made = OwnTokenMade {
-        index,
-        id: made.id(),
-        token: made.text,
-    };
+    let made = OwnTokenMade { index, id: made.id(), token: made.text };
     Ok(created(index, &made))
 }
 
@@ -305,10 +289,7 @@ async fn revoke_token(
     request: Parts,
 ) -> Result<Response, Problem> {
     let session = owner_of(&app, address, &request).await?;
-    let change = ChangeByOwner {
-        revoked_token_id,
-        ..ChangeByOwner::default()
-    };
+    let change = ChangeByOwner { revoked_token_id, ..ChangeByOwner::default() };
     Ok(done(owners::change(&app, &session, change).await?))
 }
 
@@ -401,9 +382,9 @@ async fn read_referral(
     min_index: Option<u64>,
 ) -> Result<Response, Problem> {
     let now_ms = app.clock.now_ms();
-    let read = app.private.read(min_index, move |view| {
-        Today::read(view, now_ms)?.referral(&session.miner)
-    });
+    let read = app
+        .private
+        .read(min_index, move |view| Today::read(view, now_ms)?.referral(&session.miner));
     Ok(not_kept(read.await?))
 }
 

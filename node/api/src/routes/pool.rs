@@ -38,12 +38,7 @@ pub(crate) async fn pool(State(app): State<App>, asked: Asked) -> Answer<PoolAnd
     };
     let mut found = app.reader.read(min_index, read).await?;
     found.value.0.expire_price(app.clock.now_ms());
-    let active = app
-        .census
-        .take(&app.reader, app.offline_after())
-        .await?
-        .value
-        .active;
+    let active = app.census.take(&app.reader, app.offline_after()).await?.value.active;
     Ok(found.map(|(pool, facts)| {
         let node = Node::new(facts, app.cluster.leadership(), app.clock.now_ms());
         PoolAndNode { pool, active, node }
@@ -64,9 +59,7 @@ pub(crate) async fn pool(State(app): State<App>, asked: Asked) -> Answer<PoolAnd
     ))
 )]
 pub(crate) async fn lateness(State(app): State<App>, asked: Asked) -> Answer<Lateness> {
-    app.reader
-        .read(asked.min_index, |view| Ok(Lateness::from(view.lateness()?)))
-        .await
+    app.reader.read(asked.min_index, |view| Ok(Lateness::from(view.lateness()?))).await
 }
 
 /// Get the effort and luck of recent blocks.

@@ -31,9 +31,7 @@ takes! {
 )]
 pub(crate) async fn pool_series(State(app): State<App>, asked: Asked<Stretch>) -> Answer<Series> {
     let query = asked.by.query();
-    app.reader
-        .read(asked.min_index, move |view| Series::of_pool(view, query))
-        .await
+    app.reader.read(asked.min_index, move |view| Series::of_pool(view, query)).await
 }
 
 /// Get a time series of the work of a miner or one of its workers.

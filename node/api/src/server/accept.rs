@@ -57,11 +57,7 @@ impl Listening {
         let listener = TcpListener::bind(address).await?;
         let local_addr = listener.local_addr()?;
         let accepting = tokio::spawn(accept(listener, door, stop.subscribe()));
-        Ok(Self {
-            local_addr,
-            stop,
-            accepting,
-        })
+        Ok(Self { local_addr, stop, accepting })
     }
 
     pub(crate) fn local_addr(&self) -> SocketAddr {
@@ -125,10 +121,7 @@ impl Door {
     ) {
         let patience = self.bounds.patience;
         let arrived = match &self.tls {
-            None => Some(Arrived {
-                stream: Stream::Plain(stream),
-                client,
-            }),
+            None => Some(Arrived { stream: Stream::Plain(stream), client }),
             Some(tls) => tokio::select! {
                 arrived = tls.receive(stream, client, patience.header_timeout) => arrived,
                 _ = stopped.changed() => None,

@@ -30,10 +30,7 @@ pub(super) struct Client {
 
 impl Gate {
     pub(super) fn new(places: Connections, proxies: &[IpNet]) -> Self {
-        Self {
-            places,
-            proxies: proxies.into(),
-        }
+        Self { places, proxies: proxies.into() }
     }
 
     /// The client of a new connection, unless a limit is reached.
@@ -63,10 +60,7 @@ impl Client {
         let Self { place, gate, .. } = self;
         drop(place);
         let client = gate.admit(visitor)?;
-        Some(Self {
-            is_brought: true,
-            ..client
-        })
+        Some(Self { is_brought: true, ..client })
     }
 
     /// One more place for the same client, unless a limit is reached.
@@ -85,10 +79,7 @@ mod tests {
             .map(|ip| SocketAddr::from((ip, 4_711)));
         let proxies = ["10.0.0.0/8".parse().unwrap()];
         let gate = Gate::new(Connections::new(3, 1), &proxies);
-        let bring = |visitor| {
-            gate.admit(balancer)
-                .and_then(|client| client.bring(visitor))
-        };
+        let bring = |visitor| gate.admit(balancer).and_then(|client| client.bring(visitor));
         let first = bring(alice).unwrap();
         assert!(first.is_brought && !first.is_proxy && first.peer == alice);
         assert!(bring(alice).is_none(), "one of an address");

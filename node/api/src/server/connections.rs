@@ -30,11 +30,7 @@ pub(crate) struct Slot {
 impl Connections {
     /// No connections, with limits for all and for each address.
     pub(crate) fn new(open_max: usize, per_ip_max: usize) -> Self {
-        Self {
-            counts: Arc::default(),
-            open_max,
-            per_ip_max,
-        }
+        Self { counts: Arc::default(), open_max, per_ip_max }
     }
 
     /// Counts a connection in, unless a limit is reached.
@@ -56,10 +52,7 @@ impl Connections {
         }
         counts.open += 1;
         counts.by_ip.insert(ip, of_ip + 1);
-        Some(Slot {
-            counts: Arc::clone(&self.counts),
-            ip,
-        })
+        Some(Slot { counts: Arc::clone(&self.counts), ip })
     }
 }
 
@@ -97,10 +90,7 @@ mod tests {
         drop(first);
         let _fourth = connections.admit(a).unwrap();
         drop(third);
-        assert!(
-            !lock(&connections.counts).by_ip.contains_key(&b),
-            "forgotten when unused"
-        );
+        assert!(!lock(&connections.counts).by_ip.contains_key(&b), "forgotten when unused");
         assert!(connections.admit(b).is_some());
     }
 

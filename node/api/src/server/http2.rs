@@ -244,11 +244,7 @@ mod tests {
         let idle = tokio::time::timeout(time * 10, open.none_for(time));
         assert!(idle.await.is_err());
         drop(request);
-        assert!(
-            tokio::time::timeout(time * 2, open.none_for(time))
-                .await
-                .is_ok()
-        );
+        assert!(tokio::time::timeout(time * 2, open.none_for(time)).await.is_ok());
     }
 
     #[tokio::test]

@@ -85,9 +85,7 @@ impl Rules {
         // Behind a proxy the browser may have come over TLS already, and would go round in circles.
         let is_proxied = request.extensions().get() == Some(&Way::Brought)
             || peer.is_some_and(|peer| is_among(&self.proxies, peer.0.ip()))
-            || SIGNS_OF_PROXIES
-                .iter()
-                .any(|name| request.headers().contains_key(name));
+            || SIGNS_OF_PROXIES.iter().any(|name| request.headers().contains_key(name));
         let is_page = is_read && accepts_pages(request.headers()) && site::is_page(request.uri());
         if !is_page || is_proxied || !*self.redirects_pages.borrow() {
             return None;

@@ -57,15 +57,8 @@ mod tests {
         header[12] = 0x20;
         assert_eq!(read(&mut header.as_slice()).await.unwrap(), None);
         for length in 0..header.len() {
-            assert!(
-                read(&mut &header[..length]).await.is_err(),
-                "cut to {length}"
-            );
+            assert!(read(&mut &header[..length]).await.is_err(), "cut to {length}");
         }
-        assert!(
-            read(&mut &b"\r\nGET / HTTP/1.1\r\nHost: x\r\n"[..])
-                .await
-                .is_err()
-        );
+        assert!(read(&mut &b"\r\nGET / HTTP/1.1\r\nHost: x\r\n"[..]).await.is_err());
     }
 }

@@ -14,9 +14,7 @@ fn later(state: &raftpool_ledger::state::MemoryState) -> raftpool_ledger::state:
         reason: "a look".into(),
         ..PausePayouts::default()
     });
-    cluster
-        .propose_now(compose("test", 10_000_000, pause))
-        .unwrap();
+    cluster.propose_now(compose("test", 10_000_000, pause)).unwrap();
     cluster.state()
 }
 
@@ -46,9 +44,7 @@ async fn who_waits_to_be_paid_is_counted_once_a_second_and_for_whoever_needs_it_
     assert!(reads < 200, "{reads} reads");
 
     let index = LedgerView::new(&state).index().unwrap();
-    let asked = kept_fresh
-        .read(&LedgerView::new(&counting), Some(index))
-        .unwrap();
+    let asked = kept_fresh.read(&LedgerView::new(&counting), Some(index)).unwrap();
     assert_eq!(asked.payouts.queue.index, index);
     assert!(counting.take() > 1_000);
 

@@ -87,10 +87,7 @@ pub(crate) fn pool() -> MemoryState {
             let difficulty = 1_000 + miner;
             sample_share(&address(miner), difficulty, 1_000_000_000)
         });
-        propose(
-            time_ms,
-            credit_shares(sequence as u64 + 1, shares.collect()),
-        );
+        propose(time_ms, credit_shares(sequence as u64 + 1, shares.collect()));
     }
     for block in 1..=BLOCKS {
         time_ms += 1_000;
@@ -98,11 +95,7 @@ pub(crate) fn pool() -> MemoryState {
         propose(time_ms, record_block(hash(block), block * 100, finder));
         if block < BLOCKS {
             propose(time_ms, settle_block(hash(block), 100_000_000, block * 100));
-            while !LedgerView::new(&cluster.state())
-                .blocks_undistributed()
-                .unwrap()
-                .is_empty()
-            {
+            while !LedgerView::new(&cluster.state()).blocks_undistributed().unwrap().is_empty() {
                 propose(time_ms, distribute_block(hash(block)));
             }
         }

@@ -27,10 +27,7 @@ fn finalize(pool: &TestPool) -> anyhow::Result<()> {
 
 /// Lets the ledger's time go on, while the node's clock stands still.
 fn let_pass(pool: &TestPool, since_ms: u64) -> anyhow::Result<()> {
-    let pause = PausePayouts {
-        reason: "time goes by".into(),
-        ..PausePayouts::default()
-    };
+    let pause = PausePayouts { reason: "time goes by".into(), ..PausePayouts::default() };
     let command = compose("test", NOW_MS + since_ms, Body::PausePayouts(pause));
     pool.cluster.propose_now(command)?;
     Ok(())
@@ -77,9 +74,7 @@ async fn only_what_can_succeed_becomes_an_entry_of_the_log() -> anyhow::Result<(
 async fn a_text_is_as_old_as_the_later_of_two_clocks_says() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let text = text_for(&pool, ALICE).await?;
-    open(&pool, ALICE, &text, &sign(&text))
-        .await?
-        .error_for_status()?;
+    open(&pool, ALICE, &text, &sign(&text)).await?.error_for_status()?;
     // The session has ended and its text is forgotten, but this node's clock stands still.
     let_pass(&pool, 31 * MINUTE_MS)?;
     let again = open(&pool, ALICE, &text, &sign(&text)).await?;
@@ -93,10 +88,7 @@ async fn a_signed_text_names_site_purpose_and_cluster_and_is_good_for_no_other()
 -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let old = text_for(&pool, ALICE).await?;
-    ensure!(
-        old.starts_with("Raftpool sign-in for"),
-        "nodes of two releases: {old}"
-    );
+    ensure!(old.starts_with("Raftpool sign-in for"), "nodes of two releases: {old}");
     finalize(&pool)?;
     let text = text_for(&pool, ALICE).await?;
     for part in ["one.pool.example", "change the settings of", ALICE, "c1"] {

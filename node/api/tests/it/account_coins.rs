@@ -66,15 +66,10 @@ async fn begin() -> Result<(TestPool, Browser)> {
         registry: Registry::new(),
     };
     let pool = TestPool::supporting(monero, |config| config.request_timeout_ms = 60_000).await?;
-    pool.propose(testing::add_coin(
-        testing::sample_coin(),
-        testing::sample_coin_settings(),
-    ))?;
+    pool.propose(testing::add_coin(testing::sample_coin(), testing::sample_coin_settings()))?;
     pool.in_coin(MONERO, || {
-        let share = Share {
-            worker: "cpu".into(),
-            ..testing::sample_share(MONA, 100, NETWORK_DIFFICULTY)
-        };
+        let share =
+            Share { worker: "cpu".into(), ..testing::sample_share(MONA, 100, NETWORK_DIFFICULTY) };
         pool.credit(MONA, "cpu", 500)?;
         pool.propose(testing::record_block([7; 32], 9, share))?;
         pool.settle_block(7, REWARD_ATOMIC)
@@ -91,9 +86,7 @@ async fn begin() -> Result<(TestPool, Browser)> {
 /// A challenge for [`MONA`] with its signature.
 async fn sign(browser: &Browser, purpose: &str) -> Result<Value> {
     let body = json!({"purpose": purpose, "name": "farm", "address": MONA});
-    let challenge = browser
-        .post(&format!("{OF_MONERO}/challenge"), body)
-        .await?;
+    let challenge = browser.post(&format!("{OF_MONERO}/challenge"), body).await?;
     let text = challenge.text("text")?;
     Ok(json!({"text": text, "signature": signature_of(&text)}))
 }
@@ -116,26 +109,19 @@ async fn a_session_a_token_and_a_link_show_each_coin_under_its_prefix() -> Resul
     let made = farm.post(&format!("{OF_MONERO}/groups"), group).await?;
     made.expect(201)?;
     for reader in [farm.clone(), farm.token(true).await?, farm.link().await?] {
-        for (account, address, workers) in [
-            (OF_XELIS, ALICE, vec!["attic", "garage"]),
-            (OF_MONERO, MONA, vec!["cpu"]),
-        ] {
+        for (account, address, workers) in
+            [(OF_XELIS, ALICE, vec!["attic", "garage"]), (OF_MONERO, MONA, vec!["cpu"])]
+        {
             let profile = read(&reader, account, "").await?;
             assert_eq!(profile["coins"], json!(["xelis", "monero"]));
             let own = json!([{"address": address, "is_owned": address == MONA}]);
             assert_eq!(profile["addresses"], own);
             let addresses = list(&reader, account, "/addresses", "address").await?;
             assert_eq!(addresses, json!([address]));
-            assert_eq!(
-                list(&reader, account, "/workers", "name").await?,
-                json!(workers)
-            );
+            assert_eq!(list(&reader, account, "/workers", "name").await?, json!(workers));
             let groups = read(&reader, account, "/groups").await?;
             assert_eq!(groups["items"][0]["name"], "All");
-            assert_eq!(
-                groups["items"][0]["figures"]["workers"]["active"],
-                workers.len()
-            );
+            assert_eq!(groups["items"][0]["figures"]["workers"]["active"], workers.len());
         }
     }
     let of_other_coin = format!("{OF_MONERO}/addresses/{ALICE}");
@@ -167,9 +153,7 @@ async fn earnings_payouts_and_notifications_of_two_coins_are_not_added() -> Resu
         let history = read(farm, account, "/notices").await?;
         let rows = history["items"].as_array().context("a list")?.iter();
         let paid = rows.filter(|row| row["kind"] == "payout_sent");
-        let paid: Value = paid
-            .map(|row| json!([row["coin"], row["amount_atomic"]]))
-            .collect();
+        let paid: Value = paid.map(|row| json!([row["coin"], row["amount_atomic"]])).collect();
         assert_eq!(paid, json!([["monero", "500000000000"], [null, "99000"]]));
     }
     Ok(())
@@ -179,16 +163,11 @@ async fn earnings_payouts_and_notifications_of_two_coins_are_not_added() -> Resu
 async fn one_referral_code_has_a_payee_in_each_coin_and_the_export_has_both() -> Result<()> {
     let (pool, farm) = &begin().await?;
     set_rules(pool, Some(rules()))?;
-    let settings = Settings {
-        incentives: Some(rules().into()),
-        ..testing::sample_coin_settings()
-    };
+    let settings = Settings { incentives: Some(rules().into()), ..testing::sample_coin_settings() };
     pool.in_coin(MONERO, || pool.propose(testing::change_settings(settings)))?;
     for (account, payee) in [(OF_XELIS, ALICE), (OF_MONERO, MONA)] {
         let path = format!("{account}/referrer");
-        farm.put(&path, json!({"payee": payee}))
-            .await?
-            .expect(200)?;
+        farm.put(&path, json!({"payee": payee})).await?.expect(200)?;
     }
     // The first payee in Monero needs a signature of the payee in XELIS.
     for (account, is_here, status) in [(OF_MONERO, false, 404), (OF_XELIS, true, 200)] {
@@ -216,10 +195,7 @@ async fn one_referral_code_has_a_payee_in_each_coin_and_the_export_has_both() ->
     assert_eq!(xelis["addresses"], json!([]));
     assert_eq!(xelis["referrer"]["payee"], ALICE);
     assert_eq!(monero["name"], "monero");
-    assert_eq!(
-        monero["addresses"],
-        json!([{"address": MONA, "is_owned": true}])
-    );
+    assert_eq!(monero["addresses"], json!([{"address": MONA, "is_owned": true}]));
     assert_eq!(monero["incentives"]["addresses"][0]["address"], MONA);
     let referrer = &monero["incentives"]["referrer"];
     assert_eq!(referrer["code"], xelis["referrer"]["code"]);
@@ -239,10 +215,7 @@ async fn the_wallet_of_another_coin_resets_the_password_and_deletion_covers_that
     let body = json!({"password": password, "wallet": wallet});
     let mut forged = body.clone();
     forged["wallet"]["signature"] = "SigV2other".into();
-    assert_eq!(
-        stranger.post(&path, forged).await?.code(),
-        "signature_wrong"
-    );
+    assert_eq!(stranger.post(&path, forged).await?.code(), "signature_wrong");
     stranger.post(&path, body).await?.expect(204)?;
     farm.get(OF_XELIS).await?.expect(401)?;
     farm.log_in("farm", PASSWORD).await?.expect(401)?;

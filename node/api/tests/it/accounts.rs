@@ -64,10 +64,7 @@ struct Phone {
 impl Phone {
     /// Afterwards the app shows a code that was not used.
     async fn set_up(pool: &TestPool, browser: &Browser) -> Result<Self> {
-        let text = browser
-            .post(&path("totp"), Value::Null)
-            .await?
-            .text("secret")?;
+        let text = browser.post(&path("totp"), Value::Null).await?.text("secret")?;
         let mut phone = Self {
             secret: totp::secret_of(&text).context("a secret")?,
             recovery_codes: Vec::new(),

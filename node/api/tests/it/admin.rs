@@ -39,22 +39,14 @@ impl TestAdmin {
         let before = self.settings_and_pause()?;
         let (found, answer) = self.socket.ask(Method::POST, path, Some(body)).await?;
         ensure!(found == status, "{path} {body}: {found} {answer}");
-        ensure!(
-            before == self.settings_and_pause()?,
-            "{path}: changed though refused"
-        );
+        ensure!(before == self.settings_and_pause()?, "{path}: changed though refused");
         Ok(answer)
     }
 
     fn settings_and_pause(&self) -> anyhow::Result<String> {
         let state = self.pool.cluster.state();
         let view = LedgerView::new(&state);
-        Ok(format!(
-            "{:?} {:?} {:?}",
-            view.settings()?,
-            view.payouts_paused()?,
-            view.open_payout()?
-        ))
+        Ok(format!("{:?} {:?} {:?}", view.settings()?, view.payouts_paused()?, view.open_payout()?))
     }
 }
 
@@ -98,10 +90,7 @@ async fn status_shows_pause_open_payout_settings_and_who_changed_them() -> anyho
     assert_eq!(status["settings"]["pplns_fee_bps"], json!(100));
     assert_eq!(status["changes"][0]["change"], json!("settings_changed"));
 
-    admin
-        .socket
-        .post("/admin/v1/payouts/pause", &request("a look around"))
-        .await?;
+    admin.socket.post("/admin/v1/payouts/pause", &request("a look around")).await?;
     let status = admin.socket.get("/admin/v1/status").await?;
     assert_eq!(status["payouts_paused_reason"], json!("a look around"));
     let change = &status["changes"][0];
@@ -114,18 +103,12 @@ async fn status_shows_pause_open_payout_settings_and_who_changed_them() -> anyho
 #[tokio::test]
 async fn payouts_are_paused_and_resumed() -> anyhow::Result<()> {
     let admin = TestAdmin::filled().await?;
-    let paused = admin
-        .socket
-        .post("/admin/v1/payouts/pause", &request("why"))
-        .await?;
+    let paused = admin.socket.post("/admin/v1/payouts/pause", &request("why")).await?;
     assert_eq!(paused["change"], json!("payouts_paused"));
     let public = admin.pool.json("/api/v1/pool").await?;
     assert_eq!(public["payouts"]["paused_reason"], json!("why"));
 
-    let resumed = admin
-        .socket
-        .post("/admin/v1/payouts/resume", &request("done"))
-        .await?;
+    let resumed = admin.socket.post("/admin/v1/payouts/resume", &request("done")).await?;
     assert_eq!(resumed["change"], json!("payouts_resumed"));
     assert!(resumed["index"].as_u64() > paused["index"].as_u64());
     let public = admin.pool.json("/api/v1/pool").await?;
@@ -138,23 +121,15 @@ async fn an_unsigned_payout_is_released_once_and_repeating_it_is_harmless() -> a
     let pool = TestPool::empty().await?;
     reserve(&pool)?;
     let admin = TestAdmin::over(pool).await?;
-    let released = admin
-        .socket
-        .post("/admin/v1/payouts/release", &request("too early"))
-        .await?;
+    let released = admin.socket.post("/admin/v1/payouts/release", &request("too early")).await?;
     assert_eq!(released["payout_id"], json!(1));
     let payout = admin.pool.json("/api/v1/payouts/1").await?;
     assert_eq!(payout["status"], json!("released"));
     assert_eq!(payout["release_reason"], json!("too early"));
 
     let named = json!({"author": "otto", "reason": "again", "payout_id": 1});
-    admin
-        .socket
-        .post("/admin/v1/payouts/release", &named)
-        .await?;
-    let nothing = admin
-        .refused("/admin/v1/payouts/release", &request("x"), 409)
-        .await?;
+    admin.socket.post("/admin/v1/payouts/release", &named).await?;
+    let nothing = admin.refused("/admin/v1/payouts/release", &request("x"), 409).await?;
     assert_eq!(nothing["code"], json!("overtaken"));
     assert_eq!(nothing["detail"], json!("there is no open payout"));
     Ok(())
@@ -163,9 +138,7 @@ async fn an_unsigned_payout_is_released_once_and_repeating_it_is_harmless() -> a
 #[tokio::test]
 async fn a_signed_or_unknown_payout_is_not_released() -> anyhow::Result<()> {
     let admin = TestAdmin::filled().await?;
-    let answer = admin
-        .refused("/admin/v1/payouts/release", &request("x"), 409)
-        .await?;
+    let answer = admin.refused("/admin/v1/payouts/release", &request("x"), 409).await?;
     assert_eq!(answer["code"], json!("refused"));
     assert_eq!(
         answer["detail"],
@@ -173,9 +146,7 @@ async fn a_signed_or_unknown_payout_is_not_released() -> anyhow::Result<()> {
     );
     for (id, words) in [(1, "payout 1 is not open"), (7, "payout 7 is not open")] {
         let body = json!({"author": "otto", "reason": "x", "payout_id": id});
-        let answer = admin
-            .refused("/admin/v1/payouts/release", &body, 409)
-            .await?;
+        let answer = admin.refused("/admin/v1/payouts/release", &body, 409).await?;
         assert_eq!(answer["detail"], json!(words));
     }
     Ok(())
@@ -186,15 +157,8 @@ async fn a_release_carries_the_term_it_was_asked_in() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     reserve(&pool)?;
     let admin = TestAdmin::over(pool).await?;
-    admin.pool.cluster.set_leadership(Leadership {
-        node_id: 1,
-        term: 9,
-        leader_id: Some(1),
-    });
-    admin
-        .socket
-        .post("/admin/v1/payouts/release", &request("x"))
-        .await?;
+    admin.pool.cluster.set_leadership(Leadership { node_id: 1, term: 9, leader_id: Some(1) });
+    admin.socket.post("/admin/v1/payouts/release", &request("x")).await?;
     let proposals = admin.pool.cluster.proposals();
     let newest = proposals.last().context("nothing was proposed")?;
     assert_eq!(newest.author, "otto");
@@ -236,30 +200,15 @@ async fn settings_the_ledger_does_not_take_are_refused_in_its_words() -> anyhow:
     let admin = TestAdmin::filled().await?;
     let present = admin.socket.get("/admin/v1/settings").await?["settings"].clone();
     for (field, value, status, words) in [
-        (
-            "pplns_fee_bps",
-            json!(10_001),
-            409,
-            "pplns_fee_bps: must be at most 10000 (100%)",
-        ),
-        (
-            "network",
-            json!("mainnet"),
-            409,
-            "network is devnet and cannot be changed to mainnet",
-        ),
+        ("pplns_fee_bps", json!(10_001), 409, "pplns_fee_bps: must be at most 10000 (100%)"),
+        ("network", json!("mainnet"), 409, "network is devnet and cannot be changed to mainnet"),
         (
             "pool_address",
             json!("xet:other"),
             409,
             "pool_address is xet:pool and cannot be changed to xet:other",
         ),
-        (
-            "schemes",
-            json!(["solo"]),
-            409,
-            "default_scheme: must be one of the offered schemes",
-        ),
+        ("schemes", json!(["solo"]), 409, "default_scheme: must be one of the offered schemes"),
         (
             "schemes",
             json!(["prop"]),
@@ -302,30 +251,15 @@ async fn bodies_that_are_not_what_is_asked_for_are_refused_and_nothing_is_propos
     for (body, words) in [
         (json!({"reason": "x"}), "author"),
         (json!({"author": "otto"}), "reason"),
-        (
-            json!({"author": " ", "reason": "x"}),
-            "author: must not be empty",
-        ),
-        (
-            json!({"author": "otto", "reason": ""}),
-            "reason: must not be empty",
-        ),
+        (json!({"author": " ", "reason": "x"}), "author: must not be empty"),
+        (json!({"author": "otto", "reason": ""}), "reason: must not be empty"),
         (
             json!({"author": "otto", "reason": long}),
             "reason: is 501 bytes long; the maximum is 500",
         ),
-        (
-            json!({"author": "o\u{1b}[2J", "reason": "x"}),
-            "author: must be a single line",
-        ),
-        (
-            json!({"author": "otto", "reason": "a\nb"}),
-            "reason: must be a single line",
-        ),
-        (
-            json!({"author": "otto", "reason": "x", "pause": true}),
-            "unknown field",
-        ),
+        (json!({"author": "o\u{1b}[2J", "reason": "x"}), "author: must be a single line"),
+        (json!({"author": "otto", "reason": "a\nb"}), "reason: must be a single line"),
+        (json!({"author": "otto", "reason": "x", "pause": true}), "unknown field"),
         (json!([1]), "invalid"),
         (json!({"author": "otto", "reason": "x".repeat(70_000)}), ""),
     ] {
@@ -334,10 +268,7 @@ async fn bodies_that_are_not_what_is_asked_for_are_refused_and_nothing_is_propos
         let detail = answer["detail"].as_str().unwrap_or_default();
         assert!(detail.contains(words), "`{detail}` has no `{words}`");
     }
-    let empty = admin
-        .socket
-        .ask(Method::POST, "/admin/v1/payouts/pause", None)
-        .await?;
+    let empty = admin.socket.ask(Method::POST, "/admin/v1/payouts/pause", None).await?;
     assert_eq!(empty.0, 400);
     assert_eq!(admin.pool.cluster.proposal_count(), proposed);
     Ok(())
@@ -367,35 +298,16 @@ async fn an_answer_says_what_is_known_of_a_change_that_was_not_confirmed() -> an
     let admin = TestAdmin::filled().await?;
     let pause = "/admin/v1/payouts/pause";
     for (fault, status, code, words) in [
-        (
-            Fault::NotAccepted,
-            503,
-            "not_accepted",
-            "nothing has changed",
-        ),
-        (
-            Fault::UnknownLost,
-            504,
-            "outcome_unknown",
-            "may or may not take effect",
-        ),
+        (Fault::NotAccepted, 503, "not_accepted", "nothing has changed"),
+        (Fault::UnknownLost, 504, "outcome_unknown", "may or may not take effect"),
     ] {
         admin.pool.cluster.fail_next(1, fault);
         let answer = admin.refused(pause, &request("x"), status).await?;
         assert_eq!(answer["code"], json!(code));
-        assert!(
-            answer["detail"]
-                .as_str()
-                .unwrap_or_default()
-                .contains(words),
-            "{answer}"
-        );
+        assert!(answer["detail"].as_str().unwrap_or_default().contains(words), "{answer}");
     }
     admin.pool.cluster.fail_next(1, Fault::UnknownApplied);
-    let (status, _) = admin
-        .socket
-        .ask(Method::POST, pause, Some(&request("y")))
-        .await?;
+    let (status, _) = admin.socket.ask(Method::POST, pause, Some(&request("y"))).await?;
     assert_eq!(status, 504);
     let shown = admin.socket.get("/admin/v1/status").await?;
     assert_eq!(shown["payouts_paused_reason"], json!("y"));
@@ -411,10 +323,8 @@ async fn without_a_leader_the_status_says_so_and_nothing_is_taken_for_current() 
     let status = admin.socket.get("/admin/v1/status").await?;
     assert_eq!(status["is_current"], json!(false));
     let body = json!({"author": "otto", "reason": "x", "settings": present, "replaces": present});
-    for (path, body) in [
-        ("/admin/v1/payouts/release", request("x")),
-        ("/admin/v1/settings", body),
-    ] {
+    for (path, body) in [("/admin/v1/payouts/release", request("x")), ("/admin/v1/settings", body)]
+    {
         let answer = admin.refused(path, &body, 503).await?;
         assert_eq!(answer["code"], json!("not_accepted"));
     }
@@ -449,10 +359,7 @@ async fn a_stale_socket_is_replaced_and_a_living_one_is_not() -> anyhow::Result<
     let error = second.err().context("two on one socket")?;
     assert!(matches!(error, AdminError::InUse(_)), "{error}");
     assert!(error.to_string().contains("stop it first"), "{error}");
-    assert!(
-        UnixStream::connect(&path).await.is_ok(),
-        "the first one suffered"
-    );
+    assert!(UnixStream::connect(&path).await.is_ok(), "the first one suffered");
     server.shutdown().await;
     Ok(())
 }
@@ -465,11 +372,9 @@ async fn a_place_where_no_socket_can_be_is_an_error_that_says_why() -> anyhow::R
     let long = directory.path().join("x".repeat(120));
     let file = directory.path().join("file");
     std::fs::write(&file, "precious")?;
-    for (path, words) in [
-        (&missing, "does not exist"),
-        (&long, "is too long"),
-        (&file, "is not a socket"),
-    ] {
+    for (path, words) in
+        [(&missing, "does not exist"), (&long, "is too long"), (&file, "is not a socket")]
+    {
         let error = AdminServer::start(path, parts(&pool.cluster))
             .await
             .err()

@@ -70,9 +70,7 @@ async fn the_command_line_reads_what_the_admin_socket_answers() -> anyhow::Resul
     check_admin(&socket, paths::USERS).await?;
     check_admin(&socket, paths::STRAY_BLOCKS).await?;
     check_admin(&socket, paths::BLOCK_SIMULATION).await?;
-    let (_, cluster) = socket
-        .ask_unindexed(Method::GET, paths::CLUSTER.path(), None)
-        .await?;
+    let (_, cluster) = socket.ask_unindexed(Method::GET, paths::CLUSTER.path(), None).await?;
     let read: ClusterStatus = serde_json::from_value(cluster)?;
     assert_eq!(read.nodes[0].role, Role::Leader);
     Ok(())

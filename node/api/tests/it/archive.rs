@@ -35,23 +35,16 @@ async fn responses(pool: &TestPool) -> Result<Vec<String>> {
 fn exported(pool: &TestPool, archive: &MemoryArchive) -> Result<Vec<ExportRow>> {
     let (state, mut rows) = (pool.cluster.state(), Vec::new());
     let state = ArchivedState::new(&state, archive);
-    export(
-        &LedgerView::new(&state),
-        &Selection::default(),
-        &mut |row| {
-            rows.push(row);
-            ControlFlow::Continue(())
-        },
-    )?;
+    export(&LedgerView::new(&state), &Selection::default(), &mut |row| {
+        rows.push(row);
+        ControlFlow::Continue(())
+    })?;
     Ok(rows.split_off(1))
 }
 
 #[tokio::test]
 async fn history_is_served_across_the_boundary_or_the_missing_file_is_named() -> Result<()> {
-    let (first, archive) = (
-        TestPool::with_accounts().await?,
-        Arc::new(MemoryArchive::default()),
-    );
+    let (first, archive) = (TestPool::with_accounts().await?, Arc::new(MemoryArchive::default()));
     first.confirm(2)?;
     for _ in 0..140 {
         first.clock.advance(86_400_000);
@@ -64,23 +57,15 @@ async fn history_is_served_across_the_boundary_or_the_missing_file_is_named() ->
     let yearly = before.0.last().context("no responses")?;
     assert!(yearly.contains("\n2027-01-15,block_settled,2,"), "{yearly}");
 
-    archive
-        .catch_up(&pool.cluster, CoinId::DEFAULT)
-        .map_err(anyhow::Error::msg)?;
-    assert_eq!(
-        (responses(&pool).await?, exported(&pool, &archive)?),
-        before
-    );
+    archive.catch_up(&pool.cluster, CoinId::DEFAULT).map_err(anyhow::Error::msg)?;
+    assert_eq!((responses(&pool).await?, exported(&pool, &archive)?), before);
     assert!(archive.scans() > 0);
 
     let segments = LedgerView::new(&pool.cluster.state()).segments()?;
     let file = segments[0].file(Table::Entries).context("no file")?;
     archive.remove(file);
     let problem = pool.problem("/api/v1/journal", 503).await?;
-    assert!(
-        problem["detail"].to_string().contains(&file.name),
-        "{problem}"
-    );
+    assert!(problem["detail"].to_string().contains(&file.name), "{problem}");
     let ancient = format!("/api/v1/miners/{ALICE}/yearly.csv?year=1969");
     pool.problem(&ancient, 400).await.map(drop)
 }

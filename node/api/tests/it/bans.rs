@@ -42,9 +42,7 @@ impl TestAdmin {
             body["duration_ms"] = json!(60_000);
         }
         let path = "/admin/v1/bans";
-        self.socket
-            .ask(Method::POST, path, Some(&by_otto(body)))
-            .await
+        self.socket.ask(Method::POST, path, Some(&by_otto(body))).await
     }
 
     fn ban(&self, miner: &str, worker: &str) -> anyhow::Result<()> {
@@ -85,10 +83,7 @@ async fn bans_of_all_nodes_and_of_this_one_are_listed() -> anyhow::Result<()> {
     let alice = alice.context("no ban of Alice")?;
     ensure!(alice["worker"] == json!("garage"), "{alice}");
     ensure!(alice["until_ms"] == json!(NOW_MS + 600_000), "{alice}");
-    ensure!(
-        all["of_this_node"][0]["ip"] == json!("203.0.113.7"),
-        "{all}"
-    );
+    ensure!(all["of_this_node"][0]["ip"] == json!("203.0.113.7"), "{all}");
     ensure!(all["next_after_miner"].is_null(), "{all}");
     let first = &all["bans"][0];
     let query = format!(
@@ -107,10 +102,7 @@ async fn bans_of_all_nodes_and_of_this_one_are_listed() -> anyhow::Result<()> {
 #[tokio::test]
 async fn half_a_cursor_is_rejected_and_the_missing_half_named() -> anyhow::Result<()> {
     let admin = TestAdmin::start().await?;
-    for (given, missing) in [
-        ("after_miner", "after_worker"),
-        ("after_worker", "after_miner"),
-    ] {
+    for (given, missing) in [("after_miner", "after_worker"), ("after_worker", "after_miner")] {
         let path = format!("/admin/v1/bans?{given}=a");
         let (status, problem) = admin.socket.ask(Method::GET, &path, None).await?;
         ensure!(status == 400, "{status} {problem}");
@@ -124,18 +116,12 @@ async fn a_ban_is_lifted_once_with_author_and_reason() -> anyhow::Result<()> {
     let admin = TestAdmin::start().await?;
     admin.ban(ALICE, "garage")?;
     let (status, answer) = admin.lift(&lift_worker(ALICE, "garage")).await?;
-    ensure!(
-        status == 200 && answer["change"] == json!("ban_lifted"),
-        "{answer}"
-    );
+    ensure!(status == 200 && answer["change"] == json!("ban_lifted"), "{answer}");
     let state = admin.pool.cluster.state();
     let view = LedgerView::new(&state);
     ensure!(view.ban(ALICE, "garage", NOW_MS)?.is_none());
     let audit = view.audits(None, 1)?.pop().context("no audit")?;
-    ensure!(
-        (&*audit.author, &*audit.reason) == ("otto", "a cable"),
-        "{audit:?}"
-    );
+    ensure!((&*audit.author, &*audit.reason) == ("otto", "a cable"), "{audit:?}");
 
     let (status, answer) = admin.lift(&lift_worker(ALICE, "garage")).await?;
     ensure!(status == 409, "{answer}");
@@ -158,18 +144,9 @@ async fn what_only_this_node_refuses_is_lifted_here() -> anyhow::Result<()> {
         (&request, 409),
         (&lift_worker(BOB, "w"), 200),
         (&lift_worker(BOB, "w"), 409),
-        (
-            &json!({"author": "otto", "reason": "r", "worker": "w"}),
-            400,
-        ),
-        (
-            &json!({"author": "otto", "reason": "r", "ip": "nonsense"}),
-            400,
-        ),
-        (
-            &json!({"author": "otto", "reason": "", "ip": "2001:db8::"}),
-            400,
-        ),
+        (&json!({"author": "otto", "reason": "r", "worker": "w"}), 400),
+        (&json!({"author": "otto", "reason": "r", "ip": "nonsense"}), 400),
+        (&json!({"author": "otto", "reason": "", "ip": "2001:db8::"}), 400),
     ] {
         let (status, answer) = admin.lift(request).await?;
         ensure!(status == wanted, "{request}: {status} {answer}");
@@ -183,13 +160,9 @@ async fn addresses_and_networks_are_banned_listed_audited_and_lifted() -> anyhow
     let admin = TestAdmin::start().await?;
     let balance = format!("/admin/v1/miners/{ALICE}");
     let before = admin.socket.get(&balance).await?["balance_atomic"].take();
-    let (_, address) = admin
-        .impose(json!({"address": "XET:ALICE", "worker": "*"}))
-        .await?;
+    let (_, address) = admin.impose(json!({"address": "XET:ALICE", "worker": "*"})).await?;
     assert_eq!(address["change"], "address_banned", "{address}");
-    let (_, network) = admin
-        .impose(json!({"network": "::ffff:203.0.113.7/120"}))
-        .await?;
+    let (_, network) = admin.impose(json!({"network": "::ffff:203.0.113.7/120"})).await?;
     assert_eq!(network["target"], "203.0.113.0/24", "{network}");
 
     let all = admin.list("").await?;
@@ -205,14 +178,8 @@ async fn addresses_and_networks_are_banned_listed_audited_and_lifted() -> anyhow
 
     let (status, answer) = admin.lift(&lift_worker(ALICE, "attic")).await?;
     assert_eq!(status, 409);
-    assert!(
-        answer.to_string().contains("ban on the address"),
-        "{answer}"
-    );
-    for body in [
-        json!({"miner": ALICE}),
-        json!({"network": "203.0.113.9/24"}),
-    ] {
+    assert!(answer.to_string().contains("ban on the address"), "{answer}");
+    for body in [json!({"miner": ALICE}), json!({"network": "203.0.113.9/24"})] {
         let body = by_otto(body);
         assert_eq!(admin.lift(&body).await?.0, 200);
         assert_eq!(admin.lift(&body).await?.0, 409);
@@ -224,9 +191,7 @@ async fn addresses_and_networks_are_banned_listed_audited_and_lifted() -> anyhow
 #[tokio::test]
 async fn a_doubtful_ban_gives_a_warning_and_an_invalid_one_the_cause() -> anyhow::Result<()> {
     let admin = TestAdmin::start().await?;
-    let (_, known) = admin
-        .impose(json!({"address": ALICE, "worker": "attic"}))
-        .await?;
+    let (_, known) = admin.impose(json!({"address": ALICE, "worker": "attic"})).await?;
     assert_eq!(known["change"], "worker_banned");
     assert!(known["warning"].is_null(), "{known}");
     let shorter = json!({"address": ALICE, "worker": "attic", "duration_ms": 1_000});
@@ -249,16 +214,10 @@ async fn a_doubtful_ban_gives_a_warning_and_an_invalid_one_the_cause() -> anyhow
 #[tokio::test]
 async fn workers_of_the_ledger_and_of_the_nodes_are_merged_page_by_page() -> anyhow::Result<()> {
     let admin = TestAdmin::start().await?;
-    let source = WorkerSource {
-        node_id: 2,
-        ip: "203.0.113.7".into(),
-        connections: 1,
-    };
+    let source = WorkerSource { node_id: 2, ip: "203.0.113.7".into(), connections: 1 };
     let connected = ["attic", "cellar"].map(|name| (name.to_owned(), vec![source.clone()]));
-    *admin.socket.control.connections.lock().expect("no panic") = Connections {
-        by_worker: connected.into(),
-        unavailable_node_ids: vec![3],
-    };
+    *admin.socket.control.connections.lock().expect("no panic") =
+        Connections { by_worker: connected.into(), unavailable_node_ids: vec![3] };
     let path = format!("/admin/v1/miners/{ALICE}/workers?limit=2");
     let first = admin.socket.get(&path).await?;
     assert_eq!(first["items"][0]["sources"][0]["ip"], "203.0.113.7");
@@ -283,10 +242,7 @@ async fn top_miners_are_ranked_by_hashrate_with_their_share_of_the_pool() -> any
     let first = &top["items"][0];
     assert_eq!(first["address"], ALICE);
     assert_eq!(first["workers"], 2);
-    let share: f64 = first["share_of_pool"]
-        .as_str()
-        .context("no share")?
-        .parse()?;
+    let share: f64 = first["share_of_pool"].as_str().context("no share")?.parse()?;
     assert!((0.74..0.76).contains(&share), "{first}");
     Ok(())
 }

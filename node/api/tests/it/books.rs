@@ -52,9 +52,7 @@ async fn changes_by_hand_go_back_to_the_first_and_those_of_settings_have_the_who
 -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let socket = AdminSocket::over(&pool.cluster).await?;
-    let mut settings = LedgerView::new(&pool.cluster.state())
-        .settings()?
-        .context("no settings")?;
+    let mut settings = LedgerView::new(&pool.cluster.state()).settings()?.context("no settings")?;
     settings.pplns_fee_bps = 77;
     pool.propose(change_settings(settings))?;
     let paused = by_otto(json!({}));
@@ -122,25 +120,17 @@ async fn a_part_of_the_journal_is_exported_without_balances() -> anyhow::Result<
     let [head, entry] = of_block.as_slice() else {
         anyhow::bail!("{of_block:?}");
     };
-    assert_eq!(
-        (&head["row"], &entry["kind"]),
-        (&json!("head"), &json!("block_settled"))
-    );
+    assert_eq!((&head["row"], &entry["kind"]), (&json!("head"), &json!("block_settled")));
     assert_eq!(entry["amounts"], json!({"income": "-1000000"}));
 
     let of_payout = rows("payout=1&account=paid").await?;
-    let kinds: Vec<_> = of_payout
-        .iter()
-        .filter_map(|row| row["kind"].as_str())
-        .collect();
+    let kinds: Vec<_> = of_payout.iter().filter_map(|row| row["kind"].as_str()).collect();
     assert_eq!(kinds, ["payout_confirmed"; 3], "an entry and two miners");
     let nothing = rows("until_ms=0").await?;
     assert_eq!(nothing.len(), 1, "{nothing:?}");
     assert!(rows("since_ms=0").await?.len() > of_alice.len());
 
-    let refused = socket
-        .lines("/admin/v1/ledger/export?account=petty_cash")
-        .await;
+    let refused = socket.lines("/admin/v1/ledger/export?account=petty_cash").await;
     let refused = format!("{refused:?}");
     assert!(refused.contains("400"), "{refused}");
     Ok(())
@@ -162,10 +152,8 @@ async fn the_journal_of_an_account_goes_on_where_a_page_ends() -> anyhow::Result
         path = format!("/api/v1/journal?account=income&limit=1&after={next}");
     }
     assert_eq!(found, [json!("-1000000"), json!("-1000001")]);
-    pool.problem("/api/v1/journal?account=petty_cash", 400)
-        .await?;
-    pool.problem("/api/v1/journal?account=income&block=1", 400)
-        .await?;
+    pool.problem("/api/v1/journal?account=petty_cash", 400).await?;
+    pool.problem("/api/v1/journal?account=income&block=1", 400).await?;
     let hash = "01".repeat(32);
     let proof = pool.json(&format!("/api/v1/blocks/{hash}/proof")).await?;
     assert_eq!(proof["window_max"], "2.000000");

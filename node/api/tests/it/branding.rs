@@ -57,11 +57,7 @@ async fn markup_in_the_branding_stays_text_in_the_page() -> anyhow::Result<()> {
 #[tokio::test]
 async fn input_is_accepted_as_people_type_it() -> anyhow::Result<()> {
     let (pool, socket) = start().await?;
-    let links = [
-        "chat.example/@acme",
-        "help@acme.example",
-        " HTTPS://a.example/B ",
-    ];
+    let links = ["chat.example/@acme", "help@acme.example", " HTTPS://a.example/B "];
     let change = json!({
         "accent_colour": " 03C",
         "announcement": "\u{26a0}\u{fe0f} Maintenance\n",
@@ -81,9 +77,7 @@ async fn input_is_accepted_as_people_type_it() -> anyhow::Result<()> {
     assert_eq!(terms["lines"], json!(["One.", "", " Two."]));
 
     let link = json!({"links": [{"label": "a", "url": "JavaScript:alert(1)"}]});
-    let (status, problem) = socket
-        .ask(Method::POST, ADMIN, Some(&by_otto(link)))
-        .await?;
+    let (status, problem) = socket.ask(Method::POST, ADMIN, Some(&by_otto(link))).await?;
     assert_eq!(status, 409, "{problem}");
     Ok(())
 }
@@ -110,10 +104,7 @@ async fn the_largest_logo_is_served_as_an_image_until_it_is_removed() -> anyhow:
     pool.problem(path, 404).await?;
     let changes = socket.get("/admin/v1/changes").await?;
     assert_eq!(changes["items"][0]["change"], "branding_changed");
-    assert_eq!(
-        changes["items"][0]["about"],
-        "headline: Hello; logo removed"
-    );
+    assert_eq!(changes["items"][0]["about"], "headline: Hello; logo removed");
     Ok(())
 }
 

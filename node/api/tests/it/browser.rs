@@ -33,12 +33,7 @@ pub struct Reply {
 impl Reply {
     /// The body, if the status is this one.
     pub fn expect(&self, status: u16) -> Result<Value> {
-        ensure!(
-            self.status == status,
-            "{} instead of {status}: {}",
-            self.status,
-            self.body
-        );
+        ensure!(self.status == status, "{} instead of {status}: {}", self.status, self.body);
         Ok(self.body.clone())
     }
 
@@ -80,10 +75,7 @@ impl Browser {
 
     /// The same one at another listener.
     pub fn moved_to(&self, address: SocketAddr) -> Self {
-        Self {
-            address,
-            ..self.clone()
-        }
+        Self { address, ..self.clone() }
     }
 
     /// The same one with a header; without it, when the value is empty.
@@ -149,11 +141,7 @@ impl Browser {
         let text = response.text().await?;
         let body = serde_json::from_str(&text).unwrap_or(Value::String(text));
         check_answer(method.as_str(), path, status, &body)?;
-        Ok(Reply {
-            status,
-            body,
-            headers,
-        })
+        Ok(Reply { status, body, headers })
     }
 
     pub async fn log_in(&self, name: &str, password: &str) -> Result<Reply> {

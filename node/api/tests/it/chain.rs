@@ -69,14 +69,8 @@ async fn the_average_of_the_networks_fees_follows_from_what_is_shown() -> anyhow
     }
     let body = pool.json("/api/v1/network/fees").await?;
     assert_eq!(body["average_fees_atomic"], "20");
-    assert_eq!(
-        (&body["blocks"], &body["blocks_max"]),
-        (&json!(100), &json!(17_280))
-    );
-    assert_eq!(
-        (&body["first_topoheight"], &body["last_topoheight"]),
-        (&json!(0), &json!(99))
-    );
+    assert_eq!((&body["blocks"], &body["blocks_max"]), (&json!(100), &json!(17_280)));
+    assert_eq!((&body["first_topoheight"], &body["last_topoheight"]), (&json!(0), &json!(99)));
     let items = body["items"].as_array().cloned().unwrap_or_default();
     let (mut fees, mut blocks) = (0, 0);
     for item in items.iter().filter(|item| item["is_counted"] == true) {
@@ -111,19 +105,11 @@ async fn stray_blocks_are_shown_to_operators_until_they_are_acknowledged() -> an
     report(&admin.pool, 0xaa)?;
     report(&admin.pool, 0xab)?;
     let status = admin.get("status").await?;
-    assert_eq!(
-        status["stray_blocks"],
-        json!({"kept": 2, "unacknowledged": 2})
-    );
-    let (status, _) = admin
-        .acknowledge(&"aa".repeat(32), "of the old pool")
-        .await?;
+    assert_eq!(status["stray_blocks"], json!({"kept": 2, "unacknowledged": 2}));
+    let (status, _) = admin.acknowledge(&"aa".repeat(32), "of the old pool").await?;
     assert_eq!(status, 200);
     let listed = admin.get("blocks/stray").await?;
-    assert_eq!(
-        (&listed["kept"], &listed["unacknowledged"]),
-        (&json!(2), &json!(1))
-    );
+    assert_eq!((&listed["kept"], &listed["unacknowledged"]), (&json!(2), &json!(1)));
     assert_eq!(listed["kept_max"], 1_000);
     // Nobody takes a short list for a complete one.
     assert_eq!(listed["looked_up_to"], 399);
@@ -158,10 +144,7 @@ async fn a_block_is_confirmed_when_the_daemon_and_the_operator_name_the_same_amo
         admin.socket.ask(Method::POST, path, Some(&body)).await
     };
     let (early, unknown) = confirm(&"00".repeat(32), AMOUNT).await?;
-    assert_eq!(
-        (early, &unknown["code"]),
-        (409, &json!("block_not_confirmed"))
-    );
+    assert_eq!((early, &unknown["code"]), (409, &json!("block_not_confirmed")));
     let block = "cc".repeat(32);
     let (wrong, differs) = confirm(&block, AMOUNT + 1).await?;
     assert_eq!(wrong, 409);
@@ -171,10 +154,7 @@ async fn a_block_is_confirmed_when_the_daemon_and_the_operator_name_the_same_amo
     assert_eq!(admin.pool.json(&path).await?["status"], "maturing");
 
     let (status, confirmed) = confirm(&block, AMOUNT).await?;
-    assert_eq!(
-        (status, &confirmed["change"]),
-        (200, &json!("block_confirmed"))
-    );
+    assert_eq!((status, &confirmed["change"]), (200, &json!("block_confirmed")));
     assert_eq!(admin.pool.json(&path).await?["status"], "settled");
     let changes = &admin.get("status").await?["changes"];
     assert_eq!(changes[0]["change"], "block_confirmed");

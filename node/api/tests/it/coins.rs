@@ -41,14 +41,8 @@ fn monero_parts() -> CoinParts {
 
 /// Adds the coin with one settled block. Each of its payouts requires an approval.
 fn add_monero(pool: &TestPool) -> Result<()> {
-    let coin = CoinDefinition {
-        open_payouts_max: 2,
-        ..sample_coin()
-    };
-    let settings = Settings {
-        payout_approval_above_atomic: Some(0),
-        ..sample_coin_settings()
-    };
+    let coin = CoinDefinition { open_payouts_max: 2, ..sample_coin() };
+    let settings = Settings { payout_approval_above_atomic: Some(0), ..sample_coin_settings() };
     pool.propose(add_coin(coin, settings))?;
     pool.in_coin(SAMPLE_COIN, || {
         pool.credit(BOB, "cpu", 500)?;
@@ -93,8 +87,7 @@ async fn a_coin_is_served_from_the_moment_that_the_ledger_has_it() -> Result<()>
     let path = "/api/v1/coins/doge/account";
     let posted = send(&pool, Method::POST, path, None, Some(&json!({}))).await?;
     assert_eq!(code_of(posted).await?, (404, "not_found".into()));
-    pool.problem(&format!("{MONERO}/coins/xelis/pool"), 404)
-        .await?;
+    pool.problem(&format!("{MONERO}/coins/xelis/pool"), 404).await?;
     let page = pool.get(&format!("/coins/monero/miner/{BOB}")).await?;
     assert!(page.text().await?.starts_with("<!doctype html>"));
     Ok(())
@@ -114,24 +107,15 @@ async fn each_coin_has_its_own_headline_and_shares_the_name() -> Result<()> {
     assert_eq!(pool.json(&path).await?["headline"], Value::Null);
 
     let admin = "/admin/v1/coins/monero/branding";
-    socket
-        .post(admin, &by_otto(json!({"headline": "Mine Monero"})))
-        .await?;
+    socket.post(admin, &by_otto(json!({"headline": "Mine Monero"}))).await?;
     assert_eq!(socket.get(admin).await?["headline"], "Mine Monero");
-    for (api, page, headline) in [
-        (XELIS, "/", "Mine XELIS"),
-        (MONERO, "/coins/monero", "Mine Monero"),
-    ] {
+    for (api, page, headline) in
+        [(XELIS, "/", "Mine XELIS"), (MONERO, "/coins/monero", "Mine Monero")]
+    {
         let branding = pool.json(&format!("{api}/branding")).await?;
-        assert_eq!(
-            [&branding["name"], &branding["headline"]],
-            ["Acme", headline]
-        );
+        assert_eq!([&branding["name"], &branding["headline"]], ["Acme", headline]);
         let page = pool.get(page).await?.text().await?;
-        assert!(
-            page.contains(&format!(r#""headline":"{headline}""#)),
-            "{page}"
-        );
+        assert!(page.contains(&format!(r#""headline":"{headline}""#)), "{page}");
     }
     Ok(())
 }
@@ -186,10 +170,7 @@ async fn downloads_and_the_miningcore_api_have_the_decimals_of_their_coin() -> R
         assert!(disposition.ends_with(file), "{disposition}");
         let text = response.text().await?;
         let mut lines = text.lines();
-        assert!(
-            lines.next().context("a head")?.ends_with(head_end),
-            "{text}"
-        );
+        assert!(lines.next().context("a head")?.ends_with(head_end), "{text}");
         assert!(lines.any(|row| row.ends_with(row_end)), "{text}");
     }
     let listed: Value = pool.get("/api/pools").await?.json().await?;
@@ -268,28 +249,18 @@ async fn health_listener(pool: &TestPool, monero: HealthCoinParts) -> Result<Hea
         live: pool.facts.clone(),
         registry: pool.registry.clone(),
     };
-    let parts = HealthParts {
-        cluster: pool.cluster.clone(),
-        coins: vec![xelis, monero],
-    };
+    let parts = HealthParts { cluster: pool.cluster.clone(), coins: vec![xelis, monero] };
     Ok(HealthServer::start("127.0.0.1:0".parse()?, parts).await?)
 }
 
 fn health_parts(coin: &CoinParts) -> HealthCoinParts {
-    HealthCoinParts {
-        id: coin.id,
-        live: coin.live.clone(),
-        registry: coin.registry.clone(),
-    }
+    HealthCoinParts { id: coin.id, live: coin.live.clone(), registry: coin.registry.clone() }
 }
 
 #[tokio::test]
 async fn the_outage_of_one_coin_leaves_the_node_ready_for_the_other() -> Result<()> {
     let facts = Arc::new(TestFacts::default());
-    let parts = CoinParts {
-        live: facts.clone(),
-        ..monero_parts()
-    };
+    let parts = CoinParts { live: facts.clone(), ..monero_parts() };
     let monero = health_parts(&parts);
     let pool = TestPool::supporting(parts, |_| {}).await?;
     let health = health_listener(&pool, monero).await?;

@@ -38,10 +38,7 @@ async fn miningcore_describes_the_pool_under_each_configured_id() -> Result<()> 
     assert!(native["hashrate"].as_u64() > Some(0));
     for (pointer, expected) in [
         ("/coin/symbol", json!("XEL")),
-        (
-            "/ports",
-            json!({"5077": {"difficulty": 50_000.0, "tls": false}}),
-        ),
+        ("/ports", json!({"5077": {"difficulty": 50_000.0, "tls": false}})),
         ("/paymentProcessing/minimumPayment", json!(0.0005)),
         ("/paymentProcessing/payoutScheme", json!("PPLNS")),
         ("/paymentProcessing/payoutSchemeConfig/factor", json!(2.0)),
@@ -75,18 +72,9 @@ async fn miningcore_pages_and_filters_blocks() -> Result<()> {
     for (path, heights) in [
         ("blocks".to_owned(), json!([105, 104, 103, 202, 201])),
         ("blocks?PAGE=1&pagesize=2&_=7".into(), json!([103, 202])),
-        (
-            "blocks?state=Orphaned&State=confirmed".into(),
-            json!([103, 202, 201]),
-        ),
-        (
-            "blocks?state=pending&page=1&pageSize=1".into(),
-            json!([104]),
-        ),
-        (
-            format!("miners/{ALICE}/blocks?page=2&pageSize=2"),
-            json!([201]),
-        ),
+        ("blocks?state=Orphaned&State=confirmed".into(), json!([103, 202, 201])),
+        ("blocks?state=pending&page=1&pageSize=1".into(), json!([104])),
+        (format!("miners/{ALICE}/blocks?page=2&pageSize=2"), json!([201])),
         (format!("miners/{BOB}/blocks"), json!([])),
     ] {
         let blocks = get(&pool, &format!("{POOL}/{path}")).await?;
@@ -102,11 +90,7 @@ async fn miningcore_pages_and_filters_blocks() -> Result<()> {
         "hash": hash, "miner": ALICE, "created": NOW,
     });
     assert_eq!(
-        get(
-            &pool,
-            &format!("{POOL_V2}/blocks?state=confirmed&pageSize=1")
-        )
-        .await?,
+        get(&pool, &format!("{POOL_V2}/blocks?state=confirmed&pageSize=1")).await?,
         json!({"result": [block], "success": true, "itemCount": 2, "pageCount": 2})
     );
     let page = get(&pool, &format!("{POOL_V2}/blocks?pageSize=2")).await?;
@@ -144,18 +128,9 @@ async fn miningcore_reports_confirmed_payments_and_the_unpaid_balance() -> Resul
     pool.clock.advance(86_400_000);
     pool.confirm(2)?;
     let summary = get(&pool, &alice).await?;
-    assert_eq!(
-        [&summary["totalPaid"], &summary["todayPaid"]],
-        [0.00498, 0.00099]
-    );
+    assert_eq!([&summary["totalPaid"], &summary["todayPaid"]], [0.00498, 0.00099]);
     assert_eq!(summary["lastPayment"], "2027-01-16T08:00:00Z");
-    assert_eq!(
-        [
-            &summary["totalConfirmedBlocks"],
-            &summary["totalPendingBlocks"]
-        ],
-        [2, 2]
-    );
+    assert_eq!([&summary["totalConfirmedBlocks"], &summary["totalPendingBlocks"]], [2, 2]);
     assert_eq!(
         get(&pool, &format!("{alice}/earnings/daily")).await?,
         json!([
@@ -172,9 +147,7 @@ async fn charts_divide_work_by_elapsed_time_and_show_idle_time_as_zero() -> Resu
     pool.set_up()?;
     pool.credit(BOB, "rig", 3_600_000)?;
     let bob = format!("{POOL}/miners/{BOB}");
-    let native = pool
-        .json(&format!("/api/v1/miners/{BOB}/workers/rig"))
-        .await?;
+    let native = pool.json(&format!("/api/v1/miners/{BOB}/workers/rig")).await?;
     let current = &get(&pool, &bob).await?["performance"]["workers"]["rig"];
     assert_eq!(current["hashrate"], native["hashrate"]);
 
@@ -185,10 +158,7 @@ async fn charts_divide_work_by_elapsed_time_and_show_idle_time_as_zero() -> Resu
     let chart = &get(&pool, "/stats").await?["chart"]["hashrate"];
     assert_eq!(column(chart, "h"), json!([6_000, 0, 0]));
     assert_eq!(chart[1]["t"], NOW_MS / 1_000 + 600);
-    assert_eq!(
-        get(&pool, &format!("/stats/{BOB}")).await?["hr_chart"],
-        *chart
-    );
+    assert_eq!(get(&pool, &format!("/stats/{BOB}")).await?["hr_chart"], *chart);
 
     pool.clock.advance(5_400_000);
     let samples = get(&pool, &format!("{bob}/performance?MODE=day")).await?;

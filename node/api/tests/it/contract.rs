@@ -68,19 +68,11 @@ impl Contract {
 
     fn codes(&self) -> BTreeSet<&str> {
         let codes = &self.document["components"]["schemas"]["ProblemCode"]["enum"];
-        codes
-            .as_array()
-            .into_iter()
-            .flatten()
-            .filter_map(Value::as_str)
-            .collect()
+        codes.as_array().into_iter().flatten().filter_map(Value::as_str).collect()
     }
 
     fn resolve<'a>(&'a self, schema: &'a Value) -> &'a Value {
-        match schema["$ref"]
-            .as_str()
-            .and_then(|name| name.strip_prefix('#'))
-        {
+        match schema["$ref"].as_str().and_then(|name| name.strip_prefix('#')) {
             Some(pointer) => self.document.pointer(pointer).unwrap_or(&Value::Null),
             None => schema,
         }
@@ -100,9 +92,7 @@ impl Contract {
     /// Checks that a value has the fields of its schema and no others, all the way down.
     fn check(&self, schema: &Value, value: &Value, place: &str) -> anyhow::Result<()> {
         let schema = self.resolve(schema);
-        if ["type", "allOf", "oneOf"]
-            .iter()
-            .all(|word| schema[word].is_null())
+        if ["type", "allOf", "oneOf"].iter().all(|word| schema[word].is_null())
             && schema["description"].is_string()
         {
             // Documented as any value.
@@ -117,10 +107,7 @@ impl Contract {
             };
         }
         if let Some(words) = schema["enum"].as_array() {
-            ensure!(
-                words.contains(value),
-                "{place}: {value} is none of {words:?}"
-            );
+            ensure!(words.contains(value), "{place}: {value} is none of {words:?}");
         }
         match value {
             Value::Object(fields) => {
@@ -156,9 +143,7 @@ impl Contract {
                 };
                 let kinds = &schema["type"];
                 let is_documented = *kinds == kind
-                    || kinds
-                        .as_array()
-                        .is_some_and(|kinds| kinds.iter().any(|each| each == kind));
+                    || kinds.as_array().is_some_and(|kinds| kinds.iter().any(|each| each == kind));
                 ensure!(is_documented, "{place}: {value} is no {kinds}");
             }
         }
@@ -181,10 +166,7 @@ pub fn check_answer(method: &str, path: &str, status: u16, body: &Value) -> anyh
         return Ok(());
     };
     let documented = &operation["responses"][status.to_string()];
-    ensure!(
-        documented.is_object(),
-        "{method} {path}: {status} is not documented: {body}"
-    );
+    ensure!(documented.is_object(), "{method} {path}: {status} is not documented: {body}");
     if status >= 400 {
         let code = body["code"].as_str().unwrap_or_default();
         ensure!(CONTRACT.codes().contains(code), "{method} {path}: {body}");
@@ -248,10 +230,7 @@ async fn answers_have_exactly_the_fields_that_are_documented() -> anyhow::Result
         ensure!(response.status() == 200, "{path}: {}", response.status());
         let is_indexed = response.headers().contains_key("x-raftpool-index");
         let headers = &operation["responses"]["200"]["headers"];
-        ensure!(
-            is_indexed == headers.is_object(),
-            "{path}: the index is documented wrongly"
-        );
+        ensure!(is_indexed == headers.is_object(), "{path}: the index is documented wrongly");
         let body: Value = response.json().await?;
         contract.check(&content["schema"], &body, template)?;
         tried += 1;
@@ -301,10 +280,7 @@ async fn hostile_parameters_are_refused_with_a_code_and_never_fail() -> anyhow::
         }
         let unknown = format!("{path}?unknown_parameter=1");
         ensure!(
-            matches!(
-                raw_status(&pool, method, &unknown, &codes).await?,
-                400 | 401
-            ),
+            matches!(raw_status(&pool, method, &unknown, &codes).await?, 400 | 401),
             "{unknown}"
         );
     }
@@ -328,9 +304,7 @@ async fn raw_status(
     stream.write_all(head.as_bytes()).await?;
     let mut line = String::new();
     stream.read_line(&mut line).await?;
-    let status = line
-        .get(9..12)
-        .with_context(|| format!("{path}: {line:?}"))?;
+    let status = line.get(9..12).with_context(|| format!("{path}: {line:?}"))?;
     let status: u16 = status.parse()?;
     if status == 200 {
         // A stream of events would not end.

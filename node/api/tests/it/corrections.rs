@@ -41,9 +41,7 @@ async fn a_deposit_above_the_wallets_surplus_needs_the_override_and_can_be_rever
             "is_forced": is_forced,
         }))
     };
-    socket
-        .post(MOVE, &deposit(WALLET_SURPLUS_ATOMIC, false))
-        .await?;
+    socket.post(MOVE, &deposit(WALLET_SURPLUS_ATOMIC, false)).await?;
     let before = accounts()?;
     let too_much = WALLET_SURPLUS_ATOMIC + 1;
     let code = rejection(&socket, MOVE, &deposit(too_much, false)).await?;
@@ -73,18 +71,12 @@ async fn the_preview_of_a_distribution_changes_nothing_and_names_what_is_wrong()
     }))?;
     let (hash, proposals) = ("ee".repeat(32), pool.cluster.proposal_count());
     let path = |query: &str| format!("{DISTRIBUTION}?hash={hash}{query}");
-    let solo = socket
-        .get(&path(&format!("&scheme=Solo&miner={ALICE}")))
-        .await?;
+    let solo = socket.get(&path(&format!("&scheme=Solo&miner={ALICE}"))).await?;
     assert_eq!(solo["parts"][0]["miner"], ALICE);
     assert_eq!(solo["parts"][0]["amount_atomic"], solo["credited_atomic"]);
     assert_eq!(socket.get(&path("&scheme=pps")).await?["miners"], 0);
     assert_eq!(socket.get(&path("")).await?["miners"], 2);
-    for (query, word) in [
-        ("&scheme=solo", "miner"),
-        ("&scheme=prop", "prop"),
-        ("0", "hash"),
-    ] {
+    for (query, word) in [("&scheme=solo", "miner"), ("&scheme=prop", "prop"), ("0", "hash")] {
         let (_, problem) = socket.ask(Method::GET, &path(query), None).await?;
         let detail = problem["detail"].as_str().context(query)?;
         assert!(detail.contains(word), "{query}: {detail}");

@@ -44,10 +44,7 @@ impl Default for TestFacts {
             liveness: Mutex::new(Condition::new("main_loop", true, "ticked 1 s ago")),
             template_fresh: Mutex::new(Condition::new("template_fresh", true, "1 s old")),
             caught_up: Mutex::new(Condition::new("caught_up", true, "0 entries behind")),
-            payout: Mutex::new(PayoutFacts {
-                status: "nothing to pay".into(),
-                alarms: vec![],
-            }),
+            payout: Mutex::new(PayoutFacts { status: "nothing to pay".into(), alarms: vec![] }),
         }
     }
 }
@@ -243,10 +240,7 @@ impl TestPayouts {
 
     /// Simulates a run that pays nobody because of these.
     pub fn simulate_as(&self, obstacles: Vec<String>) {
-        let mut known = self
-            .obstacles
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.obstacles.lock().unwrap_or_else(PoisonError::into_inner);
         *known = Some(obstacles);
     }
 }
@@ -269,10 +263,7 @@ impl PayoutInsight for TestPayouts {
     }
 
     fn simulate(&self) -> BoxFuture<'_, Result<Simulation, String>> {
-        let known = self
-            .obstacles
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let known = self.obstacles.lock().unwrap_or_else(PoisonError::into_inner);
         let simulation = known.clone().map(|obstacles| Simulation {
             obstacles,
             payees: vec![],
@@ -304,10 +295,7 @@ impl PayoutInsight for TestPayouts {
         &self,
         _: [u8; 32],
     ) -> BoxFuture<'_, Result<raftpool_api::BlockOrigin, String>> {
-        let origin = raftpool_api::BlockOrigin {
-            mined_at_ms: 1,
-            network_difficulty: vec![100],
-        };
+        let origin = raftpool_api::BlockOrigin { mined_at_ms: 1, network_difficulty: vec![100] };
         Box::pin(async { Ok(origin) })
     }
 
@@ -341,10 +329,7 @@ impl Clock for TestClock {
 
 impl LiveFacts for TestFacts {
     fn liveness(&self) -> Condition {
-        self.liveness
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clone()
+        self.liveness.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     fn conditions(&self) -> Vec<Condition> {
@@ -363,10 +348,7 @@ impl LiveFacts for TestFacts {
 
     fn node(&self) -> NodeFacts {
         NodeFacts {
-            build: BuildFacts {
-                version: "1.2.3".into(),
-                revision: Some("1a2b3c4d5".into()),
-            },
+            build: BuildFacts { version: "1.2.3".into(), revision: Some("1a2b3c4d5".into()) },
             started_at_ms: NOW_MS - 60_000,
             miner_connections: 7,
             daemons: vec![Daemon {

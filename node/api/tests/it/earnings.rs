@@ -53,11 +53,8 @@ async fn earnings_count_by_utc_day_and_over_24_hours_and_exclude_corrections() -
     let day = |start_ms: u64, earned: &str| json!({"start_ms": start_ms, "earned_atomic": earned});
     let first_ms = NOW_MS - NOW_MS % DAY_MS;
     let days = earnings["items"].as_array().context("no days")?;
-    let expected = [
-        day(first_ms + DAY_MS, "990000"),
-        day(first_ms, "9999"),
-        day(first_ms - DAY_MS, "0"),
-    ];
+    let expected =
+        [day(first_ms + DAY_MS, "990000"), day(first_ms, "9999"), day(first_ms - DAY_MS, "0")];
     assert_eq!((&days[..3], days.len()), (&expected[..], 14));
     assert_eq!(earnings["last_day_atomic"], "999900");
     assert_eq!(earnings["is_shortened"], false);
@@ -92,9 +89,7 @@ async fn the_statement_adds_up_to_the_balance_at_every_page_size() -> Result<()>
         while let Some(before) = cursor {
             let page = pool.json(&format!("{path}?limit={limit}{before}")).await?;
             lines.extend_from_slice(page["items"].as_array().context("no lines")?);
-            cursor = page["next_before"]
-                .as_u64()
-                .map(|it| format!("&before={it}"));
+            cursor = page["next_before"].as_u64().map(|it| format!("&before={it}"));
         }
         assert_eq!(&lines, all, "pages of {limit}");
     }

@@ -34,11 +34,7 @@ impl Client {
         let headers: Vec<_> = headers.into_iter().collect();
         let response = pool.get_with(&path, &headers).await?;
         ensure!(response.status() == 200, "{path}: {}", response.status());
-        Ok(Self {
-            response,
-            text: String::new(),
-            last_id: last_id.map(str::to_owned),
-        })
+        Ok(Self { response, text: String::new(), last_id: last_id.map(str::to_owned) })
     }
 
     async fn next(&mut self) -> anyhow::Result<Event> {
@@ -88,9 +84,7 @@ impl Client {
 
 /// `(index, change)` of everything that happened, in the order it was told.
 fn changes(events: &[Event]) -> Vec<(u64, String)> {
-    let lists = events
-        .iter()
-        .filter(|event| event.name == "blocks" || event.name == "payouts");
+    let lists = events.iter().filter(|event| event.name == "blocks" || event.name == "payouts");
     let items = lists.flat_map(|event| event.data["items"].as_array().into_iter().flatten());
     let read = |item: &Value| {
         let change = item["change"].as_str().unwrap_or_default().to_owned();
@@ -127,15 +121,9 @@ fn id_of(last_id: Option<&str>) -> Option<u64> {
 /// next node is behind the one before.
 #[tokio::test]
 async fn no_event_is_lost_or_doubled_across_changes_of_the_node() -> anyhow::Result<()> {
-    let nodes = [
-        TestPool::empty().await?,
-        TestPool::empty().await?,
-        TestPool::empty().await?,
-    ];
+    let nodes = [TestPool::empty().await?, TestPool::empty().await?, TestPool::empty().await?];
     let mut done = [0; 3];
-    let seed = std::env::var("RAFTPOOL_SEED")
-        .ok()
-        .and_then(|seed| seed.parse().ok());
+    let seed = std::env::var("RAFTPOOL_SEED").ok().and_then(|seed| seed.parse().ok());
     let mut random = seed.unwrap_or(0x9e37_79b9_7f4a_7c15_u64) | 1;
     println!("RAFTPOOL_SEED={random}");
     let mut draw = |below: usize| {
@@ -175,10 +163,7 @@ async fn no_event_is_lost_or_doubled_across_changes_of_the_node() -> anyhow::Res
             done[node] += 1;
             events.extend(client.until("pool").await?);
         }
-        ensure!(
-            events.iter().all(|event| event.name != "reset"),
-            "{events:?}"
-        );
+        ensure!(events.iter().all(|event| event.name != "reset"), "{events:?}");
         told.extend(changes(&events));
         last_id = client.last_id;
     }
@@ -203,10 +188,7 @@ async fn a_first_share_is_told_to_whoever_waits_for_it() -> anyhow::Result<()> {
     let mut client = Client::open(&pool, &format!("miner:{ALICE}"), None).await?;
     let first = client.until("miner").await?;
     let news = &first.last().expect("news").data;
-    assert_eq!(
-        (&news["miner"], &news["workers"]),
-        (&Value::Null, &json!([]))
-    );
+    assert_eq!((&news["miner"], &news["workers"]), (&Value::Null, &json!([])));
     pool.credit(BOB, "rig", 500)?;
     pool.credit(ALICE, "garage", 300)?;
     let news = client.until("miner").await?;
@@ -223,9 +205,7 @@ async fn a_stream_says_who_speaks_and_may_not_be_stored_or_changed() -> anyhow::
     let pool = TestPool::empty().await?;
     pool.set_up()?;
     let packed = [("accept-encoding", "gzip")];
-    let response = pool
-        .get_with("/api/v1/events?topics=nodes", &packed)
-        .await?;
+    let response = pool.get_with("/api/v1/events?topics=nodes", &packed).await?;
     let headers = response.headers().clone();
     assert_eq!(headers["content-type"], "text/event-stream");
     assert_eq!(headers["cache-control"], "no-cache, no-transform");
@@ -234,20 +214,10 @@ async fn a_stream_says_who_speaks_and_may_not_be_stored_or_changed() -> anyhow::
     let mut client = Client::open(&pool, "nodes", None).await?;
     let hello = client.next().await?;
     assert_eq!(hello.name, "hello");
-    assert_eq!(
-        (&hello.data["node_id"], &hello.data["index"]),
-        (&json!(1), &json!(1))
-    );
-    assert!(
-        hello.data["build"]
-            .as_str()
-            .is_some_and(|build| build.starts_with("1.2.3-"))
-    );
+    assert_eq!((&hello.data["node_id"], &hello.data["index"]), (&json!(1), &json!(1)));
+    assert!(hello.data["build"].as_str().is_some_and(|build| build.starts_with("1.2.3-")));
     let nodes = client.until("nodes").await?;
-    assert_eq!(
-        nodes.last().expect("nodes").data["items"][0]["role"],
-        "leader"
-    );
+    assert_eq!(nodes.last().expect("nodes").data["items"][0]["role"], "leader");
     Ok(())
 }
 
@@ -335,9 +305,7 @@ async fn odd_topics_and_ids_are_refused() -> anyhow::Result<()> {
         ("topics=pool&last_event_id=-1", "last_event_id"),
         ("topic=pool", "topic"),
     ] {
-        let problem = pool
-            .problem(&format!("/api/v1/events?{query}"), 400)
-            .await?;
+        let problem = pool.problem(&format!("/api/v1/events?{query}"), 400).await?;
         assert_eq!(problem["parameter"], parameter, "{query}");
     }
     let odd = [("last-event-id", "1e3")];

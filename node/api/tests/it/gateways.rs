@@ -65,11 +65,7 @@ impl GatewayAccess for TestGateways {
 
 /// Two coins at 50.00 are worth 98.00 after the spread; the fee is 0.25 + 0.98.
 fn terms(currency: &str) -> GatewaySettings {
-    GatewaySettings {
-        currency: currency.into(),
-        first_max_minor: 50_000,
-        ..sample_gateway()
-    }
+    GatewaySettings { currency: currency.into(), first_max_minor: 50_000, ..sample_gateway() }
 }
 
 /// Offers both providers for the default coin at 50 USD, a price that lasts for three days.
@@ -145,10 +141,7 @@ pub async fn seller(pool: &TestPool, name: &str, miner: &str, sale_id: u64) -> R
 
 /// Has an address that the account owns paid through PayPal at once.
 pub async fn choose_paypal(pool: &TestPool, browser: &Browser, miner: &str) -> Result<()> {
-    browser
-        .put(&method_of(miner), paypal())
-        .await?
-        .expect(204)?;
+    browser.put(&method_of(miner), paypal()).await?.expect(204)?;
     sign(browser, &format!("/api/v1/miners/{miner}")).await?;
     let found = LedgerView::new(&pool.cluster.state()).destination(miner)?;
     pool.propose(Body::ConfirmDestination(ConfirmDestination {
@@ -160,20 +153,12 @@ pub async fn choose_paypal(pool: &TestPool, browser: &Browser, miner: &str) -> R
 }
 
 fn reserve(pool: &TestPool, miner: &str, sale_id: u64) -> Result<()> {
-    let body = Body::ReserveSale(ReserveSale {
-        term: 1,
-        sale_id,
-        miner: miner.into(),
-    });
+    let body = Body::ReserveSale(ReserveSale { term: 1, sale_id, miner: miner.into() });
     pool.propose(body).map(drop)
 }
 
 pub fn attempt(pool: &TestPool, sale_id: u64) -> Result<()> {
-    let body = Body::AttemptSale(AttemptSale {
-        term: 1,
-        sale_id,
-        attempt: 1,
-    });
+    let body = Body::AttemptSale(AttemptSale { term: 1, sale_id, attempt: 1 });
     pool.propose(body).map(drop)
 }
 

@@ -28,10 +28,7 @@ pub async fn farm() -> Result<(TestPool, Browser)> {
 }
 
 pub async fn make(who: &Browser, name: &str, prefixes: &[&str]) -> Result<u64> {
-    let prefixes: Vec<_> = prefixes
-        .iter()
-        .map(|text| json!({ "text": text }))
-        .collect();
+    let prefixes: Vec<_> = prefixes.iter().map(|text| json!({ "text": text })).collect();
     let group = json!({ "name": name, "prefixes": prefixes });
     let made = who.post(GROUPS, group).await?.expect(201)?;
     made["id"].as_u64().context("no id")
@@ -52,28 +49,17 @@ pub fn column(list: &Value, field: &str) -> Value {
 }
 
 fn share(miner: &str, worker: &str, difficulty: u64) -> Share {
-    Share {
-        worker: worker.into(),
-        ..sample_share(miner, difficulty, NETWORK_DIFFICULTY)
-    }
+    Share { worker: worker.into(), ..sample_share(miner, difficulty, NETWORK_DIFFICULTY) }
 }
 
 /// A share of each worker.
 fn work(pool: &TestPool, miner: &str, workers: &[impl AsRef<str>], difficulty: u64) -> Result<()> {
     for some in workers.chunks(1_000) {
-        let shares = some
-            .iter()
-            .map(|name| share(miner, name.as_ref(), difficulty));
-        let batch = BatchId {
-            node_id: 2,
-            epoch: 1,
-            sequence: pool.cluster.proposal_count() as u64,
-        };
-        let credit = CreditShares {
-            batch: Some(batch),
-            shares: shares.collect(),
-            workers: Vec::new(),
-        };
+        let shares = some.iter().map(|name| share(miner, name.as_ref(), difficulty));
+        let batch =
+            BatchId { node_id: 2, epoch: 1, sequence: pool.cluster.proposal_count() as u64 };
+        let credit =
+            CreditShares { batch: Some(batch), shares: shares.collect(), workers: Vec::new() };
         propose(pool, Body::CreditShares(credit))?;
     }
     Ok(())
@@ -106,10 +92,7 @@ async fn a_token_makes_fills_renames_and_deletes_a_group_over_two_addresses() ->
     assert_eq!(members(&program, 0).await?, json!(["garage"]));
 
     let path = format!("{GROUPS}/{id}");
-    program
-        .patch(&path, json!({ "name": "<b>Süd</b>" }))
-        .await?
-        .expect(204)?;
+    program.patch(&path, json!({ "name": "<b>Süd</b>" })).await?.expect(204)?;
     let groups = farm.get(GROUPS).await?.expect(200)?;
     assert_eq!(groups["items"][0]["name"], "<b>Süd</b>");
     assert_eq!(groups["items"][0]["prefixes"][0]["text"], "new-");
@@ -136,9 +119,7 @@ async fn the_longest_prefix_takes_new_workers_unless_they_were_placed_by_hand() 
     assert_eq!(members(&farm, second).await?, json!(["Rack2-a", "rack2-b"]));
 
     let whole = json!({ "prefixes": [{ "text": "*", "address": BOB }] });
-    farm.patch(&format!("{GROUPS}/{racks}"), whole)
-        .await?
-        .expect(204)?;
+    farm.patch(&format!("{GROUPS}/{racks}"), whole).await?.expect(204)?;
     assert_eq!(members(&farm, racks).await?, json!(["rig"]));
     Ok(())
 }
@@ -153,11 +134,9 @@ async fn groups_and_private_names_are_read_by_the_accounts_links_and_by_nobody_e
     let (link, other) = (farm.link().await?, pool.register("other").await?);
     other.follow(ALICE).await?;
     let group = format!("{GROUPS}/{id}");
-    for path in [
-        format!("{group}/series"),
-        format!("{group}/earnings"),
-        format!("{WORKERS}?group={id}"),
-    ] {
+    for path in
+        [format!("{group}/series"), format!("{group}/earnings"), format!("{WORKERS}?group={id}")]
+    {
         let read = link.get(&path).await?;
         assert!(read.headers["cache-control"].to_str()?.contains("no-store"));
         read.expect(200)?;
@@ -166,15 +145,9 @@ async fn groups_and_private_names_are_read_by_the_accounts_links_and_by_nobody_e
     }
     assert_eq!(listed(&link, "search=über").await?, json!(["attic"]));
     assert_eq!(listed(&other, "search=über").await?, json!([]));
-    let public = pool
-        .json(&format!("/api/v1/miners/{ALICE}/workers"))
-        .await?;
+    let public = pool.json(&format!("/api/v1/miners/{ALICE}/workers")).await?;
     assert!(!public.to_string().contains("Oma"));
-    let export = farm
-        .get("/api/v1/account/export")
-        .await?
-        .expect(200)?
-        .to_string();
+    let export = farm.get("/api/v1/account/export").await?.expect(200)?.to_string();
     assert!(export.contains("Oma") && export.contains("North"));
 
     link.delete(&group).await?.expect(403)?;
@@ -189,21 +162,13 @@ async fn old_machines_are_cleared_away_at_once_and_back_with_their_next_share() 
     let (pool, farm) = farm().await?;
     pool.clock.advance(2 * HOUR_MS);
     work(&pool, ALICE, &["garage"], 10)?;
-    assert_eq!(
-        listed(&farm, "only=offline").await?,
-        json!(["attic", "rig"])
-    );
+    assert_eq!(listed(&farm, "only=offline").await?, json!(["attic", "rig"]));
     let before = farm.get(GROUPS).await?.expect(200)?;
     let old = json!({ "silent_since_ms": pool.clock.now_ms() - HOUR_MS });
-    farm.put(&format!("{WORKERS}/cleared"), old)
-        .await?
-        .expect(204)?;
+    farm.put(&format!("{WORKERS}/cleared"), old).await?.expect(204)?;
     assert_eq!(listed(&farm, "").await?, json!(["garage"]));
     let after = &farm.get(GROUPS).await?.expect(200)?["ungrouped"];
-    assert_eq!(
-        after["workers"],
-        json!({ "active": 1, "offline": 0, "banned": 0 })
-    );
+    assert_eq!(after["workers"], json!({ "active": 1, "offline": 0, "banned": 0 }));
     assert_eq!(after["cleared"], 2);
     assert_eq!(after["work"], before["ungrouped"]["work"]);
 
@@ -220,10 +185,7 @@ async fn pages_have_every_worker_of_every_address_once() -> Result<()> {
     work(&pool, BOB, &["", "attic"], 10)?;
     let mut query = String::new();
     for name in ["attic", "garage", "", "attic", "rig"] {
-        let page = farm
-            .get(&format!("{WORKERS}?limit=1{query}"))
-            .await?
-            .expect(200)?;
+        let page = farm.get(&format!("{WORKERS}?limit=1{query}")).await?.expect(200)?;
         assert_eq!(column(&page["items"], "name"), json!([name]));
         assert_eq!(page["next_after"].is_null(), name == "rig");
         query = format!("&after={}", page["next_after"].as_str().unwrap_or(""));
@@ -243,16 +205,8 @@ async fn what_cannot_be_used_is_refused_with_its_cause_and_stays_out_of_the_log(
         (json!({ "name": "ü".repeat(33) }), 400, "66 bytes"),
         (json!({ "name": "NORTH" }), 409, "name"),
         (with(json!({ "text": "N-" })), 409, "prefix"),
-        (
-            with(json!({ "text": "*-gpu" })),
-            400,
-            "cannot match any worker",
-        ),
-        (
-            with(json!({ "text": "s", "address": "xet:x" })),
-            400,
-            "does not track",
-        ),
+        (with(json!({ "text": "*-gpu" })), 400, "cannot match any worker"),
+        (with(json!({ "text": "s", "address": "xet:x" })), 400, "does not track"),
     ] {
         let problem = farm.post(GROUPS, group).await?.expect(status)?;
         assert!(problem["detail"].to_string().contains(cause), "{problem}");
@@ -267,12 +221,8 @@ async fn what_cannot_be_used_is_refused_with_its_cause_and_stays_out_of_the_log(
     ] {
         assert_eq!(change(&farm, &workers, asked).await?, status);
     }
-    farm.get(&format!("{GROUPS}?address=xet:x"))
-        .await?
-        .expect(400)?;
-    farm.get(&format!("{GROUPS}/North/series"))
-        .await?
-        .expect(400)?;
+    farm.get(&format!("{GROUPS}?address=xet:x")).await?.expect(400)?;
+    farm.get(&format!("{GROUPS}/North/series")).await?.expect(400)?;
     assert_eq!(pool.cluster.proposal_count(), proposals);
     Ok(())
 }

@@ -28,39 +28,24 @@ async fn readiness_becomes(pool: &TestPool, status: u16) -> anyhow::Result<Value
 
 fn unmet(body: &Value) -> Vec<&str> {
     let conditions = body["conditions"].as_array().expect("conditions");
-    let unmet = conditions
-        .iter()
-        .filter(|condition| condition["met"] == false);
-    unmet
-        .filter_map(|condition| condition["name"].as_str())
-        .collect()
+    let unmet = conditions.iter().filter(|condition| condition["met"] == false);
+    unmet.filter_map(|condition| condition["name"].as_str()).collect()
 }
 
 #[tokio::test]
 async fn a_node_is_ready_when_every_condition_holds() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     let (status, body) = readiness(&pool).await?;
-    assert_eq!(
-        (status, unmet(&body)),
-        (503, vec!["ledger_readable"]),
-        "not set up"
-    );
+    assert_eq!((status, unmet(&body)), (503, vec!["ledger_readable"]), "not set up");
 
     pool.set_up()?;
     let body = readiness_becomes(&pool, 200).await?;
     assert_eq!(body["ready"], true);
-    let names: Vec<_> = body["conditions"]
-        .as_array()
-        .expect("conditions")
-        .iter()
-        .collect();
+    let names: Vec<_> = body["conditions"].as_array().expect("conditions").iter().collect();
     assert_eq!(names.len(), 8, "{body}");
 
-    *pool.facts.template_fresh.lock().expect("lock") = Condition::new(
-        "template_fresh",
-        false,
-        "61 s old, at most 60 s are allowed",
-    );
+    *pool.facts.template_fresh.lock().expect("lock") =
+        Condition::new("template_fresh", false, "61 s old, at most 60 s are allowed");
     let body = readiness_becomes(&pool, 503).await?;
     assert_eq!(unmet(&body), ["template_fresh"]);
     assert!(body.to_string().contains("61 s old"));
@@ -70,29 +55,14 @@ async fn a_node_is_ready_when_every_condition_holds() -> anyhow::Result<()> {
 #[tokio::test]
 async fn readiness_follows_leader_and_quorum() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
-    pool.cluster.set_leadership(Leadership {
-        node_id: 1,
-        term: 2,
-        leader_id: None,
-    });
-    assert_eq!(
-        unmet(&readiness_becomes(&pool, 503).await?),
-        ["leader_known"]
-    );
-    pool.cluster.set_leadership(Leadership {
-        node_id: 1,
-        term: 3,
-        leader_id: Some(2),
-    });
+    pool.cluster.set_leadership(Leadership { node_id: 1, term: 2, leader_id: None });
+    assert_eq!(unmet(&readiness_becomes(&pool, 503).await?), ["leader_known"]);
+    pool.cluster.set_leadership(Leadership { node_id: 1, term: 3, leader_id: Some(2) });
     readiness_becomes(&pool, 200).await?;
-    pool.cluster
-        .fail_linearize("two of three nodes do not answer");
+    pool.cluster.fail_linearize("two of three nodes do not answer");
     let body = readiness_becomes(&pool, 503).await?;
     assert_eq!(unmet(&body), ["quorum_confirmed"]);
-    assert!(
-        body.to_string()
-            .contains("two of three nodes do not answer")
-    );
+    assert!(body.to_string().contains("two of three nodes do not answer"));
     pool.cluster.heal();
     readiness_becomes(&pool, 200).await?;
     Ok(())
@@ -101,11 +71,7 @@ async fn readiness_follows_leader_and_quorum() -> anyhow::Result<()> {
 #[tokio::test]
 async fn liveness_does_not_depend_on_the_cluster() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
-    pool.cluster.set_leadership(Leadership {
-        node_id: 1,
-        term: 2,
-        leader_id: None,
-    });
+    pool.cluster.set_leadership(Leadership { node_id: 1, term: 2, leader_id: None });
     pool.cluster.fail_linearize("nobody answers");
     assert_eq!(pool.get("/livez").await?.status(), 200);
     *pool.facts.liveness.lock().expect("lock") =
@@ -120,14 +86,8 @@ async fn liveness_does_not_depend_on_the_cluster() -> anyhow::Result<()> {
 async fn min_index_waits_until_the_index_is_applied() -> anyhow::Result<()> {
     let pool = TestPool::with(|config| config.min_index_timeout_ms = 5_000).await?;
     pool.set_up()?;
-    let index = pool.json("/api/v1/pool").await?["index"]
-        .as_u64()
-        .expect("index");
-    assert_eq!(
-        pool.json(&format!("/api/v1/pool?min_index={index}"))
-            .await?["index"],
-        index
-    );
+    let index = pool.json("/api/v1/pool").await?["index"].as_u64().expect("index");
+    assert_eq!(pool.json(&format!("/api/v1/pool?min_index={index}")).await?["index"], index);
 
     let path = format!("/api/v1/miners/{ALICE}?min_index={}", index + 1);
     let waiting = pool.json(&path);
@@ -147,9 +107,7 @@ async fn min_index_that_is_not_reached_is_a_problem_that_says_how_far_the_node_i
     assert_eq!(response.status(), 503);
     assert_eq!(response.headers()["retry-after"], "1");
     assert_eq!(response.headers()["x-raftpool-index"], "1");
-    let problem = pool
-        .problem("/api/v1/blocks?min_index=1000000", 503)
-        .await?;
+    let problem = pool.problem("/api/v1/blocks?min_index=1000000", 503).await?;
     assert_eq!(problem["code"], "index_not_reached");
     assert_eq!(problem["index"], 1);
     Ok(())

@@ -80,10 +80,8 @@ async fn pool_with_alice_everywhere() -> Result<TestPool> {
         reason: reason.clone(),
         ..PausePayouts::default()
     }))?;
-    *pool.facts.payout.lock().expect("no panic") = PayoutFacts {
-        status: reason.clone(),
-        alarms: vec![reason],
-    };
+    *pool.facts.payout.lock().expect("no panic") =
+        PayoutFacts { status: reason.clone(), alarms: vec![reason] };
     Ok(pool)
 }
 
@@ -208,10 +206,7 @@ async fn no_public_response_has_the_address_of_a_hidden_miner() -> Result<()> {
         "window/shares",
     ] {
         let template = format!("/api/v1/{endpoint}");
-        assert!(
-            before.contains(&template),
-            "{template} is not in {before:?}"
-        );
+        assert!(before.contains(&template), "{template} is not in {before:?}");
     }
     assert!(before.contains("/readyz"));
     hide_alice(&pool).await?;

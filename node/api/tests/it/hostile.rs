@@ -10,58 +10,21 @@ async fn refusals_say_what_was_wrong() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let workers = format!("/api/v1/miners/{ALICE}/workers");
     let cases = [
-        (
-            "/api/v1/blocks?limit=0".to_owned(),
-            "limit",
-            "from 1 to 100",
-        ),
-        (
-            "/api/v1/blocks?limit=101".to_owned(),
-            "limit",
-            "from 1 to 100",
-        ),
-        (
-            "/api/v1/blocks?limit=ten".to_owned(),
-            "limit",
-            "whole number",
-        ),
-        (
-            "/api/v1/payouts?before=-1".to_owned(),
-            "before",
-            "whole number",
-        ),
-        (
-            "/api/v1/payouts?befor=1".to_owned(),
-            "befor",
-            "before, limit, min_index",
-        ),
-        (
-            "/api/v1/blocks?before=1&before=2".to_owned(),
-            "before",
-            "once",
-        ),
+        ("/api/v1/blocks?limit=0".to_owned(), "limit", "from 1 to 100"),
+        ("/api/v1/blocks?limit=101".to_owned(), "limit", "from 1 to 100"),
+        ("/api/v1/blocks?limit=ten".to_owned(), "limit", "whole number"),
+        ("/api/v1/payouts?before=-1".to_owned(), "before", "whole number"),
+        ("/api/v1/payouts?befor=1".to_owned(), "befor", "before, limit, min_index"),
+        ("/api/v1/blocks?before=1&before=2".to_owned(), "before", "once"),
         ("/api/v1/miners?after=".to_owned(), "after", "characters"),
-        (
-            format!("{workers}?after={}", "a".repeat(300)),
-            "after",
-            "characters",
-        ),
-        (
-            "/api/v1/pool?min_index=soon".to_owned(),
-            "min_index",
-            "whole number",
-        ),
+        (format!("{workers}?after={}", "a".repeat(300)), "after", "characters"),
+        ("/api/v1/pool?min_index=soon".to_owned(), "min_index", "whole number"),
     ];
     for (path, parameter, detail) in cases {
         let problem = pool.problem(&path, 400).await?;
         assert_eq!(problem["code"], "bad_parameter", "{path}");
         assert_eq!(problem["parameter"], parameter, "{path}");
-        assert!(
-            problem["detail"]
-                .as_str()
-                .is_some_and(|text| text.contains(detail)),
-            "{problem}"
-        );
+        assert!(problem["detail"].as_str().is_some_and(|text| text.contains(detail)), "{problem}");
     }
     Ok(())
 }
@@ -108,11 +71,7 @@ async fn cursors_at_the_edges_are_empty_or_whole_pages() -> anyhow::Result<()> {
         ("/api/v1/miners?after=%ff%ff", 0),
     ] {
         let body = pool.json(path).await?;
-        assert_eq!(
-            body["items"].as_array().map(Vec::len),
-            Some(rows),
-            "{path}: {body}"
-        );
+        assert_eq!(body["items"].as_array().map(Vec::len), Some(rows), "{path}: {body}");
     }
     Ok(())
 }
@@ -126,9 +85,8 @@ async fn random_requests_never_make_the_server_fail() -> anyhow::Result<()> {
     let mut random = Random::seeded();
     for round in 0..600 {
         let path = random.path();
-        let method = random.pick(&[
-            "GET", "GET", "GET", "HEAD", "POST", "OPTIONS", "get", "\u{e4}",
-        ]);
+        let method =
+            random.pick(&["GET", "GET", "GET", "HEAD", "POST", "OPTIONS", "get", "\u{e4}"]);
         let head = format!("{method} {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
         let mut stream = TcpStream::connect(pool.server.local_addr()).await?;
         stream.write_all(head.as_bytes()).await?;
@@ -137,10 +95,7 @@ async fn random_requests_never_make_the_server_fail() -> anyhow::Result<()> {
         let answer = String::from_utf8_lossy(&answer);
         let status = answer.get(9..12).unwrap_or("none").to_owned();
         let is_failure = status.starts_with('5') && status != "503";
-        assert!(
-            !is_failure && status != "non",
-            "round {round}: {method} {path}: {answer}"
-        );
+        assert!(!is_failure && status != "non", "round {round}: {method} {path}: {answer}");
     }
     assert_eq!(pool.get("/livez").await?.status(), 200);
     Ok(())
@@ -151,9 +106,7 @@ struct Random(u64);
 
 impl Random {
     fn seeded() -> Self {
-        let given = std::env::var("RAFTPOOL_SEED")
-            .ok()
-            .and_then(|seed| seed.parse().ok());
+        let given = std::env::var("RAFTPOOL_SEED").ok().and_then(|seed| seed.parse().ok());
         let seed = given.unwrap_or(0x9e37_79b9_7f4a_7c15_u64) | 1;
         println!("RAFTPOOL_SEED={seed}");
         Self(seed)

@@ -24,13 +24,8 @@ const ANNA: &str = "xet:anna";
 const CAROL: &str = "xet:carol";
 const DAVE: &str = "xet:dave";
 /// Hashes per second over 30 days. One account owns the first two; Carol has a rebate by hand.
-const MINERS: [(&str, u64); 5] = [
-    (ALICE, 61_111),
-    (ANNA, 52_222),
-    (BOB, 7_000),
-    (CAROL, 30_000),
-    (DAVE, 7_000),
-];
+const MINERS: [(&str, u64); 5] =
+    [(ALICE, 61_111), (ANNA, 52_222), (BOB, 7_000), (CAROL, 30_000), (DAVE, 7_000)];
 const JOINT_HASHRATE: u64 = 113_333;
 
 const DAY_MS: u64 = 86_400_000;
@@ -43,11 +38,8 @@ const REFERRER: &str = "/api/v1/account/referrer";
 const COMMISSIONS: &str = "/api/v1/account/commissions";
 
 pub fn rules() -> Incentives {
-    let tier = |(hashrate_min, days_min, rebate_bps)| FeeTier {
-        hashrate_min,
-        days_min,
-        rebate_bps,
-    };
+    let tier =
+        |(hashrate_min, days_min, rebate_bps)| FeeTier { hashrate_min, days_min, rebate_bps };
     let tiers = [(100_000, 0, 2_500), (5_000, 0, 1_000), (6_000, 60, 4_000)];
     Incentives {
         tiers: tiers.map(tier).into(),
@@ -109,9 +101,7 @@ impl Scene {
     /// The same on Monday, with one miner referred.
     async fn credited(referred: &str) -> Result<Self> {
         let scene = Self::new().await?;
-        bind(&scene.owner(referred).await?, referred, &scene.code)
-            .await?
-            .expect(200)?;
+        bind(&scene.owner(referred).await?, referred, &scene.code).await?.expect(200)?;
         pass_days(&scene.pool, 3)?;
         scene.farm.log_in("farm", PASSWORD).await?.expect(201)?;
         Ok(scene)
@@ -137,8 +127,7 @@ fn mine(pool: &TestPool, miner: &str, hashrate: u64) -> Result<()> {
     let mut share = sample_share(miner, work(hashrate), 1 << 50);
     share.set_scheme(Scheme::Solo);
     pool.propose(record_block([number; 32], number.into(), share))?;
-    pool.propose(settle_block([number; 32], 200_000_000, number.into()))
-        .map(drop)
+    pool.propose(settle_block([number; 32], 200_000_000, number.into())).map(drop)
 }
 
 fn work(hashrate: u64) -> u64 {
@@ -146,8 +135,7 @@ fn work(hashrate: u64) -> u64 {
 }
 
 async fn bind(who: &Browser, address: &str, code: &str) -> Result<Reply> {
-    who.put(&path_of(address, "referral"), json!({"code": code}))
-        .await
+    who.put(&path_of(address, "referral"), json!({"code": code})).await
 }
 
 /// An answer without its place in the log.

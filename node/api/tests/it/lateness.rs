@@ -18,10 +18,7 @@ async fn late_blocks_are_compared_with_those_on_time() -> anyhow::Result<()> {
     pool.orphan_block(5)?;
     pool.orphan_block(6)?;
     let body = pool.json("/api/v1/pool/lateness").await?;
-    assert_eq!(
-        (&body["blocks"], &body["blocks_max"]),
-        (&json!(7), &json!(10_000))
-    );
+    assert_eq!((&body["blocks"], &body["blocks_max"]), (&json!(7), &json!(10_000)));
     assert!(body["oldest_found_at_ms"].is_u64());
     assert_eq!(body["items"].as_array().map(Vec::len), Some(10));
     assert_eq!(
@@ -41,10 +38,7 @@ async fn late_blocks_are_compared_with_those_on_time() -> anyhow::Result<()> {
         })
     );
     let items = &body["items"];
-    assert_eq!(
-        (&items[3]["found"], &items[3]["worth"]),
-        (&json!(1), &Value::Null)
-    );
+    assert_eq!((&items[3]["found"], &items[3]["worth"]), (&json!(1), &Value::Null));
     assert_eq!(items[9]["heights_late"], "9+");
     assert_eq!(items[9]["worth"], "0.000000");
     assert_eq!(items[3]["difference_atomic"], "0", "nothing is final yet");
@@ -57,15 +51,9 @@ async fn late_blocks_are_compared_with_those_on_time() -> anyhow::Result<()> {
 async fn without_blocks_nothing_is_said_of_their_worth() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     let body = pool.json("/api/v1/pool/lateness").await?;
-    assert_eq!(
-        (&body["blocks"], &body["oldest_found_at_ms"]),
-        (&json!(0), &Value::Null)
-    );
+    assert_eq!((&body["blocks"], &body["oldest_found_at_ms"]), (&json!(0), &Value::Null));
     for item in body["items"].as_array().into_iter().flatten() {
-        assert_eq!(
-            (&item["worth"], &item["settled_ratio"]),
-            (&Value::Null, &Value::Null)
-        );
+        assert_eq!((&item["worth"], &item["settled_ratio"]), (&Value::Null, &Value::Null));
         assert_eq!(item["grace_difference_atomic"], Value::Null);
     }
     pool.problem("/api/v1/pool/lateness?limit=5", 400).await?;

@@ -32,11 +32,7 @@ async fn a_slow_read_ends_its_request_and_keeps_its_turn() -> anyhow::Result<()>
     for _ in 0..3 {
         let problem = pool.problem("/api/v1/pool", 503).await?;
         assert_eq!(problem["code"], "too_slow");
-        assert_eq!(
-            pool.get("/livez").await?.status(),
-            200,
-            "liveness reads nothing"
-        );
+        assert_eq!(pool.get("/livez").await?.status(), 200, "liveness reads nothing");
     }
     cluster.set(Reads::Work);
     while pool.get("/api/v1/pool").await?.status() != 200 {}
@@ -57,10 +53,7 @@ async fn reads_above_the_limit_are_told_that_the_node_is_busy() -> anyhow::Resul
     };
     let (hanging, refused) = tokio::join!(hanging, refused);
     assert_eq!(refused?["code"], "busy");
-    assert_eq!(
-        hanging?["index"], 1,
-        "the one that had its turn is answered"
-    );
+    assert_eq!(hanging?["index"], 1, "the one that had its turn is answered");
     Ok(())
 }
 
@@ -68,18 +61,10 @@ async fn reads_above_the_limit_are_told_that_the_node_is_busy() -> anyhow::Resul
 async fn a_ledger_that_cannot_be_read_is_not_ready_but_alive() -> anyhow::Result<()> {
     let (pool, cluster) = odd_pool(60_000).await?;
     cluster.set(Reads::Fail);
-    for path in [
-        "/api/v1/pool",
-        "/api/v1/miners",
-        "/api/v1/blocks",
-        "/api/v1/payouts/1",
-    ] {
+    for path in ["/api/v1/pool", "/api/v1/miners", "/api/v1/blocks", "/api/v1/payouts/1"] {
         let problem = pool.problem(path, 503).await?;
         assert_eq!(problem["code"], "ledger_unreadable");
-        assert!(
-            !problem.to_string().contains("the disk is gone"),
-            "insides stay inside"
-        );
+        assert!(!problem.to_string().contains("the disk is gone"), "insides stay inside");
     }
     let metrics = pool.get("/metrics").await?;
     assert_eq!(metrics.status(), 200);

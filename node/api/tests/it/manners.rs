@@ -8,9 +8,7 @@ use crate::support::{ALICE, TestPool};
 
 fn header<'a>(response: &'a Response, name: &str) -> &'a str {
     let value = response.headers().get(name);
-    value
-        .and_then(|value| value.to_str().ok())
-        .unwrap_or_default()
+    value.and_then(|value| value.to_str().ok()).unwrap_or_default()
 }
 
 #[tokio::test]
@@ -22,23 +20,17 @@ async fn a_list_that_has_not_changed_is_not_sent_again_while_shares_come() -> an
     assert_eq!(header(&first, "cache-control"), "no-cache");
     let index: u64 = header(&first, "x-raftpool-index").parse()?;
     pool.credit(ALICE, "garage", 100)?;
-    let second = pool
-        .get_with("/api/v1/blocks", &[("if-none-match", &tag)])
-        .await?;
+    let second = pool.get_with("/api/v1/blocks", &[("if-none-match", &tag)]).await?;
     assert_eq!(second.status(), 304);
     assert_eq!(header(&second, "x-raftpool-index"), (index + 1).to_string());
     assert_eq!(header(&second, "etag"), tag);
     assert_eq!(header(&second, "access-control-allow-origin"), "*");
     assert!(second.bytes().await?.is_empty());
     let others = format!("\"other\", {tag}");
-    let third = pool
-        .get_with("/api/v1/blocks", &[("if-none-match", &others)])
-        .await?;
+    let third = pool.get_with("/api/v1/blocks", &[("if-none-match", &others)]).await?;
     assert_eq!(third.status(), 304);
     pool.record_block(9)?;
-    let fourth = pool
-        .get_with("/api/v1/blocks", &[("if-none-match", &tag)])
-        .await?;
+    let fourth = pool.get_with("/api/v1/blocks", &[("if-none-match", &tag)]).await?;
     assert_eq!(fourth.status(), 200);
     assert_ne!(header(&fourth, "etag"), tag);
     Ok(())
@@ -48,23 +40,14 @@ async fn a_list_that_has_not_changed_is_not_sent_again_while_shares_come() -> an
 async fn answers_are_compressed_for_whoever_takes_that() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let plain = pool.get("/api/v1/blocks").await?.bytes().await?;
-    let packed = pool
-        .get_with("/api/v1/blocks", &[("accept-encoding", "gzip")])
-        .await?;
+    let packed = pool.get_with("/api/v1/blocks", &[("accept-encoding", "gzip")]).await?;
     assert_eq!(header(&packed, "content-encoding"), "gzip");
     let packed = packed.bytes().await?;
-    assert!(
-        packed.len() * 2 < plain.len(),
-        "{} of {}",
-        packed.len(),
-        plain.len()
-    );
+    assert!(packed.len() * 2 < plain.len(), "{} of {}", packed.len(), plain.len());
     let mut unpacked = Vec::new();
     flate2::read::GzDecoder::new(&packed[..]).read_to_end(&mut unpacked)?;
     assert_eq!(unpacked, plain);
-    let zstd = pool
-        .get_with("/api/v1/blocks", &[("accept-encoding", "zstd")])
-        .await?;
+    let zstd = pool.get_with("/api/v1/blocks", &[("accept-encoding", "zstd")]).await?;
     assert_eq!(header(&zstd, "content-encoding"), "zstd");
     Ok(())
 }
@@ -80,10 +63,7 @@ async fn an_address_that_asks_too_often_is_told_when_to_come_back() -> anyhow::R
         assert_eq!(answer.status(), 200);
         assert_eq!(header(&answer, "ratelimit-policy"), "\"address\";q=4;w=60");
         let limit = header(&answer, "ratelimit").to_owned();
-        assert!(
-            limit.starts_with(&format!("\"address\";r={left};t=")),
-            "{limit}"
-        );
+        assert!(limit.starts_with(&format!("\"address\";r={left};t=")), "{limit}");
     }
     let refused = pool.get("/api/v1/blocks").await?;
     let wait_s: u64 = header(&refused, "retry-after").parse()?;

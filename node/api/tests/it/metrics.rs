@@ -17,10 +17,7 @@ pub fn parse(text: &str) -> anyhow::Result<BTreeMap<String, f64>> {
             ensure!(name.starts_with("raftpool_"), "{line}");
             family = name;
         } else if !line.starts_with("# HELP ") {
-            ensure!(
-                !family.is_empty() && line.starts_with(family),
-                "{line} under {family}"
-            );
+            ensure!(!family.is_empty() && line.starts_with(family), "{line} under {family}");
             let (sample, value) = line.rsplit_once(' ').context("sample line")?;
             let before = samples.insert(sample.to_owned(), value.parse()?);
             ensure!(before.is_none(), "{sample} twice");
@@ -35,10 +32,7 @@ async fn metrics_say_what_the_books_say() -> anyhow::Result<()> {
     pool.record_late_block(6, 3)?;
     pool.settle_block(6, 500)?;
     let response = pool.get("/metrics").await?;
-    assert_eq!(
-        response.headers()["content-type"],
-        "text/plain; version=0.0.4"
-    );
+    assert_eq!(response.headers()["content-type"], "text/plain; version=0.0.4");
     let samples = parse(&response.text().await?)?;
     let expected = [
         ("raftpool_ledger_readable", 1.0),
@@ -55,36 +49,18 @@ async fn metrics_say_what_the_books_say() -> anyhow::Result<()> {
         ("raftpool_pplns_window_blocks", 1_600.0 / 1_024.0),
         ("raftpool_round_effort_blocks", 0.0),
         ("raftpool_miners", 2.0),
-        (
-            "raftpool_blocks_by_lateness{heights_late=\"0\",status=\"orphaned\"}",
-            1.0,
-        ),
-        (
-            "raftpool_blocks_by_lateness{heights_late=\"3\",status=\"settled\"}",
-            1.0,
-        ),
-        (
-            "raftpool_blocks_by_lateness{heights_late=\"9+\",status=\"maturing\"}",
-            0.0,
-        ),
-        (
-            "raftpool_blocks_by_lateness_paid_atomic{heights_late=\"3\"}",
-            500.0,
-        ),
+        ("raftpool_blocks_by_lateness{heights_late=\"0\",status=\"orphaned\"}", 1.0),
+        ("raftpool_blocks_by_lateness{heights_late=\"3\",status=\"settled\"}", 1.0),
+        ("raftpool_blocks_by_lateness{heights_late=\"9+\",status=\"maturing\"}", 0.0),
+        ("raftpool_blocks_by_lateness_paid_atomic{heights_late=\"3\"}", 500.0),
         (
             // Two of three on time were paid, with 2,000,001 in all.
             "raftpool_blocks_by_lateness_difference_atomic{heights_late=\"3\"}",
             500.0 - 666_667.0,
         ),
         ("raftpool_template_age_seconds", 1.5),
-        (
-            "raftpool_daemon_healthy{daemon=\"own \\\"daemon\\\"\"}",
-            1.0,
-        ),
-        (
-            "raftpool_build_info{revision=\"1a2b3c4d5\",version=\"1.2.3\"}",
-            1.0,
-        ),
+        ("raftpool_daemon_healthy{daemon=\"own \\\"daemon\\\"\"}", 1.0),
+        ("raftpool_build_info{revision=\"1a2b3c4d5\",version=\"1.2.3\"}", 1.0),
         ("raftpool_leader_known", 1.0),
     ];
     for (name, value) in expected {
@@ -108,10 +84,7 @@ async fn requests_are_counted_by_route_and_never_by_path() -> anyhow::Result<()>
     assert_eq!(requests("/api/v1/miners/{address}", "2xx"), Some(1.0));
     assert_eq!(requests("/api/v1/miners/{address}", "4xx"), Some(1.0));
     assert_eq!(requests("unmatched", "4xx"), Some(1.0));
-    assert!(
-        !text.contains(ALICE) && !text.contains("nobody"),
-        "an address is a label"
-    );
+    assert!(!text.contains(ALICE) && !text.contains("nobody"), "an address is a label");
     Ok(())
 }
 

@@ -27,10 +27,7 @@ pub struct TestCourier {
 
 impl TestCourier {
     pub fn sent(&self) -> Vec<(Receiver, Letter)> {
-        self.sent
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clone()
+        self.sent.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     fn last_code(&self) -> Result<String> {
@@ -73,9 +70,7 @@ impl Courier for TestCourier {
 /// Adds a contact and gives its code back; the contact's id.
 pub async fn confirmed(pool: &TestPool, who: &Browser, way: &str, to: &str) -> Result<u64> {
     let id = added(who, way, to).await?;
-    confirm(who, id, &pool.courier.last_code()?)
-        .await?
-        .expect(204)?;
+    confirm(who, id, &pool.courier.last_code()?).await?.expect(204)?;
     Ok(id)
 }
 

@@ -8,14 +8,8 @@ use crate::support::{ALICE, BOB, TestPool, decimal};
 async fn the_network_is_shown_as_the_node_sees_it() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let network = pool.json("/api/v1/network").await?;
-    assert_eq!(
-        (&network["name"], &network["address_prefix"]),
-        (&json!("devnet"), &json!("xet"))
-    );
-    assert_eq!(
-        (&network["height"], &network["stable_height"]),
-        (&json!(41), &json!(17))
-    );
+    assert_eq!((&network["name"], &network["address_prefix"]), (&json!("devnet"), &json!("xet")));
+    assert_eq!((&network["height"], &network["stable_height"]), (&json!(41), &json!(17)));
     assert_eq!(network["topoheight"], 50);
     assert_eq!(network["difficulty"], "36893488147419103232");
     assert_eq!(network["hashrate"], "7378697629483820646");
@@ -42,16 +36,10 @@ async fn ways_in_and_links_are_those_the_operator_gave() -> anyhow::Result<()> {
         "starting_difficulty": "50000", "default_scheme": null,
     });
     assert_eq!(node["endpoints"], json!([endpoint]));
-    assert_eq!(
-        connect["links"]["explorer_block_url"],
-        "https://explorer.example/{hash}"
-    );
+    assert_eq!(connect["links"]["explorer_block_url"], "https://explorer.example/{hash}");
     assert_eq!(connect["links"]["contact_url"], Value::Null);
     let text = connect.to_string();
-    assert!(
-        !text.contains("10.0.0.1") && !text.contains("internal"),
-        "{text}"
-    );
+    assert!(!text.contains("10.0.0.1") && !text.contains("internal"), "{text}");
     Ok(())
 }
 
@@ -86,10 +74,7 @@ async fn what_a_block_would_pay_now_is_the_miners_part_of_the_window() -> anyhow
     for part in proof["items"].as_array().expect("parts") {
         let address = part["miner"].as_str().unwrap_or_default();
         let miner = pool.json(&format!("/api/v1/miners/{address}")).await?;
-        assert_eq!(
-            miner["if_block_now_atomic"], part["amount_atomic"],
-            "{address}"
-        );
+        assert_eq!(miner["if_block_now_atomic"], part["amount_atomic"], "{address}");
     }
     assert_eq!(proof["items"].as_array().map(Vec::len), Some(2));
     Ok(())
@@ -100,9 +85,7 @@ async fn what_a_block_would_pay_now_is_the_miners_part_of_the_window() -> anyhow
 async fn rewards_of_a_miner_are_its_parts_of_blocks() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     for address in [ALICE, BOB] {
-        let rewards = pool
-            .json(&format!("/api/v1/miners/{address}/rewards"))
-            .await?;
+        let rewards = pool.json(&format!("/api/v1/miners/{address}/rewards")).await?;
         let items = rewards["items"].as_array().expect("rewards");
         let (mut settled, mut expected) = (0, 0);
         for reward in items {
@@ -122,10 +105,7 @@ async fn rewards_of_a_miner_are_its_parts_of_blocks() -> anyhow::Result<()> {
     let before = first["next_before"].as_u64().expect("another page");
     let second = pool.json(&format!("{path}&before={before}")).await?;
     assert_eq!(
-        (
-            &first["items"][0]["block_number"],
-            &second["items"][0]["block_number"]
-        ),
+        (&first["items"][0]["block_number"], &second["items"][0]["block_number"]),
         (&json!(2), &json!(1))
     );
     assert_eq!(second["next_before"], Value::Null);
@@ -139,10 +119,7 @@ async fn tables_have_a_line_for_each_row_and_nothing_that_a_spreadsheet_runs() -
     let table = async |name: &str| -> anyhow::Result<Vec<String>> {
         let path = format!("/api/v1/miners/{ALICE}/{name}.csv");
         let response = pool.get(&path).await?.error_for_status()?;
-        assert_eq!(
-            response.headers()["content-type"],
-            "text/csv; charset=utf-8"
-        );
+        assert_eq!(response.headers()["content-type"], "text/csv; charset=utf-8");
         assert!(response.headers().contains_key("x-raftpool-index"));
         Ok(response.text().await?.lines().map(str::to_owned).collect())
     };
@@ -153,53 +130,30 @@ async fn tables_have_a_line_for_each_row_and_nothing_that_a_spreadsheet_runs() -
     let rewards = table("rewards").await?;
     assert_eq!(rewards.len(), 3, "{rewards:?}");
     let is_harmless = |field: &str| !field.starts_with(['=', '+', '-', '@']);
-    assert!(
-        rewards
-            .iter()
-            .chain(&payouts)
-            .flat_map(|line| line.split(','))
-            .all(is_harmless)
-    );
-    pool.problem("/api/v1/miners/xet:nobody/rewards.csv", 404)
-        .await?;
+    assert!(rewards.iter().chain(&payouts).flat_map(|line| line.split(',')).all(is_harmless));
+    pool.problem("/api/v1/miners/xet:nobody/rewards.csv", 404).await?;
     Ok(())
 }
 
 #[tokio::test]
 async fn a_worker_has_a_state_in_words_and_the_sessions_of_the_node() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
-    let rig = pool
-        .json(&format!("/api/v1/miners/{BOB}/workers/rig"))
-        .await?;
+    let rig = pool.json(&format!("/api/v1/miners/{BOB}/workers/rig")).await?;
     assert_eq!((&rig["name"], &rig["state"]), (&json!("rig"), &json!("ok")));
     assert_eq!(rig["rejects"], json!({"stale": 3}));
     assert_eq!(rig["sessions_node_id"], 1);
     let session = &rig["sessions"][0];
     assert_eq!(session["user_agent"], "testminer/1");
-    assert_eq!(
-        (&session["protocol"], &session["is_tls"]),
-        (&json!("stratum"), &json!(true))
-    );
+    assert_eq!((&session["protocol"], &session["is_tls"]), (&json!("stratum"), &json!(true)));
     assert_eq!(session["rejects"], json!({"low_difficulty": 2}));
     let text = rig.to_string();
-    assert!(
-        !text.contains("192.0.2"),
-        "addresses of miners are nobody's business: {text}"
-    );
+    assert!(!text.contains("192.0.2"), "addresses of miners are nobody's business: {text}");
 
-    pool.problem(&format!("/api/v1/miners/{BOB}/workers/none"), 404)
-        .await?;
-    pool.problem("/api/v1/miners/xet:nobody/workers/rig", 404)
-        .await?;
-    let list = pool
-        .json(&format!("/api/v1/miners/{ALICE}/workers"))
-        .await?;
-    let states: Vec<_> = list["items"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .map(|row| &row["state"])
-        .collect();
+    pool.problem(&format!("/api/v1/miners/{BOB}/workers/none"), 404).await?;
+    pool.problem("/api/v1/miners/xet:nobody/workers/rig", 404).await?;
+    let list = pool.json(&format!("/api/v1/miners/{ALICE}/workers")).await?;
+    let states: Vec<_> =
+        list["items"].as_array().into_iter().flatten().map(|row| &row["state"]).collect();
     assert_eq!(states, ["ok", "ok"]);
     Ok(())
 }
@@ -215,18 +169,9 @@ async fn lists_of_some_have_only_those_and_say_where_to_go_on() -> anyhow::Resul
     };
     assert_eq!(numbers("/api/v1/blocks?status=settled").await?, [2, 1]);
     assert_eq!(numbers("/api/v1/blocks?status=orphaned").await?, [3]);
-    assert_eq!(
-        numbers("/api/v1/blocks?status=maturing&limit=1").await?,
-        [5]
-    );
-    assert_eq!(
-        numbers("/api/v1/blocks?status=maturing&before=5").await?,
-        [4]
-    );
-    assert_eq!(
-        numbers(&format!("/api/v1/blocks?miner={BOB}")).await?,
-        [0; 0]
-    );
+    assert_eq!(numbers("/api/v1/blocks?status=maturing&limit=1").await?, [5]);
+    assert_eq!(numbers("/api/v1/blocks?status=maturing&before=5").await?, [4]);
+    assert_eq!(numbers(&format!("/api/v1/blocks?miner={BOB}")).await?, [0; 0]);
     assert_eq!(numbers("/api/v1/payouts?status=confirmed").await?, [1]);
     assert_eq!(numbers("/api/v1/payouts?status=signed").await?, [2]);
     let page = pool.json("/api/v1/blocks?status=settled&limit=1").await?;
@@ -237,11 +182,7 @@ async fn lists_of_some_have_only_those_and_say_where_to_go_on() -> anyhow::Resul
         "/api/v1/payouts?status=",
         "/api/v1/miners/top?by=luck",
     ] {
-        assert_eq!(
-            pool.problem(path, 400).await?["code"],
-            "bad_parameter",
-            "{path}"
-        );
+        assert_eq!(pool.problem(path, 400).await?["code"], "bad_parameter", "{path}");
     }
     Ok(())
 }
@@ -252,10 +193,7 @@ async fn the_first_miners_are_in_the_order_that_is_asked_for() -> anyhow::Result
     let order = async |by: &str| -> anyhow::Result<Vec<String>> {
         let body = pool.json(&format!("/api/v1/miners/top?by={by}")).await?;
         let items = body["items"].as_array().cloned().unwrap_or_default();
-        Ok(items
-            .iter()
-            .filter_map(|item| item["address"].as_str().map(str::to_owned))
-            .collect())
+        Ok(items.iter().filter_map(|item| item["address"].as_str().map(str::to_owned)).collect())
     };
     assert_eq!(order("paid").await?, [ALICE, BOB]);
     assert_eq!(order("hashrate").await?.len(), 2);

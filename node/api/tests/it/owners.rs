@@ -38,9 +38,7 @@ pub async fn code_of(response: Response) -> anyhow::Result<(u16, String)> {
     let status = response.status().as_u16();
     let body: Value = response.json().await?;
     let code = body["code"].as_str();
-    let code = code
-        .with_context(|| format!("no problem: {body}"))?
-        .to_owned();
+    let code = code.with_context(|| format!("no problem: {body}"))?.to_owned();
     Ok((status, code))
 }
 
@@ -66,11 +64,7 @@ pub async fn open(
 pub async fn session_of(pool: &TestPool, address: &str) -> anyhow::Result<String> {
     let text = text_for(pool, address).await?;
     let response = open(pool, address, &text, &sign(&text)).await?;
-    ensure!(
-        response.status() == StatusCode::CREATED,
-        "{}",
-        response.status()
-    );
+    ensure!(response.status() == StatusCode::CREATED, "{}", response.status());
     ensure!(response.headers()["cache-control"] == "no-store");
     let body: Value = response.json().await?;
     Ok(body["session"].as_str().context("a session")?.to_owned())
@@ -176,14 +170,7 @@ async fn without_the_key_of_the_address_there_is_no_session() -> anyhow::Result<
     assert_eq!(first.status(), 201);
     let again = code_of(open(&pool, ALICE, &text, &sign(&text)).await?).await?;
     assert_eq!(again, (409, "refused".into()), "a text opens one session");
-    let unknown = send(
-        &pool,
-        Method::POST,
-        &path_of("xet:zoe", "challenge"),
-        None,
-        None,
-    )
-    .await?;
+    let unknown = send(&pool, Method::POST, &path_of("xet:zoe", "challenge"), None, None).await?;
     assert_eq!(code_of(unknown).await?, (404, "not_found".into()));
     Ok(())
 }
@@ -219,9 +206,7 @@ async fn a_session_is_of_one_address_and_ends_when_it_is_closed() -> anyhow::Res
 async fn whoever_wants_to_be_hidden_is_in_no_list() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let session = session_of(&pool, ALICE).await?;
-    change(&pool, &session, json!({ "is_hidden": true }))
-        .await?
-        .error_for_status()?;
+    change(&pool, &session, json!({ "is_hidden": true })).await?.error_for_status()?;
     let blocks = pool.json("/api/v1/blocks").await?;
     assert_eq!(blocks["items"][0]["miner"], Value::Null);
     assert_eq!(blocks["items"][0]["worker"], Value::Null);
@@ -263,17 +248,8 @@ async fn bodies_that_cannot_be_used_are_refused_and_change_nothing() -> anyhow::
         let (status, code) = code_of(response).await?;
         assert_eq!((status, code.as_str()), (400, "bad_body"), "{body}");
     }
-    assert_eq!(
-        pool.cluster.proposal_count(),
-        before,
-        "nothing was proposed"
-    );
-    let low = change(
-        &pool,
-        &session,
-        json!({ "payout_threshold_atomic": "49999" }),
-    )
-    .await?;
+    assert_eq!(pool.cluster.proposal_count(), before, "nothing was proposed");
+    let low = change(&pool, &session, json!({ "payout_threshold_atomic": "49999" })).await?;
     assert_eq!(code_of(low).await?, (409, "refused".into()));
     Ok(())
 }
@@ -292,11 +268,7 @@ async fn other_methods_say_which_are_served_and_pages_of_other_nodes_may_ask() -
         let path = path_of(ALICE, rest);
         let response = send(&pool, method, &path, None, None).await?;
         let allow = response.headers()["allow"].to_str()?.to_owned();
-        assert_eq!(
-            (response.status().as_u16(), allow.as_str()),
-            (405, allowed),
-            "{rest}"
-        );
+        assert_eq!((response.status().as_u16(), allow.as_str()), (405, allowed), "{rest}");
         let preflight = pool
             .http
             .request(Method::OPTIONS, pool.url(&path))

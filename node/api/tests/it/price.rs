@@ -44,10 +44,7 @@ async fn manual_prices_are_validated_and_audited() -> anyhow::Result<()> {
     };
     for nano in ["0", "99999999999999999999999"] {
         let (status, body) = socket.ask(Method::POST, path, Some(&set(nano))).await?;
-        assert!(
-            status != 200 && body.to_string().contains("must be between"),
-            "{body}"
-        );
+        assert!(status != 200 && body.to_string().contains("must be between"), "{body}");
     }
     socket.post(path, &set("50000000")).await?;
     assert_eq!(socket.get(path).await?["current"]["currency"], "EUR");

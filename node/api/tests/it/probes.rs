@@ -63,11 +63,7 @@ async fn a_node_is_ready_for_each_purpose_by_what_that_needs() -> anyhow::Result
     set(&facts.caught_up, "caught_up", false);
     assert_eq!(probes.ready().await?, [503, 503, 200], "books that lag");
     set(&facts.caught_up, "caught_up", true);
-    let leader = |leader_id| Leadership {
-        node_id: 1,
-        term: 2,
-        leader_id,
-    };
+    let leader = |leader_id| Leadership { node_id: 1, term: 2, leader_id };
     cluster.set_leadership(leader(Some(2)));
     assert_eq!(probes.ready().await?, [200, 200, 503], "another one leads");
     cluster.set_leadership(leader(None));
@@ -118,13 +114,9 @@ async fn probes_are_answered_while_the_api_is_full_and_its_rate_used_up() -> any
     let probes = Probes::beside(pool.await?).await?;
     // The only connection, kept open by a request that has been answered.
     let mut hog = TcpStream::connect(probes.pool.server.local_addr()).await?;
-    hog.write_all(b"GET /livez HTTP/1.1\r\nhost: pool\r\n\r\n")
-        .await?;
+    hog.write_all(b"GET /livez HTTP/1.1\r\nhost: pool\r\n\r\n").await?;
     ensure!(hog.read(&mut [0; 64]).await? > 0);
-    ensure!(
-        probes.pool.get("/livez").await.is_err(),
-        "the API should be full"
-    );
+    ensure!(probes.pool.get("/livez").await.is_err(), "the API should be full");
     let probes = Arc::new(probes);
     let asked = (0..60).map(|_| async { probes.get("/readyz?for=stratum").await });
     for answer in futures_util::future::join_all(asked).await {
@@ -132,9 +124,6 @@ async fn probes_are_answered_while_the_api_is_full_and_its_rate_used_up() -> any
     }
     let (status, metrics) = probes.get("/metrics").await?;
     assert_eq!(status, 200);
-    assert!(
-        metrics.contains("raftpool_http_requests_total"),
-        "{metrics}"
-    );
+    assert!(metrics.contains("raftpool_http_requests_total"), "{metrics}");
     Ok(())
 }

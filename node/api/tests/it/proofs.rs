@@ -48,10 +48,7 @@ fn check(proof: &Value) {
 #[tokio::test]
 async fn only_a_proven_payee_gets_the_key_of_the_executed_variant() -> Result<()> {
     let pool = with_signed_payout().await?;
-    let (alice, bob) = (
-        session_of(&pool, ALICE).await?,
-        session_of(&pool, BOB).await?,
-    );
+    let (alice, bob) = (session_of(&pool, ALICE).await?, session_of(&pool, BOB).await?);
     let get = async |address: &str, rest: &str, session: Option<&str>| {
         send(&pool, Method::GET, &path_of(address, rest), session, None).await
     };
@@ -73,11 +70,7 @@ async fn only_a_proven_payee_gets_the_key_of_the_executed_variant() -> Result<()
         assert_eq!(code_of(response).await?.0, status, "{address} {rest}");
     }
     let lists = ["payouts", "payouts.csv", "statement"].map(|rest| path_of(ALICE, rest));
-    for path in lists
-        .iter()
-        .map(String::as_str)
-        .chain(["/api/v1/payouts/3"])
-    {
+    for path in lists.iter().map(String::as_str).chain(["/api/v1/payouts/3"]) {
         let text = pool.get(path).await?.error_for_status()?.text().await?;
         assert!(!text.contains(&hex::encode(&KEY[..32])), "{path}");
     }

@@ -67,17 +67,13 @@ async fn record(scene: &Scene) -> Result<Value> {
     let hash = hex::encode([BLOCK; 32]);
     let mut responses = Map::new();
     for template in PUBLIC.map(|rest| format!("/api/v1/{rest}")) {
-        let path = template
-            .replace("{address}", MINER)
-            .replace("{hash}", &hash);
+        let path = template.replace("{address}", MINER).replace("{hash}", &hash);
         let path = path.replace("{worker}", BANNED_WORKER);
         let body = scene.pool.json(&path).await?;
         check_answer("get", &path, 200, &body)?;
         responses.insert(template, body);
     }
-    scene
-        .pool
-        .propose(log_in(OWNER_ID, CredentialKind::PanelSession, "now"))?;
+    scene.pool.propose(log_in(OWNER_ID, CredentialKind::PanelSession, "now"))?;
     for rest in PANEL {
         let (code, body) = answer(scene.by("now", Method::GET, &format!("/{rest}"))).await?;
         ensure!(code == "ok", "{rest}: {body}");
@@ -95,10 +91,8 @@ async fn fill(scene: &Scene) -> Result<()> {
     pool.settle_block(4, 1_000_000)?;
     pool.settle_block(5, 1_000_000)?;
     pool.propose(scene.setting(|settings| {
-        settings.gateway = Some(Box::new(GatewaySettings {
-            approval_above_minor: 2_000,
-            ..sample_gateway()
-        }));
+        settings.gateway =
+            Some(Box::new(GatewaySettings { approval_above_minor: 2_000, ..sample_gateway() }));
     })?)?;
     pool.propose(sample_price("USD", 100_000_000_000, pool.clock.now_ms()))?;
     for (block, payout_id) in [(6, 3), (7, 4)] {
@@ -113,11 +107,7 @@ async fn fill(scene: &Scene) -> Result<()> {
     choose_paypal(pool, &browser, MINER).await?;
     mine_block(pool, 8, &WORKERS)?;
     pool.settle_block(8, REWARD_ATOMIC)?;
-    for step in [
-        reserve_sale(1, MINER),
-        attempt_sale(1, 1),
-        note_sale(1, SaleResult::Paid),
-    ] {
+    for step in [reserve_sale(1, MINER), attempt_sale(1, 1), note_sale(1, SaleResult::Paid)] {
         pool.propose(step)?;
     }
     mine_block(pool, 9, &WORKERS)?;

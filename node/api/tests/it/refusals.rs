@@ -13,10 +13,7 @@ async fn a_miner_the_ledger_does_not_know_sees_what_was_refused_to_it() -> anyho
         Ok(pool.get(&path).await?.error_for_status()?.json().await?)
     };
     let body = of(REFUSED_MINER).await?;
-    assert_eq!(
-        (&body["node_id"], &body["is_complete"]),
-        (&json!(1), &json!(true))
-    );
+    assert_eq!((&body["node_id"], &body["is_complete"]), (&json!(1), &json!(true)));
     assert_eq!(body["items"].as_array().map(Vec::len), Some(1));
     let worker = &body["items"][0];
     assert_eq!(worker["name"], "rig <1>");
@@ -26,7 +23,6 @@ async fn a_miner_the_ledger_does_not_know_sees_what_was_refused_to_it() -> anyho
     assert!(worker["first_at_ms"].as_u64() < worker["last_at_ms"].as_u64());
 
     assert_eq!(of("xet:other").await?["items"], json!([]));
-    pool.problem("/api/v1/miners/xet:other/refusals?x=1", 400)
-        .await?;
+    pool.problem("/api/v1/miners/xet:other/refusals?x=1", 400).await?;
     Ok(())
 }

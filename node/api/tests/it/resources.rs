@@ -16,10 +16,7 @@ async fn pool_of_an_empty_ledger_is_zeros_and_nulls() -> anyhow::Result<()> {
     assert_eq!(body["payouts"]["open"], Value::Null);
     assert_eq!(pool.json("/api/v1/miners").await?["items"], json!([]));
     assert_eq!(pool.json("/api/v1/blocks").await?["items"], json!([]));
-    assert_eq!(
-        pool.json("/api/v1/payouts").await?["next_before"],
-        Value::Null
-    );
+    assert_eq!(pool.json("/api/v1/payouts").await?["next_before"], Value::Null);
     Ok(())
 }
 
@@ -42,10 +39,7 @@ async fn pool_shows_rules_counts_and_the_answering_node() -> anyhow::Result<()> 
     assert_eq!(body["window"]["blocks_of_work_max"], "2.000000");
     assert_eq!(body["node"]["leader_id"], 1);
     assert_eq!(body["node"]["template"]["age_ms"], 1500);
-    assert_eq!(
-        body["node"]["template"]["network_difficulty"],
-        "36893488147419103232"
-    );
+    assert_eq!(body["node"]["template"]["network_difficulty"], "36893488147419103232");
     assert_eq!(body["payouts"]["open"]["id"], 2);
     assert_eq!(body["payouts"]["open"]["status"], "signed");
     assert_eq!(body["digest"].as_str().map(str::len), Some(64));
@@ -56,18 +50,12 @@ async fn pool_shows_rules_counts_and_the_answering_node() -> anyhow::Result<()> 
 async fn nodes_are_shown_to_everybody_without_their_addresses_and_errors() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     let body: Value = pool.get("/api/v1/nodes").await?.json().await?;
-    assert_eq!(
-        body["health"], "healthy",
-        "its error does not affect miners"
-    );
+    assert_eq!(body["health"], "healthy", "its error does not affect miners");
     assert_eq!(body["leader_id"], 1);
     assert_eq!(body["items"][0]["role"], "leader");
     assert_eq!(body["items"][0]["hashrate"], "12000");
     let text = body.to_string();
-    assert!(
-        !text.contains("10.0.0.1") && !text.contains("internal"),
-        "{text}"
-    );
+    assert!(!text.contains("10.0.0.1") && !text.contains("internal"), "{text}");
     Ok(())
 }
 
@@ -98,11 +86,7 @@ async fn every_atomic_unit_is_shown_in_exactly_one_account() -> anyhow::Result<(
             of_miners += decimal(&miner[format!("{name}_atomic")])?;
         }
         let account = if name == "balance" { "balances" } else { name };
-        assert_eq!(
-            of_miners,
-            decimal(&accounts[format!("{account}_atomic")])?,
-            "{name}"
-        );
+        assert_eq!(of_miners, decimal(&accounts[format!("{account}_atomic")])?, "{name}");
     }
     Ok(())
 }
@@ -121,10 +105,7 @@ async fn a_miner_has_balances_and_sums_over_its_workers() -> anyhow::Result<()> 
     let bob = pool.json(&format!("/api/v1/miners/{BOB}")).await?;
     assert_eq!(bob["workers"]["rejects"], json!({"stale": 3}));
     let parts = [&alice, &bob].map(|miner| {
-        miner["window_share"]
-            .as_str()
-            .and_then(|part| part.parse::<f64>().ok())
-            .expect("part")
+        miner["window_share"].as_str().and_then(|part| part.parse::<f64>().ok()).expect("part")
     });
     assert!((parts[0] + parts[1] - 1.0).abs() < 0.00001, "{parts:?}");
     Ok(())
@@ -166,23 +147,11 @@ async fn blocks_are_paged_newest_first_in_every_state() -> anyhow::Result<()> {
         .flat_map(|page| page["items"].as_array().expect("blocks"))
         .map(|block| (block["number"].clone(), block["status"].clone()))
         .collect();
-    let expected = [
-        (5, "maturing"),
-        (4, "maturing"),
-        (3, "orphaned"),
-        (2, "settled"),
-        (1, "settled"),
-    ];
-    assert_eq!(
-        states,
-        expected.map(|(number, status)| (json!(number), json!(status)))
-    );
+    let expected =
+        [(5, "maturing"), (4, "maturing"), (3, "orphaned"), (2, "settled"), (1, "settled")];
+    assert_eq!(states, expected.map(|(number, status)| (json!(number), json!(status))));
     let whole = pool.json("/api/v1/blocks?limit=5").await?;
-    assert_eq!(
-        whole["next_before"],
-        Value::Null,
-        "a full page may be the last"
-    );
+    assert_eq!(whole["next_before"], Value::Null, "a full page may be the last");
     Ok(())
 }
 
@@ -190,28 +159,17 @@ async fn blocks_are_paged_newest_first_in_every_state() -> anyhow::Result<()> {
 async fn a_block_is_found_by_its_hash_in_either_case() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     pool.record_block(0xab)?;
-    let block = pool
-        .json(&format!("/api/v1/blocks/{}", "AB".repeat(32)))
-        .await?;
+    let block = pool.json(&format!("/api/v1/blocks/{}", "AB".repeat(32))).await?;
     assert_eq!(block["hash"], "ab".repeat(32));
     assert_eq!(block["amount_atomic"], Value::Null);
-    let settled = pool
-        .json(&format!("/api/v1/blocks/{}", "02".repeat(32)))
-        .await?;
+    let settled = pool.json(&format!("/api/v1/blocks/{}", "02".repeat(32))).await?;
     assert_eq!(settled["amount_atomic"], "1000001");
     assert_eq!(settled["topoheight"], 202);
     assert_eq!(settled["miner"], ALICE);
     assert_eq!(settled["network_difficulty"], "1024");
-    let first = pool
-        .json(&format!("/api/v1/blocks/{}", "01".repeat(32)))
-        .await?;
-    assert_eq!(
-        first["effort"], "1.074218",
-        "1,100 of 1,024 hashes, rounded down"
-    );
-    let orphan = pool
-        .json(&format!("/api/v1/blocks/{}", "03".repeat(32)))
-        .await?;
+    let first = pool.json(&format!("/api/v1/blocks/{}", "01".repeat(32))).await?;
+    assert_eq!(first["effort"], "1.074218", "1,100 of 1,024 hashes, rounded down");
+    let orphan = pool.json(&format!("/api/v1/blocks/{}", "03".repeat(32))).await?;
     assert_eq!(orphan["orphan_reason"], "not in the stable chain");
     Ok(())
 }
@@ -234,17 +192,10 @@ async fn shares_of_a_block_recompute_what_miners_earned() -> anyhow::Result<()> 
     assert_eq!(decimal(&alice["earned_atomic"])?, alice_earned);
 
     let maturing = format!("/api/v1/blocks/{}/shares", "05".repeat(32));
-    assert_eq!(
-        pool.problem(&maturing, 400).await?["parameter"],
-        "amount_atomic"
-    );
-    let at_most = pool
-        .json(&format!("{maturing}?amount_atomic=18446744073709551615"))
-        .await?;
+    assert_eq!(pool.problem(&maturing, 400).await?["parameter"], "amount_atomic");
+    let at_most = pool.json(&format!("{maturing}?amount_atomic=18446744073709551615")).await?;
     assert_eq!(at_most["items"].as_array().map(Vec::len), Some(2));
-    let orphan = pool
-        .json(&format!("/api/v1/blocks/{}/shares", "03".repeat(32)))
-        .await?;
+    let orphan = pool.json(&format!("/api/v1/blocks/{}/shares", "03".repeat(32))).await?;
     assert_eq!(orphan["items"], json!([]));
     Ok(())
 }
@@ -266,10 +217,7 @@ async fn payouts_show_sums_in_lists_and_payees_in_detail() -> anyhow::Result<()>
     assert_eq!(detail["fee_atomic"], "800");
     assert_eq!(detail["transfers"][1]["address"], BOB);
     assert_eq!(detail["variants"][0]["reference_topoheight"], 300);
-    assert!(
-        !detail.to_string().contains(&hex_of(b"signed bytes")),
-        "bytes are not shown"
-    );
+    assert!(!detail.to_string().contains(&hex_of(b"signed bytes")), "bytes are not shown");
     let of_bob = pool.json(&format!("/api/v1/miners/{BOB}/payouts")).await?;
     assert_eq!(of_bob["items"].as_array().map(Vec::len), Some(1));
     assert_eq!(of_bob["items"][0]["transfer_atomic"], "299000");
@@ -297,9 +245,7 @@ async fn miners_are_paged_by_address() -> anyhow::Result<()> {
     let first = pool.json("/api/v1/miners?limit=1").await?;
     assert_eq!(first["items"][0]["address"], ALICE);
     assert_eq!(first["next_after"], ALICE);
-    let second = pool
-        .json(&format!("/api/v1/miners?limit=1&after={ALICE}"))
-        .await?;
+    let second = pool.json(&format!("/api/v1/miners?limit=1&after={ALICE}")).await?;
     assert_eq!(second["items"][0]["address"], BOB);
     assert_eq!(second["next_after"], Value::Null);
     Ok(())
@@ -313,10 +259,7 @@ fn hex_of(bytes: &[u8]) -> String {
 async fn incidents_are_what_everybody_should_know_and_no_more() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let before = pool.json("/api/v1/incidents").await?;
-    let changes = [
-        (true, "the daemon is on a fork"),
-        (false, "told by the night shift"),
-    ];
+    let changes = [(true, "the daemon is on a fork"), (false, "told by the night shift")];
     for (paused, reason) in changes {
         pool.propose(Body::PausePayouts(PausePayouts {
             paused,
@@ -335,9 +278,6 @@ async fn incidents_are_what_everybody_should_know_and_no_more() -> anyhow::Resul
     let rest = pool.json(&rest).await?;
     assert_eq!(rest["items"], before["items"]);
     let first = rest["items"].as_array().and_then(|items| items.last());
-    assert_eq!(
-        first.map(|first| &first["what"]),
-        Some(&json!("settings_changed"))
-    );
+    assert_eq!(first.map(|first| &first["what"]), Some(&json!("settings_changed")));
     Ok(())
 }

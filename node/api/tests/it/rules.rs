@@ -64,9 +64,7 @@ async fn a_payout_that_waits_is_approved_by_name_or_rejected_with_a_pause() -> a
     let public = desk.pool.json("/api/v1/payouts/3").await?;
     assert_eq!(public["awaits_approval"], json!(true));
 
-    let approved = desk
-        .done("payouts/approve", json!({"payout_id": 3}))
-        .await?;
+    let approved = desk.done("payouts/approve", json!({"payout_id": 3})).await?;
     assert_eq!(approved["change"], json!("payout_approved"));
     let status = desk.get("status").await?;
     assert_eq!(status["approval"]["author"], json!("otto"));
@@ -81,9 +79,7 @@ async fn a_payout_that_waits_is_approved_by_name_or_rejected_with_a_pause() -> a
     let status = desk.get("status").await?;
     let paused = "payout 3 was rejected: a try";
     assert_eq!(status["payouts_paused_reason"], json!(paused));
-    let detail = desk
-        .refused("payouts/approve", json!({"payout_id": 3}), "refused")
-        .await?;
+    let detail = desk.refused("payouts/approve", json!({"payout_id": 3}), "refused").await?;
     assert_eq!(detail, "payout 3 is not open");
     Ok(())
 }
@@ -93,9 +89,7 @@ async fn a_held_address_is_listed_with_its_reason_and_the_public_sees_only_that_
 -> anyhow::Result<()> {
     let desk = Desk::filled().await?;
     let upper = ALICE.to_uppercase();
-    let held = desk
-        .done("holds", json!({"address": upper, "is_held": true}))
-        .await?;
+    let held = desk.done("holds", json!({"address": upper, "is_held": true})).await?;
     assert_eq!(held["change"], json!("address_held"));
     let list = desk.get("holds").await?;
     assert_eq!(list["items"][0]["address"], json!(ALICE));
@@ -105,15 +99,11 @@ async fn a_held_address_is_listed_with_its_reason_and_the_public_sees_only_that_
     assert_eq!(public["on_hold"], json!(true));
     assert!(!public.to_string().contains("a try"), "{public}");
 
-    desk.done("holds", json!({"address": ALICE, "is_held": false}))
-        .await?;
+    desk.done("holds", json!({"address": ALICE, "is_held": false})).await?;
     assert_eq!(desk.get("holds").await?["items"], json!([]));
     let unknown = json!({"address": "xet:nobody", "is_held": true});
     let detail = desk.refused("holds", unknown, "refused").await?;
-    assert!(
-        detail.contains("has no accepted shares on this pool"),
-        "{detail}"
-    );
+    assert!(detail.contains("has no accepted shares on this pool"), "{detail}");
     Ok(())
 }
 
@@ -135,20 +125,10 @@ async fn preferences_are_set_shown_and_bounded_by_the_pools_threshold() -> anyho
     assert_eq!(public["payout_threshold_atomic"], json!("70000"));
     assert_eq!(public["preferences"]["scheme"], json!("solo"));
 
-    let low = desk
-        .refused(
-            "miners/preferences",
-            wanted("49999", json!(null)),
-            "refused",
-        )
-        .await?;
-    assert!(
-        low.contains("must be between the pool's minimum payout of 0.0005 XEL and"),
-        "{low}"
-    );
-    let unknown = desk
-        .refused("miners/preferences", wanted("0", json!("pps9")), "bad_body")
-        .await?;
+    let low = desk.refused("miners/preferences", wanted("49999", json!(null)), "refused").await?;
+    assert!(low.contains("must be between the pool's minimum payout of 0.0005 XEL and"), "{low}");
+    let unknown =
+        desk.refused("miners/preferences", wanted("0", json!("pps9")), "bad_body").await?;
     assert!(unknown.contains("pps9"), "{unknown}");
     set(wanted("0", json!(null))).await?;
     let after = desk.get(&path).await?;
@@ -163,13 +143,8 @@ async fn a_signed_payout_is_given_up_only_when_the_leader_has_seen_that_its_nonc
     let pause = json!({});
     desk.done("payouts/pause", pause).await?;
     let abandon = |is_forced: bool| json!({"payout_id": 2, "is_forced": is_forced});
-    let unseen = desk
-        .refused("payouts/abandon", abandon(false), "may_execute")
-        .await?;
-    assert!(
-        unseen.contains("has not yet observed the on-chain state of payout 2"),
-        "{unseen}"
-    );
+    let unseen = desk.refused("payouts/abandon", abandon(false), "may_execute").await?;
+    assert!(unseen.contains("has not yet observed the on-chain state of payout 2"), "{unseen}");
     let seen = |payout_id, is_used_by_another| NonceInsight {
         payout_id,
         nonce: 12,
@@ -181,16 +156,13 @@ async fn a_signed_payout_is_given_up_only_when_the_leader_has_seen_that_its_nonc
     };
     for facts in [seen(2, false), seen(1, true)] {
         desk.socket.payouts.see(facts);
-        desk.refused("payouts/abandon", abandon(false), "may_execute")
-            .await?;
+        desk.refused("payouts/abandon", abandon(false), "may_execute").await?;
     }
     desk.socket.payouts.see(seen(2, true));
     let status = desk.get("status").await?;
     assert_eq!(status["nonce"]["is_used_by_another"], json!(true));
     desk.done("payouts/resume", json!({})).await?;
-    let running = desk
-        .refused("payouts/abandon", abandon(false), "refused")
-        .await?;
+    let running = desk.refused("payouts/abandon", abandon(false), "refused").await?;
     assert_eq!(running, "payouts are not paused: pause them first");
     desk.done("payouts/pause", json!({})).await?;
     desk.done("payouts/abandon", abandon(false)).await?;
@@ -216,10 +188,7 @@ async fn the_history_has_fee_confirmations_and_payees_on_request() -> anyhow::Re
     let history = desk.get("payouts").await?;
     assert_eq!(history["stable_topoheight"], json!(400));
     let newest = &history["items"][0];
-    assert_eq!(
-        (&newest["id"], &newest["confirmations"]),
-        (&json!(2), &json!(null))
-    );
+    assert_eq!((&newest["id"], &newest["confirmations"]), (&json!(2), &json!(null)));
     assert_eq!(newest["transfers"], json!(null));
     let older = &history["items"][1];
     assert_eq!(older["fee_atomic"], json!("800"));
@@ -227,25 +196,18 @@ async fn the_history_has_fee_confirmations_and_payees_on_request() -> anyhow::Re
     assert_eq!(older["confirmations"], json!(100));
     let page = desk.get("payouts?limit=1&payees=1").await?;
     assert_eq!(page["next_before"], json!(2));
-    assert!(
-        page["items"][0]["transfers"][0]["address"].is_string(),
-        "{page}"
-    );
+    assert!(page["items"][0]["transfers"][0]["address"].is_string(), "{page}");
     Ok(())
 }
 
 #[tokio::test]
 async fn a_simulation_is_passed_on_or_said_to_be_impossible() -> anyhow::Result<()> {
     let desk = Desk::filled().await?;
-    let (status, answer) = desk
-        .socket
-        .ask(Method::GET, "/admin/v1/payouts/simulation", None)
-        .await?;
+    let (status, answer) =
+        desk.socket.ask(Method::GET, "/admin/v1/payouts/simulation", None).await?;
     assert_eq!((status, &answer["code"]), (503, &json!("not_simulated")));
     assert_eq!(answer["detail"], json!("this node does not serve yet"));
-    desk.socket
-        .payouts
-        .simulate_as(vec!["payouts are paused: x".into()]);
+    desk.socket.payouts.simulate_as(vec!["payouts are paused: x".into()]);
     let simulation = desk.get("payouts/simulation").await?;
     assert_eq!(simulation["obstacles"], json!(["payouts are paused: x"]));
     assert!(simulation["index"].is_u64(), "{simulation}");
@@ -269,9 +231,7 @@ async fn the_rules_of_payouts_are_settings_like_the_others() -> anyhow::Result<(
     let shown = desk.get("settings").await?["settings"].clone();
     assert_eq!(shown, settings);
     settings["network_fee_payer"] = json!("nobody");
-    let refused = desk
-        .refused("settings", json!({"settings": settings}), "bad_body")
-        .await?;
+    let refused = desk.refused("settings", json!({"settings": settings}), "bad_body").await?;
     assert!(refused.contains("expected miners or pool"), "{refused}");
     Ok(())
 }

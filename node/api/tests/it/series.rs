@@ -9,14 +9,8 @@ use crate::support::{ALICE, BOB, NOW_MS, TestPool};
 async fn series_tell_what_was_accepted_and_refused_when_and_of_whom() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     pool.reject(ALICE, "attic", RejectReason::Duplicate, 2)?;
-    for (step, step_ms) in [
-        ("ten_minutes", 600_000),
-        ("hour", 3_600_000),
-        ("day", 86_400_000),
-    ] {
-        let body = pool
-            .json(&format!("/api/v1/pool/series?step={step}"))
-            .await?;
+    for (step, step_ms) in [("ten_minutes", 600_000), ("hour", 3_600_000), ("day", 86_400_000)] {
+        let body = pool.json(&format!("/api/v1/pool/series?step={step}")).await?;
         assert_eq!(body["step"], step);
         assert_eq!(body["step_ms"], step_ms);
         let rejects = json!({"duplicate": 2, "stale": 3});
@@ -37,10 +31,7 @@ async fn series_tell_what_was_accepted_and_refused_when_and_of_whom() -> anyhow:
     };
     let stale = json!({"stale": 3});
     assert_eq!(of(format!("{BOB}/series")).await?, (json!("500"), stale));
-    let (attic, duplicate) = (
-        format!("{ALICE}/series?worker=attic"),
-        json!({"duplicate": 2}),
-    );
+    let (attic, duplicate) = (format!("{ALICE}/series?worker=attic"), json!({"duplicate": 2}));
     assert_eq!(of(attic).await?, (json!("200"), duplicate));
     let garage = of(format!("{ALICE}/series?worker=garage")).await?;
     assert_eq!(garage, (json!("800"), json!({})));

@@ -6,29 +6,18 @@ use crate::support::TestPool;
 
 fn header<'a>(response: &'a Response, name: &str) -> &'a str {
     let value = response.headers().get(name);
-    value
-        .and_then(|value| value.to_str().ok())
-        .unwrap_or_default()
+    value.and_then(|value| value.to_str().ok()).unwrap_or_default()
 }
 
 #[tokio::test]
 async fn every_path_of_the_page_is_the_page_and_no_other_is() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
-    for path in [
-        "/",
-        "/blocks",
-        "/miner/xet:alice",
-        "/miner/xet:alice/my%20rig",
-        "/api",
-        "/index.html",
-    ] {
+    for path in
+        ["/", "/blocks", "/miner/xet:alice", "/miner/xet:alice/my%20rig", "/api", "/index.html"]
+    {
         let answer = pool.get(path).await?;
         assert_eq!(answer.status(), 200, "{path}");
-        assert_eq!(
-            header(&answer, "content-type"),
-            "text/html; charset=utf-8",
-            "{path}"
-        );
+        assert_eq!(header(&answer, "content-type"), "text/html; charset=utf-8", "{path}");
         assert_eq!(header(&answer, "cache-control"), "no-cache", "{path}");
         assert!(answer.text().await?.contains("theme()"), "{path}");
     }
@@ -43,11 +32,7 @@ async fn every_path_of_the_page_is_the_page_and_no_other_is() -> anyhow::Result<
         "/metrics/x",
         "/assets/..%2findex.html",
     ] {
-        assert_eq!(
-            pool.problem(path, 404).await?["code"],
-            "unknown_path",
-            "{path}"
-        );
+        assert_eq!(pool.problem(path, 404).await?["code"], "unknown_path", "{path}");
     }
     Ok(())
 }
@@ -57,17 +42,9 @@ async fn files_with_a_hash_in_their_name_are_kept_for_ever_and_sent_compressed()
 -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     let path = "/assets/app-1f.js";
-    let packed = pool
-        .get_with(path, &[("accept-encoding", "gzip, br")])
-        .await?;
-    assert_eq!(
-        header(&packed, "content-type"),
-        "text/javascript; charset=utf-8"
-    );
-    assert_eq!(
-        header(&packed, "cache-control"),
-        "public, max-age=31536000, immutable"
-    );
+    let packed = pool.get_with(path, &[("accept-encoding", "gzip, br")]).await?;
+    assert_eq!(header(&packed, "content-type"), "text/javascript; charset=utf-8");
+    assert_eq!(header(&packed, "cache-control"), "public, max-age=31536000, immutable");
     assert_eq!(header(&packed, "content-encoding"), "gzip");
     let tag = header(&packed, "etag").to_owned();
     assert!(packed.bytes().await?.len() < 200);
@@ -94,17 +71,11 @@ async fn the_page_runs_only_its_own_script_and_asks_only_the_nodes() -> anyhow::
         }
         tokio::task::yield_now().await;
     };
-    assert!(
-        policy.starts_with("default-src 'none'; script-src 'self' 'sha256-"),
-        "{policy}"
-    );
+    assert!(policy.starts_with("default-src 'none'; script-src 'self' 'sha256-"), "{policy}");
     assert!(
         policy.ends_with("connect-src 'self' ws://127.0.0.1:44325 https://one.pool.example"),
         "{policy}"
     );
-    assert!(
-        !policy.contains("unsafe") && !policy.contains('*'),
-        "{policy}"
-    );
+    assert!(!policy.contains("unsafe") && !policy.contains('*'), "{policy}");
     Ok(())
 }

@@ -46,18 +46,8 @@ impl AdminSocket {
         parts.coins[0].bans = bans.clone();
         parts.coins[0].payouts = payouts.clone();
         let server = AdminServer::start(&path, parts).await?;
-        let http = reqwest::Client::builder()
-            .unix_socket(path.as_path())
-            .build()?;
-        Ok(Self {
-            http,
-            path,
-            server: Some(server),
-            control,
-            bans,
-            payouts,
-            _directory: directory,
-        })
+        let http = reqwest::Client::builder().unix_socket(path.as_path()).build()?;
+        Ok(Self { http, path, server: Some(server), control, bans, payouts, _directory: directory })
     }
 
     /// Status and body; checks that a success is JSON whose body names the index of its header,
@@ -84,10 +74,7 @@ impl AdminSocket {
         body: Option<&Value>,
     ) -> anyhow::Result<(u16, Value)> {
         let (status, index, body) = self.send(method, path, body).await?;
-        ensure!(
-            index.is_none() && body["index"].is_null(),
-            "{path}: index {index:?} and {body}"
-        );
+        ensure!(index.is_none() && body["index"].is_null(), "{path}: index {index:?} and {body}");
         Ok((status.as_u16(), body))
     }
 

@@ -121,10 +121,7 @@ impl TestPool {
         miners: axum::Router,
         tls: Option<ApiTls>,
     ) -> anyhow::Result<Self> {
-        let shared = Shared {
-            tls,
-            ..Shared::default()
-        };
+        let shared = Shared { tls, ..Shared::default() };
         Self::start(shared, change, wrap, miners).await
     }
 
@@ -135,10 +132,7 @@ impl TestPool {
         // Some tests read many thousand workers without optimization.
         let patient = |config: &mut ApiConfig| config.request_timeout_ms = 60_000;
         let pool = first.beside(keys(), patient, |cluster| cluster).await?;
-        Ok(Self {
-            sequence: first.sequence,
-            ..pool
-        })
+        Ok(Self { sequence: first.sequence, ..pool })
     }
 
     /// A filled pool with accounts that also supports a coin, which has yet to be added.
@@ -157,10 +151,7 @@ impl TestPool {
             ..Shared::default()
         };
         let pool = Self::start(shared, change, |cluster| cluster, axum::Router::new()).await?;
-        Ok(Self {
-            sequence: first.sequence,
-            ..pool
-        })
+        Ok(Self { sequence: first.sequence, ..pool })
     }
 
     /// Another node over the same books, with accounts under these keys.
@@ -188,15 +179,7 @@ impl TestPool {
         wrap: impl FnOnce(Arc<MemoryCluster>) -> Arc<C>,
         miners: axum::Router,
     ) -> anyhow::Result<Self> {
-        let Shared {
-            cluster,
-            clock,
-            issuer,
-            courier,
-            keys,
-            tls,
-            other_coin,
-        } = shared;
+        let Shared { cluster, clock, issuer, courier, keys, tls, other_coin } = shared;
         let facts = Arc::new(TestFacts::default());
         let registry = Registry::new();
         let mut config = ApiConfig::new("127.0.0.1:0".parse()?);
@@ -279,11 +262,7 @@ impl TestPool {
     /// A successful answer; checks that header and body name the same index.
     pub async fn json(&self, path: &str) -> anyhow::Result<Value> {
         let response = self.get(path).await?;
-        ensure!(
-            response.status() == StatusCode::OK,
-            "{path}: {}",
-            response.status()
-        );
+        ensure!(response.status() == StatusCode::OK, "{path}: {}", response.status());
         let index: u64 = response.headers()["x-raftpool-index"].to_str()?.parse()?;
         let body: Value = response.json().await?;
         ensure!(body["index"] == index, "{path}: index {index} and {body}");
@@ -303,20 +282,13 @@ impl TestPool {
     /// A refusal; checks that it is a problem document of this status.
     pub async fn problem(&self, path: &str, status: u16) -> anyhow::Result<Value> {
         let response = self.get(path).await?;
-        ensure!(
-            response.status().as_u16() == status,
-            "{path}: {}",
-            response.status()
-        );
+        ensure!(response.status().as_u16() == status, "{path}: {}", response.status());
         let kind = response.headers()["content-type"].to_str()?.to_owned();
         ensure!(kind == "application/problem+json", "{path}: {kind}");
         let body: Value = response.json().await?;
         ensure!(body["status"] == status, "{path}: {body}");
         for field in ["type", "title", "code", "detail"] {
-            ensure!(
-                body[field].as_str().is_some_and(|text| !text.is_empty()),
-                "{path}: {body}"
-            );
+            ensure!(body[field].as_str().is_some_and(|text| !text.is_empty()), "{path}: {body}");
         }
         Ok(body)
     }
@@ -365,20 +337,12 @@ const SITE: [SiteFile; 3] = [
         bytes: b"<!doctype html><title>Raftpool</title>\
                  <script>theme()</script><script src=\"/assets/app-1f.js\"></script>",
     },
-    SiteFile {
-        path: "assets/app-1f.js",
-        bytes: &[b'a'; 4_096],
-    },
-    SiteFile {
-        path: "favicon.svg",
-        bytes: b"<svg/>",
-    },
+    SiteFile { path: "assets/app-1f.js", bytes: &[b'a'; 4_096] },
+    SiteFile { path: "favicon.svg", bytes: b"<svg/>" },
 ];
 
 /// Decimal text of the API as a number.
 pub fn decimal(value: &Value) -> anyhow::Result<u128> {
-    let text = value
-        .as_str()
-        .with_context(|| format!("{value} is not text"))?;
+    let text = value.as_str().with_context(|| format!("{value} is not text"))?;
     Ok(text.parse()?)
 }

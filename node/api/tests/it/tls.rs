@@ -67,11 +67,7 @@ impl Scene {
             .route("/getwork/{address}/{worker}", get(echo))
             .route("/getwork/visitor", get(visitor))
             .route("/getwork/host", get(host));
-        Ok(Self {
-            pool: TestPool::with_tls(change, miners, tls).await?,
-            certificate,
-            redirects,
-        })
+        Ok(Self { pool: TestPool::with_tls(change, miners, tls).await?, certificate, redirects })
     }
 
     async fn connect(&self, name: &str, protocol: &str) -> anyhow::Result<TlsStream<TcpStream>> {
@@ -95,9 +91,7 @@ impl Scene {
             .with_no_client_auth();
         config.alpn_protocols = vec![protocol.into()];
         let name = ServerName::try_from(name.to_owned())?;
-        Ok(TlsConnector::from(Arc::new(config))
-            .connect(name, stream)
-            .await?)
+        Ok(TlsConnector::from(Arc::new(config)).connect(name, stream).await?)
     }
 
     /// One request over HTTP/1.1 and TLS.
@@ -156,10 +150,7 @@ async fn plain_http_tls_and_both_web_sockets_share_a_port() -> anyhow::Result<()
     assert_eq!(plain.status(), 200);
     let encrypted = scene.ask("/livez").await?;
     assert!(encrypted.starts_with("HTTP/1.1 200 "), "{encrypted}");
-    assert!(
-        !encrypted.contains("strict-transport-security"),
-        "{encrypted}"
-    );
+    assert!(!encrypted.contains("strict-transport-security"), "{encrypted}");
 
     let address = scene.pool.server.local_addr();
     let path = "/getwork/xet:alice/garage";
@@ -339,11 +330,7 @@ async fn http_2_ends_with_the_api_and_when_it_has_nothing_to_do() -> anyhow::Res
 
     let TestPool { server, facts, .. } = scene.pool;
     tokio::time::timeout(DEADLINE, server.shutdown()).await?;
-    assert_eq!(
-        Arc::strong_count(&facts),
-        1,
-        "the API has let go of the node"
-    );
+    assert_eq!(Arc::strong_count(&facts), 1, "the API has let go of the node");
     drop(stream);
     Ok(())
 }
@@ -351,9 +338,7 @@ async fn http_2_ends_with_the_api_and_when_it_has_nothing_to_do() -> anyhow::Res
 #[tokio::test]
 async fn only_pages_for_browsers_move_to_https() -> anyhow::Result<()> {
     let scene = Scene::begin(|_| {}, 86_400).await?;
-    let http = reqwest::Client::builder()
-        .redirect(reqwest::redirect::Policy::none())
-        .build()?;
+    let http = reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).build()?;
     let page = "text/html,application/xhtml+xml";
     let moved = async |path: &str, headers: &[(&str, &str)]| {
         let mut request = http.get(scene.pool.url(path)).header("host", NAME);
@@ -372,14 +357,7 @@ async fn only_pages_for_browsers_move_to_https() -> anyhow::Result<()> {
     let place = moved("/miners/xet:alice?tab=workers", &[accept]).await?;
     let expected = format!("https://{NAME}/miners/xet:alice?tab=workers");
     assert_eq!(place, Some(expected));
-    for path in [
-        "/api/v1/pool",
-        "/livez",
-        "/readyz",
-        "/metrics",
-        "/getwork/a/b",
-        "/favicon.svg",
-    ] {
+    for path in ["/api/v1/pool", "/livez", "/readyz", "/metrics", "/getwork/a/b", "/favicon.svg"] {
         assert_eq!(moved(path, &[accept]).await?, None, "{path}");
     }
     assert_eq!(moved("/", &[("accept", "*/*")]).await?, None, "a program");

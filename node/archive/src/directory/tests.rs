@@ -21,9 +21,7 @@ fn row(table: Table, number: u64) -> Row {
 }
 
 fn write(archive: &ArchiveDirectory, table: Table, rows: &[Row]) -> Result<ArchiveFile, Failure> {
-    write_rows(archive, "coin/table/0001", table, |sink| {
-        rows.iter().cloned().try_for_each(sink)
-    })
+    write_rows(archive, "coin/table/0001", table, |sink| rows.iter().cloned().try_for_each(sink))
 }
 
 fn scan(

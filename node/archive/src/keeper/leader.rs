@@ -44,11 +44,7 @@ impl Census {
         let (number, voters) = (segment.range.number, self.voters.len());
         match copies > voters / 2 {
             true => Ok(()),
-            false => Err(Failure::TooFewCopies {
-                number,
-                copies,
-                voters,
-            }),
+            false => Err(Failure::TooFewCopies { number, copies, voters }),
         }
     }
 }
@@ -65,10 +61,7 @@ impl Keeper {
         let pruned = segments.iter().filter(|it| it.stage >= Stage::Pruning);
         let lacking = pruned.filter(|it| census.require_majority(it).is_err());
         let months = Vec::from_iter(lacking.map(|it| month_name(&it.range)));
-        if self
-            .lacking_copies
-            .exceeds(!months.is_empty(), self.parts.patience)
-        {
+        if self.lacking_copies.exceeds(!months.is_empty(), self.parts.patience) {
             report.under_replicated = months;
         }
         report.is_busy = match step {
@@ -90,10 +83,7 @@ impl Keeper {
             let request = Some(Request::SegmentsOfCoin(self.parts.coin.number()));
             asked.push(self.parts.peers.ask(*node_id, ArchiveRequest { request }));
         }
-        let mut responses = vec![(
-            own_id,
-            Vec::from_iter(held.iter().map(|it| it.hash.clone())),
-        )];
+        let mut responses = vec![(own_id, Vec::from_iter(held.iter().map(|it| it.hash.clone())))];
         for (node_id, response) in others.into_iter().zip(join_all(asked).await) {
             responses.extend(response.map(|response| (node_id, response.segment_hashes)));
         }
@@ -114,11 +104,7 @@ impl Keeper {
         }
         let (coin, month) = (&self.parts.coin_name, month_name(&range));
         let range = Some(range);
-        self.propose(
-            Body::SealSegment(SealSegment { range, files }),
-            Step::Sealed,
-        )
-        .await?;
+        self.propose(Body::SealSegment(SealSegment { range, files }), Step::Sealed).await?;
         tracing::info!(coin, month, "archive segment sealed");
         Ok(())
     }
@@ -134,11 +120,7 @@ impl Keeper {
         let is_in_state = segment.stage < Stage::Pruning;
         if is_in_state && !held.iter().any(|own| own.hash == hash) {
             // No source has usable files, but the ledger still has every row to write them again.
-            tracing::warn!(
-                coin = self.parts.coin_name,
-                number,
-                "discarding an archive segment"
-            );
+            tracing::warn!(coin = self.parts.coin_name, number, "discarding an archive segment");
             let body = Body::DiscardSegment(DiscardSegment { number, hash });
             return self.propose(body, Step::Discarded).await.map(|()| false);
         }
@@ -158,14 +140,8 @@ impl Keeper {
         if segment.stage == Stage::Sealed {
             node_ids.truncate(HOLDERS_MAX);
             let is_remote = self.parts.remote.is_some();
-            let store = StoreSegment {
-                number,
-                hash,
-                node_ids,
-                is_remote,
-            };
-            self.propose(Body::StoreSegment(store), Step::Stored)
-                .await?;
+            let store = StoreSegment { number, hash, node_ids, is_remote };
+            self.propose(Body::StoreSegment(store), Step::Stored).await?;
             self.awaiting_nodes = super::Lasting::default();
         } else {
             self.prune(number, hash).await?;
@@ -176,19 +152,11 @@ impl Keeper {
     async fn prune(&self, number: u64, hash: Vec<u8>) -> Result<(), Failure> {
         for _ in 0..PRUNE_STEPS_PER_ROUND {
             let (started, hash) = (Instant::now(), hash.clone());
-            self.propose(
-                Body::PruneSegment(PruneSegment { number, hash }),
-                Step::Pruned,
-            )
-            .await?;
+            self.propose(Body::PruneSegment(PruneSegment { number, hash }), Step::Pruned).await?;
             let cluster = &*self.parts.cluster;
             let segment = read(cluster, |state| LedgerView::new(state).segment(number))?;
             if segment.is_none_or(|segment| segment.stage == Stage::Pruned) {
-                tracing::info!(
-                    coin = self.parts.coin_name,
-                    number,
-                    "archive segment pruned"
-                );
+                tracing::info!(coin = self.parts.coin_name, number, "archive segment pruned");
                 break;
             }
             if !cluster.leadership().is_leader() {

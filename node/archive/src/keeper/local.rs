@@ -51,9 +51,7 @@ impl Keeper {
                 held.push(segment.clone());
             }
         }
-        self.parts
-            .holdings
-            .set(self.parts.coin.number(), held.clone());
+        self.parts.holdings.set(self.parts.coin.number(), held.clone());
         Ok(held)
     }
 
@@ -154,8 +152,7 @@ impl Keeper {
         remote.get_to_file(&file.name, &partial).await?;
         let is_intact = self.install(partial, file).await?;
         if !is_intact {
-            self.damaged_remotely
-                .insert(file.name.clone(), Instant::now());
+            self.damaged_remotely.insert(file.name.clone(), Instant::now());
         }
         Ok(is_intact)
     }
@@ -170,23 +167,14 @@ impl Keeper {
                 hash: file.hash.clone(),
                 offset_bytes,
             }));
-            let data = match self
-                .parts
-                .peers
-                .ask(node_id, ArchiveRequest { request })
-                .await
-            {
+            let data = match self.parts.peers.ask(node_id, ArchiveRequest { request }).await {
                 None => return Ok(Download::NoResponse),
                 Some(response) if response.data.is_empty() => return Ok(Download::NotHeld),
                 Some(response) => response.data,
             };
-            out.write_all(&data)
-                .await
-                .map_err(Failure::file("write", &partial))?;
+            out.write_all(&data).await.map_err(Failure::file("write", &partial))?;
             // No write may still be under way when the next source reuses the file.
-            out.flush()
-                .await
-                .map_err(Failure::file("write", &partial))?;
+            out.flush().await.map_err(Failure::file("write", &partial))?;
             offset_bytes += data.len() as u64;
         }
         Ok(Download::Complete(partial))

@@ -49,8 +49,7 @@ impl Keeper {
                 return Err(Failure::damaged(&file.name, problem));
             }
         }
-        self.scrubbed_remotely
-            .insert(segment.hash.clone(), Instant::now());
+        self.scrubbed_remotely.insert(segment.hash.clone(), Instant::now());
         Ok(())
     }
 }

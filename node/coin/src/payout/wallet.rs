@@ -133,10 +133,7 @@ pub enum WalletErrorKind {
 impl WalletError {
     /// A failure of no particular kind.
     pub fn other(message: impl Into<String>) -> Self {
-        Self {
-            kind: WalletErrorKind::Other,
-            message: message.into(),
-        }
+        Self { kind: WalletErrorKind::Other, message: message.into() }
     }
 }
 

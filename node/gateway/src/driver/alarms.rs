@@ -75,10 +75,7 @@ impl Driver {
         let unresolved = [
             named("without a known outcome", unknown.map(with_reason)),
             named("with an unsettled refund", refunded),
-            named(
-                "with a refund that waits for the upgrade to be finalized",
-                unrecorded,
-            ),
+            named("with a refund that waits for the upgrade to be finalized", unrecorded),
         ];
         let unresolved = unresolved.into_iter().flatten();
         let unresolved = unresolved.reduce(|all, more| format!("{all}; {more}"));

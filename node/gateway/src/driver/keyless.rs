@@ -23,9 +23,7 @@ impl Driver {
         listing: &mut Listing,
     ) -> Step {
         let recent: BTreeSet<&str> = sales.iter().map(|it| it.provider_id.as_str()).collect();
-        self.tenure
-            .transaction_ids
-            .retain(|id, _| recent.contains(id.as_str()));
+        self.tenure.transaction_ids.retain(|id, _| recent.contains(id.as_str()));
         let listed: BTreeSet<String> = listing.payments.iter().map(|it| it.key.clone()).collect();
         let mut by_id = BTreeMap::new();
         for payment in std::mem::take(&mut listing.keyless) {
@@ -67,9 +65,7 @@ impl Driver {
         };
         let id = record.and_then(|record| record.transaction_id);
         if let Some(id) = &id {
-            self.tenure
-                .transaction_ids
-                .insert(sale.provider_id.clone(), id.clone());
+            self.tenure.transaction_ids.insert(sale.provider_id.clone(), id.clone());
         }
         Ok(id)
     }

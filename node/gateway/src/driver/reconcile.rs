@@ -62,13 +62,8 @@ impl Driver {
         let starts = snapshot.open.iter().map(|sale| sale.reserved_at_ms);
         let from_ms = starts.fold(since_ms.min(now_ms.saturating_sub(HISTORY_MS)), u64::min);
         let prefix = self.view(|view| view.sale_key_prefix())?;
-        let mut listing = provider
-            .list(&prefix, from_ms.saturating_sub(MARGIN_MS), now_ms)
-            .await?;
-        let until_ms = listing
-            .complete_until_ms
-            .min(now_ms)
-            .saturating_sub(MARGIN_MS);
+        let mut listing = provider.list(&prefix, from_ms.saturating_sub(MARGIN_MS), now_ms).await?;
+        let until_ms = listing.complete_until_ms.min(now_ms).saturating_sub(MARGIN_MS);
         if until_ms <= since_ms {
             return Ok(());
         }
@@ -83,18 +78,10 @@ impl Driver {
         };
         let mut by_key: BTreeMap<&str, Vec<&Listed>> = BTreeMap::new();
         for payment in &listing.payments {
-            by_key
-                .entry(payment.key.as_str())
-                .or_default()
-                .push(payment);
+            by_key.entry(payment.key.as_str()).or_default().push(payment);
         }
         let mut differences = unlisted(&sales, &by_key, from_ms, &comparison.period);
-        differences.extend(keyless::differences(
-            &listing.keyless,
-            &sales,
-            gateway,
-            since_ms,
-        ));
+        differences.extend(keyless::differences(&listing.keyless, &sales, gateway, since_ms));
         self.tenure.unrecorded_refunds.clear();
         for payments in by_key.values() {
             let difference = self.compare(&comparison, payments).await?;
@@ -102,11 +89,7 @@ impl Driver {
         }
         if !differences.is_empty() {
             let (provider, count) = (provider_name(self.parts.id), differences.len());
-            tracing::error!(
-                provider,
-                count,
-                "the ledger differs from the provider's records"
-            );
+            tracing::error!(provider, count, "the ledger differs from the provider's records");
         }
         differences.truncate(DIFFERENCES_MAX);
         let result = ReconcileGateway {
@@ -153,10 +136,7 @@ impl Driver {
         let (key, amount) = (&payment.key, &payment.amount);
         let is_new = payments.iter().any(|it| it.created_ms >= run.period.start);
         if live.len() > 1 && is_new {
-            return Ok(Some(format!(
-                "the provider has {} payments with key {key}",
-                live.len()
-            )));
+            return Ok(Some(format!("the provider has {} payments with key {key}", live.len())));
         }
         let sale = self.view(|view| view.sale_by_key(key))?;
         let is_lost = match &sale {
@@ -250,12 +230,7 @@ impl Driver {
             let [listed, recorded] =
                 [listed_minor, sale.provider_fee_minor].map(|it| fiat_text(it, &sale.currency));
             let reason = format!("the provider's fee is {listed} instead of {recorded}");
-            tracing::warn!(
-                sale_id = sale.id,
-                listed,
-                recorded,
-                "the provider's fee differs"
-            );
+            tracing::warn!(sale_id = sale.id, listed, recorded, "the provider's fee differs");
             self.pause_for(sale, &reason).await?;
         }
         let note = NoteSale {
@@ -333,8 +308,7 @@ fn unlisted(
         sale.state() == SaleState::Paid && is_covered && !listed.contains_key(sale.key.as_str())
     };
     let ids = sales.iter().filter(is_missing).map(|sale| sale.id);
-    ids.map(|id| format!("sale {id} is paid, but the provider does not list it"))
-        .collect()
+    ids.map(|id| format!("sale {id} is paid, but the provider does not list it")).collect()
 }
 
 /// An operator may have resolved a sale without an ID. An empty one keeps the sale's own.
@@ -357,10 +331,7 @@ fn difference(sale: &Sale, payment: &Listed) -> String {
         Status::Returned | Status::Reversed => "returned",
     };
     let (id, ours) = (sale.id, state_name(sale.state()));
-    format!(
-        "sale {id} is {ours}, but the provider lists {} as {theirs}",
-        payment.amount
-    )
+    format!("sale {id} is {ours}, but the provider lists {} as {theirs}", payment.amount)
 }
 
 /// Resuming the gateway accepts its differences.

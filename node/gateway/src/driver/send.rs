@@ -39,8 +39,7 @@ impl Driver {
         self.tenure.next_call_ms.insert(sale.id, now_ms + wait_ms);
         match (step, self.parts.provider.clone()) {
             (SaleStep::Cancel(reason), _) => {
-                self.note(self.result(sale, SaleResult::Cancelled, reason))
-                    .await
+                self.note(self.result(sale, SaleResult::Cancelled, reason)).await
             }
             (SaleStep::Attempt(attempt), _) => self.attempt(sale, attempt).await,
             (SaleStep::GiveUp, Ok(provider)) => {
@@ -48,8 +47,7 @@ impl Driver {
                     return Ok(());
                 }
                 let reason = "no outcome was reported before the idempotency key could expire";
-                self.note(self.result(sale, SaleResult::Unknown, reason))
-                    .await
+                self.note(self.result(sale, SaleResult::Unknown, reason)).await
             }
             (SaleStep::Poll, Ok(provider)) => self.poll(&*provider, sale).await,
             _ => Ok(()),
@@ -82,18 +80,12 @@ impl Driver {
             return Ok(());
         }
         let deadline_ms = self.now_ms() + ATTEMPT_LIFETIME_MS;
-        let command = AttemptSale {
-            term: self.term(),
-            sale_id: sale.id,
-            attempt,
-        };
+        let command = AttemptSale { term: self.term(), sale_id: sale.id, attempt };
         if !self.propose(Body::AttemptSale(command)).await? || self.now_ms() > deadline_ms {
             return Ok(());
         }
         let response = provider.pay(&payment).await;
-        self.parts
-            .metrics
-            .count_attempt(self.parts.id, response.as_ref().err());
+        self.parts.metrics.count_attempt(self.parts.id, response.as_ref().err());
         match response {
             Ok(reference) => self.accepted(&*provider, sale, &reference).await,
             Err(error) => self.failed(sale, attempt, error).await,
@@ -130,8 +122,7 @@ impl Driver {
         let (result, is_destination_at_fault) = match error {
             ProviderError::Unavailable(_) | ProviderError::Unknown(_) => {
                 let had_no_effect = matches!(error, ProviderError::Unavailable(_));
-                self.retrying(sale, &reason, had_no_effect.then_some(attempt))
-                    .await?;
+                self.retrying(sale, &reason, had_no_effect.then_some(attempt)).await?;
                 return Err(error.into());
             }
             // A retry can still find an earlier attempt's payment once access is restored.
@@ -149,10 +140,7 @@ impl Driver {
         if !is_destination_at_fault {
             self.pause_for(sale, &reason).await?;
         }
-        let note = NoteSale {
-            is_destination_at_fault,
-            ..self.result(sale, result, &reason)
-        };
+        let note = NoteSale { is_destination_at_fault, ..self.result(sale, result, &reason) };
         self.note(note).await
     }
 
@@ -270,15 +258,10 @@ fn explained(reason: &str, record: &Record) -> String {
 /// A provider's fee as the ledger records it: 0 if it is unknown or in another currency.
 pub(super) fn fee_minor(fee: Option<&Money>, currency: &str) -> u64 {
     let fee = fee.filter(|fee| fee.currency == currency);
-    fee.and_then(|fee| fee.minor(fiat_decimals(currency)))
-        .unwrap_or(0)
+    fee.and_then(|fee| fee.minor(fiat_decimals(currency))).unwrap_or(0)
 }
 
 /// What the miner receives.
 pub(super) fn net_amount(sale: &Sale) -> Option<Money> {
-    Money::from_minor(
-        &sale.currency,
-        sale.net_minor,
-        fiat_decimals(&sale.currency),
-    )
+    Money::from_minor(&sale.currency, sale.net_minor, fiat_decimals(&sale.currency))
 }

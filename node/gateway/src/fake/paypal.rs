@@ -22,9 +22,7 @@ pub(super) fn handle(
     if request.path == "/v1/oauth2/token" {
         return token(state, request);
     }
-    let issued = request
-        .header("authorization")
-        .strip_prefix("Bearer token-");
+    let issued = request.header("authorization").strip_prefix("Bearer token-");
     let issued_ms = issued.and_then(|time| time.parse::<u64>().ok());
     let is_valid = issued_ms.is_some_and(|it| state.now_ms.saturating_sub(it) < TOKEN_LIFETIME_MS);
     if !is_valid || fault == Some(Fault::Unauthorized) {
@@ -119,10 +117,7 @@ fn parse(request: &Value, now_ms: u64) -> Option<FakePayment> {
     let places = value.split_once('.').map_or(0, |(_, places)| places.len());
     let is_valid = receiver.contains('@')
         && item["sender_item_id"] == key
-        && value
-            .replacen('.', "", 1)
-            .parse::<u64>()
-            .is_ok_and(|digits| digits > 0)
+        && value.replacen('.', "", 1).parse::<u64>().is_ok_and(|digits| digits > 0)
         && places <= if has_cents(currency) { 2 } else { 0 };
     is_valid.then(|| FakePayment {
         key: key.to_owned(),
@@ -161,10 +156,7 @@ fn batch(state: &State, at: usize) -> FakeResponse {
         Status::Pending if !state.items.contains_key(&at) => ("PENDING", Vec::new()),
         _ => ("SUCCESS", vec![item(state, at)]),
     };
-    (
-        200,
-        json!({"batch_header": header(state, at, status), "items": items}),
-    )
+    (200, json!({"batch_header": header(state, at, status), "items": items}))
 }
 
 fn item(state: &State, at: usize) -> Value {
@@ -272,11 +264,7 @@ fn reversal_row(state: &State, at: usize) -> Value {
     let currency = &state.payments[position].currency;
     let decimals = if has_cents(currency) { 2 } else { 0 };
     let amount = Money::from_minor(currency, amount_minor, decimals);
-    let event = if at.is_multiple_of(2) {
-        "T1115"
-    } else {
-        "T1114"
-    };
+    let event = if at.is_multiple_of(2) { "T1115" } else { "T1114" };
     let info = json!({
         "transaction_id": format!("REVERSAL{at}"),
         "paypal_reference_id": format!("TRANSACTION{position}"),
@@ -292,8 +280,5 @@ fn reversal_row(state: &State, at: usize) -> Value {
 }
 
 fn error(status: u16, name: &str) -> FakeResponse {
-    (
-        status,
-        json!({"name": name, "message": "failed", "debug_id": "0"}),
-    )
+    (status, json!({"name": name, "message": "failed", "debug_id": "0"}))
 }

@@ -93,9 +93,5 @@ async fn with_faults(shared: &Shared, request: FakeRequest) -> Option<FakeRespon
 
 fn form_fields(text: &[u8]) -> Value {
     let pairs = url::form_urlencoded::parse(text).into_owned();
-    Value::Object(
-        pairs
-            .map(|(name, value)| (name, Value::String(value)))
-            .collect(),
-    )
+    Value::Object(pairs.map(|(name, value)| (name, Value::String(value))).collect())
 }

@@ -37,10 +37,7 @@ impl Fake {
     /// Puts a Stripe account abroad and under the recipient service agreement. Only older platforms
     /// can pay it.
     pub fn set_recipient_agreement(&self, account: &str, is_payable: bool) {
-        let profile = Profile {
-            country: "DE".into(),
-            is_recipient: true,
-        };
+        let profile = Profile { country: "DE".into(), is_recipient: true };
         let mut state = self.shared.state.lock();
         state.platform.profiles.insert(account.to_owned(), profile);
         state.platform.pays_recipient_accounts = is_payable;
@@ -70,9 +67,9 @@ pub(super) fn handle(
     let response = match (request.method.as_str(), segments.as_slice()) {
         ("POST", ["v1", "transfers"]) => Some(create(state, request, fault)),
         ("GET", ["v1", "transfers"]) => Some(list(state, request)),
-        ("GET", ["v1", "transfers", id]) => state
-            .position("tr_", id)
-            .map(|at| (200, transfer(state, at))),
+        ("GET", ["v1", "transfers", id]) => {
+            state.position("tr_", id).map(|at| (200, transfer(state, at)))
+        }
         ("POST", ["v1", "accounts"]) => Some(create_account(state, request)),
         ("GET", ["v1", "account"]) => Some(account(state, "acct_platform", true)),
         ("GET", ["v1", "accounts", id]) => {
@@ -175,16 +172,9 @@ fn list(state: &State, request: &FakeRequest) -> FakeResponse {
         seconds.contains(&(payment.created_ms / 1_000)) && group.is_none_or(|it| it == payment.key)
     });
     let limit = request.number("limit").unwrap_or(10).clamp(1, 100) as usize;
-    let data: Vec<Value> = found
-        .by_ref()
-        .take(limit)
-        .map(|at| transfer(state, at))
-        .collect();
+    let data: Vec<Value> = found.by_ref().take(limit).map(|at| transfer(state, at)).collect();
     let has_more = found.next().is_some();
-    (
-        200,
-        json!({"object": "list", "data": data, "has_more": has_more}),
-    )
+    (200, json!({"object": "list", "data": data, "has_more": has_more}))
 }
 
 fn create_account(state: &mut State, request: &FakeRequest) -> FakeResponse {
@@ -211,10 +201,7 @@ fn create_account(state: &mut State, request: &FakeRequest) -> FakeResponse {
         );
     }
     let id = format!("acct_fake{}", state.accounts.len());
-    let profile = Profile {
-        country: country.to_owned(),
-        is_recipient,
-    };
+    let profile = Profile { country: country.to_owned(), is_recipient };
     state.accounts.insert(id.clone(), false);
     state.platform.profiles.insert(id.clone(), profile);
     account(state, &id, false)

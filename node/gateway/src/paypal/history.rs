@@ -59,11 +59,7 @@ impl PayPal {
             complete_until_ms = complete_until_ms.min(until_ms);
         }
         let (keyless, payments) = rows.payouts.into_values().partition(|it| it.key.is_empty());
-        Ok(Listing {
-            payments,
-            keyless,
-            complete_until_ms,
-        })
+        Ok(Listing { payments, keyless, complete_until_ms })
     }
 
     /// Visits each row of an event at least once, and returns the time until which they are complete.
@@ -177,10 +173,7 @@ impl Rows {
         if !counts || !self.reversals.insert(identifier(&info["transaction_id"])?) {
             return Ok(());
         }
-        let earlier = payout
-            .partial_reversal
-            .take()
-            .map_or(0, |it| it.thousandths);
+        let earlier = payout.partial_reversal.take().map_or(0, |it| it.thousandths);
         amount.thousandths = amount.thousandths.saturating_add(earlier);
         match amount.thousandths < payout.amount.thousandths {
             true => payout.partial_reversal = Some(amount),
@@ -202,9 +195,7 @@ fn signed(amount: &Value) -> Option<(bool, Money)> {
 /// RFC 3339, in whole seconds.
 pub(crate) fn date(time_ms: u64) -> String {
     let second = i64::try_from(time_ms / 1_000).unwrap_or(i64::MAX);
-    Timestamp::from_second(second)
-        .unwrap_or(Timestamp::MAX)
-        .to_string()
+    Timestamp::from_second(second).unwrap_or(Timestamp::MAX).to_string()
 }
 
 pub(crate) fn parse_date(date: &Value) -> Option<u64> {

@@ -121,9 +121,6 @@ async fn a_deposed_leader_starts_no_attempt() {
         let mut deposed = scene.elect();
         scene.clock.advance(MINUTE_MS);
         deposed.step().await;
-        assert_eq!(
-            (scene.fake.payments().len(), scene.sales()[0].attempts),
-            (0, 1)
-        );
+        assert_eq!((scene.fake.payments().len(), scene.sales()[0].attempts), (0, 1));
     }
 }

@@ -25,10 +25,7 @@ fn table() -> Table {
             continue;
         }
         for name in &names {
-            table
-                .entry(*name)
-                .or_default()
-                .push(line.split(' ').collect());
+            table.entry(*name).or_default().push(line.split(' ').collect());
         }
     }
     table
@@ -42,9 +39,7 @@ fn flatten(path: String, value: &Value, leaves: &mut Vec<(String, Value)>) {
                 flatten(path.trim_start_matches('.').to_owned(), field, leaves);
             }
         }
-        Value::Array(items) => items
-            .iter()
-            .for_each(|it| flatten(format!("{path}[]"), it, leaves)),
+        Value::Array(items) => items.iter().for_each(|it| flatten(format!("{path}[]"), it, leaves)),
         Value::Null => {}
         _ => leaves.push((path, value.clone())),
     }
@@ -57,11 +52,7 @@ fn check(table: &Table, name: &str, value: &Value, used: &mut BTreeSet<String>) 
         let inner = format!("{name} {list}");
         if table.contains_key(inner.as_str()) {
             let items = value[list].take();
-            items
-                .as_array()
-                .unwrap()
-                .iter()
-                .for_each(|item| check(table, &inner, item, used));
+            items.as_array().unwrap().iter().for_each(|item| check(table, &inner, item, used));
         }
     }
     flatten(String::new(), &value, &mut leaves);
@@ -69,10 +60,7 @@ fn check(table: &Table, name: &str, value: &Value, used: &mut BTreeSet<String>) 
     for (path, leaf) in &leaves {
         let row = rows.iter().find(|row| row[0] == path.as_str());
         let row = row.unwrap_or_else(|| panic!("{name} has no field {path}"));
-        assert!(
-            conforms(row, leaf, name.ends_with("request")),
-            "{name}: {path} = {leaf}"
-        );
+        assert!(conforms(row, leaf, name.ends_with("request")), "{name}: {path} = {leaf}");
     }
     for row in rows.iter().filter(|row| row.contains(&"required")) {
         let has = |start: &str| leaves.iter().any(|(path, _)| path.starts_with(start));
@@ -110,10 +98,7 @@ async fn exercise(id: Provider) -> Fake {
     provider.find(&payment_of(0).key).await.unwrap();
     fake.set_item(0, "UNCLAIMED", "RECEIVER_UNREGISTERED");
     provider.look_up(&reference).await.unwrap();
-    assert_eq!(
-        provider.cancel(&reference).await.is_ok(),
-        id == Provider::Paypal
-    );
+    assert_eq!(provider.cancel(&reference).await.is_ok(), id == Provider::Paypal);
     let faults = [
         Fault::RateLimit,
         Fault::ErrorBefore,
@@ -130,18 +115,12 @@ async fn exercise(id: Provider) -> Fake {
     clock.advance(DAY_MS);
     provider.check().await.unwrap();
     let now_ms = clock.now_ms();
-    let listing = provider
-        .list("0", now_ms - 40 * DAY_MS, now_ms)
-        .await
-        .unwrap();
+    let listing = provider.list("0", now_ms - 40 * DAY_MS, now_ms).await.unwrap();
     assert_eq!(listing.payments.len(), 101);
     if id == Provider::Stripe {
         let stripe = Stripe::new(transport(&fake), SECRET);
         let account = stripe.create_account("DE").await.unwrap().unwrap();
-        stripe
-            .onboarding_url(&account, "https://pool.example")
-            .await
-            .unwrap();
+        stripe.onboarding_url(&account, "https://pool.example").await.unwrap();
         stripe.is_account_ready(&account).await.unwrap();
     }
     fake
@@ -159,17 +138,9 @@ async fn requests_and_responses_have_only_the_fields_that_the_providers_describe
                 let is_numbered = part != "v1" && part.ends_with(|it: char| it.is_ascii_digit());
                 is_numbered || part.starts_with("acct_")
             };
-            let parts = request
-                .path
-                .split('/')
-                .map(|part| if is_id(part) { "ID" } else { part });
+            let parts = request.path.split('/').map(|part| if is_id(part) { "ID" } else { part });
             let endpoint = format!("{} {}", request.method, Vec::from_iter(parts).join("/"));
-            check(
-                &table,
-                &format!("{endpoint} request"),
-                &request.fields,
-                &mut used,
-            );
+            check(&table, &format!("{endpoint} request"), &request.fields, &mut used);
             let response = match status {
                 200 | 201 => format!("{endpoint} response"),
                 _ => format!("{id:?} error"),

@@ -24,15 +24,10 @@ fn assert_only_difference(scene: &Scene, part: &str) {
 async fn a_sale_is_matched_by_its_transaction_and_its_reversal_is_found() {
     let mut scene = start().await;
     scene.after(0).await;
-    scene
-        .fake
-        .edit_payments(|all| copy_with_key(all, "other business".into()));
+    scene.fake.edit_payments(|all| copy_with_key(all, "other business".into()));
     let lookups = |scene: &Scene| {
         let exchanges = scene.fake.exchanges();
-        exchanges
-            .iter()
-            .filter(|it| it.0.path.ends_with("BATCH0"))
-            .count()
+        exchanges.iter().filter(|it| it.0.path.ends_with("BATCH0")).count()
     };
     let before = lookups(&scene);
     for _ in 0..2 {
@@ -41,9 +36,7 @@ async fn a_sale_is_matched_by_its_transaction_and_its_reversal_is_found() {
         assert_eq!(scene.gateway().reconciliation.unwrap().payments, 1);
     }
     assert_eq!(lookups(&scene), before + 1);
-    scene
-        .fake
-        .edit_payments(|all| all[0].status = Status::Reversed);
+    scene.fake.edit_payments(|all| all[0].status = Status::Reversed);
     scene.after(DAY_MS).await;
     assert_eq!(scene.sales()[0].refunds.len(), 1);
 }
@@ -54,11 +47,7 @@ async fn a_wrong_decision_about_an_unknown_sale_is_reported() {
         (SaleState::Paid, "BATCH0", None),
         (SaleState::Paid, "TRANSACTION0", None),
         (SaleState::Paid, "MISTYPED", Some("does not list")),
-        (
-            SaleState::Returned,
-            "",
-            Some("may be transaction TRANSACTION0"),
-        ),
+        (SaleState::Returned, "", Some("may be transaction TRANSACTION0")),
     ] {
         let mut scene = start().await;
         scene.fake.fail_next(Fault::DropAfter);
@@ -88,9 +77,7 @@ async fn after_a_restore_each_unmatched_payment_must_be_recorded_or_waived() {
     let backup = scene.cluster.state();
     scene.after(0).await;
     let lost = scene.sales().remove(0);
-    scene
-        .fake
-        .edit_payments(|all| copy_with_key(all, "other business".into()));
+    scene.fake.edit_payments(|all| copy_with_key(all, "other business".into()));
     scene.clock.advance(MINUTE_MS);
     scene.restore(backup);
     // A waiver accepts only what has been reported.

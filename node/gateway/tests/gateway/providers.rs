@@ -19,10 +19,7 @@ pub fn payment(key: &str, destination: &str) -> Payment {
 
 #[tokio::test]
 async fn a_key_prevents_a_second_payment_only_until_it_expires() {
-    for (id, lifetime_ms) in [
-        (ProviderId::Paypal, 30 * DAY_MS),
-        (ProviderId::Stripe, DAY_MS),
-    ] {
+    for (id, lifetime_ms) in [(ProviderId::Paypal, 30 * DAY_MS), (ProviderId::Stripe, DAY_MS)] {
         let clock = TestClock::start();
         let (_fake, provider, destination) = connect(id, &clock).await;
         let payment = payment("key", &destination);
@@ -42,10 +39,7 @@ async fn stripe_replays_an_internal_error_and_only_a_search_finds_the_transfer()
     fake.fail_next(Fault::ErrorAfter);
     for _ in 0..2 {
         let response = stripe.pay(&payment("key", &account)).await;
-        assert!(
-            matches!(response, Err(ProviderError::Unknown(_))),
-            "{response:?}"
-        );
+        assert!(matches!(response, Err(ProviderError::Unknown(_))), "{response:?}");
     }
     assert_eq!(stripe.find("key").await, Ok(Some("tr_0".into())));
     assert_eq!(stripe.find("other").await, Ok(None));
@@ -57,10 +51,7 @@ async fn stripe_replays_an_internal_error_and_only_a_search_finds_the_transfer()
 async fn a_request_that_hangs_has_an_unknown_outcome() {
     let fake = Fake::stripe(TestClock::start()).await.unwrap();
     fake.fail_next(Fault::HangAfter);
-    let impatient = Transport {
-        timeout: Duration::from_millis(100),
-        ..transport(&fake)
-    };
+    let impatient = Transport { timeout: Duration::from_millis(100), ..transport(&fake) };
     let stripe = Stripe::new(impatient, SECRET);
     let response = stripe.pay(&payment("key", "acct_1")).await;
     assert_eq!(response, Err(ProviderError::Unknown("timed out".into())));
@@ -88,18 +79,11 @@ async fn a_stripe_account_is_paid_only_after_onboarding() {
     let stripe = Stripe::new(transport(&fake), SECRET);
     for country in ["", "US", "DE"] {
         let account = stripe.create_account(country).await.unwrap().unwrap();
-        let url = stripe
-            .onboarding_url(&account, "https://pool.example/account")
-            .await;
+        let url = stripe.onboarding_url(&account, "https://pool.example/account").await;
         assert!(url.unwrap().ends_with(&account));
         assert_eq!(stripe.is_account_ready(&account).await, Ok(false));
-        let early = stripe
-            .pay(&payment(&format!("early{country}"), &account))
-            .await;
-        assert!(
-            matches!(early, Err(ProviderError::Rejected(_))),
-            "{early:?}"
-        );
+        let early = stripe.pay(&payment(&format!("early{country}"), &account)).await;
+        assert!(matches!(early, Err(ProviderError::Rejected(_))), "{early:?}");
         fake.onboard(&account);
         assert_eq!(stripe.is_account_ready(&account).await, Ok(true));
         stripe.pay(&payment(&account, &account)).await.unwrap();

@@ -168,9 +168,7 @@ async fn an_unclaimed_payment_that_a_backup_lacks_holds_its_coins_until_the_list
     scene.after(4 * HOUR_MS).await;
     assert_eq!(scene.states(), [SaleState::Sent]);
     scene.resume();
-    scene
-        .fake
-        .edit_payments(|payments| payments[0].status = Status::Paid);
+    scene.fake.edit_payments(|payments| payments[0].status = Status::Paid);
     scene.after(DAY_MS).await;
     scene.assert_paid_once();
 }

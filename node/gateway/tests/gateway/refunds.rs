@@ -17,9 +17,7 @@ async fn paid(provider: Provider) -> Scene {
 }
 
 fn reverse(scene: &Scene) {
-    scene
-        .fake
-        .edit_payments(|all| all[0].status = Status::Reversed);
+    scene.fake.edit_payments(|all| all[0].status = Status::Reversed);
 }
 
 /// The refund waits for an operator, no coins have moved, and the gateway runs.
@@ -31,11 +29,7 @@ fn assert_waiting(scene: &Scene, amount_minor: u64) {
     let bought_atomic = scene.view(|view| view.accounts()).bought_atomic;
     assert_eq!(bought_atomic, u128::from(sale.amount_atomic));
     assert_eq!(scene.alarm_kinds(), [AlarmKind::Unresolved]);
-    assert!(
-        scene.alarms[0]
-            .detail
-            .ends_with(": 1 payment with an unsettled refund: #1")
-    );
+    assert!(scene.alarms[0].detail.ends_with(": 1 payment with an unsettled refund: #1"));
 }
 
 #[tokio::test]
@@ -50,10 +44,7 @@ async fn a_reversal_waits_for_an_operator_and_pauses_nothing() {
             assert_eq!(scene.balance_atomic(), balance_atomic);
         }
         scene.apply(settle_refund(1, net_minor, Account::Bought));
-        assert_eq!(
-            scene.balance_atomic(),
-            balance_atomic + net_minor * 1_000_000
-        );
+        assert_eq!(scene.balance_atomic(), balance_atomic + net_minor * 1_000_000);
         scene.after(DAY_MS).await;
         assert_eq!(scene.states(), [SaleState::Paid; 2]);
         assert_eq!(scene.alarms, []);

@@ -10,11 +10,7 @@ use crate::scene::{DAY_MS, MINER, MINUTE_MS, Scene};
 
 /// How many returns count against the destination.
 fn returns(scene: &Scene) -> u32 {
-    scene
-        .view(|view| view.destination(MINER))
-        .unwrap()
-        .1
-        .returns
+    scene.view(|view| view.destination(MINER)).unwrap().1.returns
 }
 
 /// The coins are back, the sale names the error, and a later sale pays them once.
@@ -22,11 +18,7 @@ async fn assert_returned(mut scene: Scene, name: &str, is_paused: bool, blamed: 
     let (sale, gateway) = (scene.sales().remove(0), scene.gateway());
     assert_eq!(sale.state(), SaleState::Returned, "{name}");
     assert!(sale.reason.contains(name), "{}", sale.reason);
-    assert_eq!(
-        (gateway.is_paused, returns(&scene)),
-        (is_paused, blamed),
-        "{name}"
-    );
+    assert_eq!((gateway.is_paused, returns(&scene)), (is_paused, blamed), "{name}");
     if is_paused {
         assert_eq!(scene.alarm_kinds(), [AlarmKind::Paused]);
         assert!(scene.alarms[0].detail.contains(name), "{:?}", scene.alarms);
@@ -120,11 +112,7 @@ async fn a_held_payment_has_its_reason_in_the_sale_and_the_alarm() {
     assert_eq!(scene.states(), [SaleState::Sent]);
     let cause = format!("ONHOLD {NAME}");
     assert!(scene.sales()[0].reason.contains(&cause));
-    assert!(
-        scene.alarms[0].detail.contains(&cause),
-        "{:?}",
-        scene.alarms
-    );
+    assert!(scene.alarms[0].detail.contains(&cause), "{:?}", scene.alarms);
 }
 
 #[tokio::test]

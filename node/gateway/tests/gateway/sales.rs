@@ -16,10 +16,7 @@ async fn a_due_balance_is_paid_in_one_step_and_counted() {
     scene.after(0).await;
     scene.assert_paid_once();
     let sale = &scene.sales()[0];
-    assert_eq!(
-        (sale.provider_id.as_str(), sale.provider_fee_minor),
-        ("BATCH0", 25)
-    );
+    assert_eq!((sale.provider_id.as_str(), sale.provider_fee_minor), ("BATCH0", 25));
     assert_eq!(scene.paid()[0].destination, "miner@example.org");
     let text = prometheus::TextEncoder::new().encode_to_string(&scene.registry.gather());
     let line = "raftpool_gateway_attempts_total{provider=\"paypal\",result=\"accepted\"} 1";
@@ -34,10 +31,7 @@ async fn each_provider_gets_a_currency_without_decimals_in_its_own_form() {
         (Provider::Stripe, "JPY", ""),
         (Provider::Stripe, "HUF", "00"),
     ] {
-        let gateway = GatewaySettings {
-            currency: currency.into(),
-            ..sample_gateway()
-        };
+        let gateway = GatewaySettings { currency: currency.into(), ..sample_gateway() };
         let mut scene = Scene::with(provider, gateway, 101).await;
         scene.after(0).await;
         scene.after(DAY_MS).await;
@@ -53,33 +47,15 @@ async fn each_provider_gets_a_currency_without_decimals_in_its_own_form() {
 #[tokio::test]
 async fn a_payment_is_never_repeated_after_its_key_may_have_expired() {
     for (provider, fault, away_ms, state) in [
-        (
-            Provider::Paypal,
-            Fault::DropAfter,
-            31 * DAY_MS,
-            SaleState::Unknown,
-        ),
-        (
-            Provider::Stripe,
-            Fault::DropAfter,
-            25 * HOUR_MS,
-            SaleState::Paid,
-        ),
-        (
-            Provider::Stripe,
-            Fault::DropBefore,
-            25 * HOUR_MS,
-            SaleState::Unknown,
-        ),
+        (Provider::Paypal, Fault::DropAfter, 31 * DAY_MS, SaleState::Unknown),
+        (Provider::Stripe, Fault::DropAfter, 25 * HOUR_MS, SaleState::Paid),
+        (Provider::Stripe, Fault::DropBefore, 25 * HOUR_MS, SaleState::Unknown),
     ] {
         let mut scene = Scene::start(provider).await;
         scene.fake.fail_next(fault);
         scene.after(0).await;
         scene.after(away_ms).await;
-        assert_eq!(
-            (scene.states(), scene.sales()[0].attempts),
-            (vec![state], 1)
-        );
+        assert_eq!((scene.states(), scene.sales()[0].attempts), (vec![state], 1));
         if state == SaleState::Unknown {
             assert_eq!(scene.alarm_kinds(), [AlarmKind::Unresolved]);
             scene.resolve_unknown_sales();
@@ -118,10 +94,7 @@ async fn a_different_payment_under_the_key_pauses_the_gateway_and_moves_no_coins
     });
     scene.after(MINUTE_MS).await;
     assert_eq!(scene.states(), [SaleState::Unknown]);
-    assert_eq!(
-        scene.alarm_kinds(),
-        [AlarmKind::Paused, AlarmKind::Unresolved]
-    );
+    assert_eq!(scene.alarm_kinds(), [AlarmKind::Paused, AlarmKind::Unresolved]);
 }
 
 #[tokio::test]
@@ -169,10 +142,7 @@ async fn nothing_is_reserved_during_an_outage_or_without_credentials_and_the_lea
 
 #[tokio::test]
 async fn a_sale_is_sent_only_after_approval_and_expires_without_it() {
-    let gateway = GatewaySettings {
-        approval_above_minor: 0,
-        ..sample_gateway()
-    };
+    let gateway = GatewaySettings { approval_above_minor: 0, ..sample_gateway() };
     let mut scene = Scene::with(Provider::Stripe, gateway, 1).await;
     scene.after(0).await;
     assert_eq!(scene.alarm_kinds(), [AlarmKind::ApprovalWanted]);
@@ -194,15 +164,9 @@ async fn a_follower_neither_proposes_nor_calls_the_provider() {
     let scene = Scene::start(Provider::Paypal).await;
     let activity = || (scene.cluster.proposal_count(), scene.fake.exchanges().len());
     let before = activity();
-    scene.cluster.set_leadership(Leadership {
-        node_id: 1,
-        term: 9,
-        leader_id: Some(2),
-    });
-    let mut follower = Driver::new(DriverParts {
-        cluster: scene.cluster.clone(),
-        ..scene.parts.clone()
-    });
+    scene.cluster.set_leadership(Leadership { node_id: 1, term: 9, leader_id: Some(2) });
+    let mut follower =
+        Driver::new(DriverParts { cluster: scene.cluster.clone(), ..scene.parts.clone() });
     assert_eq!(follower.step().await, []);
     assert_eq!(activity(), before);
 }

@@ -213,11 +213,7 @@ impl Scene {
             gateway: Some(Box::new(gateway)),
             ..testing::sample_settings()
         }));
-        self.apply(testing::record_block(
-            [1; 32],
-            1,
-            testing::sample_share(MINER, 100, 100),
-        ));
+        self.apply(testing::record_block([1; 32], 1, testing::sample_share(MINER, 100, 100)));
         self.apply(testing::settle_block([1; 32], 1_000_000_000, 1));
         self.apply(testing::register_user(USER_ID, "alice", SESSION));
         self.apply(Body::OpenOwnerSession(OpenOwnerSession {
@@ -226,10 +222,7 @@ impl Scene {
             challenge: vec![3; 16],
             expires_at_ms: self.clock.now_ms() + MINUTE_MS,
         }));
-        let proof = AddressProof {
-            miner: MINER.into(),
-            owner_session_hash: vec![2; 32],
-        };
+        let proof = AddressProof { miner: MINER.into(), owner_session_hash: vec![2; 32] };
         self.apply(testing::as_user(SESSION, Change::OwnAddress(proof)));
         let destination = SetDestination {
             miner: MINER.into(),
@@ -237,10 +230,7 @@ impl Scene {
             sealed,
             destination_id: 1,
         };
-        self.apply(testing::as_user(
-            SESSION,
-            Change::SetDestination(destination),
-        ));
+        self.apply(testing::as_user(SESSION, Change::SetDestination(destination)));
         if version >= ACCESS_VERSION {
             self.apply(testing::sign_destination(MINER, 1));
         }
@@ -296,10 +286,7 @@ impl Scene {
 
     /// Oldest first.
     pub fn sales(&self) -> Vec<Sale> {
-        self.view(|view| view.sales(None, 100))
-            .into_iter()
-            .rev()
-            .collect()
+        self.view(|view| view.sales(None, 100)).into_iter().rev().collect()
     }
 
     pub fn states(&self) -> Vec<SaleState> {
@@ -343,31 +330,16 @@ impl Scene {
             sale_id: sale.id,
             from: sale.state,
             to: to.into(),
-            provider_id: if to == SaleState::Paid {
-                "seen".into()
-            } else {
-                String::new()
-            },
+            provider_id: if to == SaleState::Paid { "seen".into() } else { String::new() },
             reason: "test".into(),
         }));
     }
 
     /// Follows the runbook SaleUnresolved: searches the provider's records for each unknown sale's key.
     pub fn resolve_unknown_sales(&self) {
-        for sale in self
-            .sales()
-            .iter()
-            .filter(|sale| sale.state() == SaleState::Unknown)
-        {
+        for sale in self.sales().iter().filter(|sale| sale.state() == SaleState::Unknown) {
             let is_paid = self.paid().iter().any(|payment| payment.key == sale.key);
-            self.resolve(
-                sale,
-                if is_paid {
-                    SaleState::Paid
-                } else {
-                    SaleState::Returned
-                },
-            );
+            self.resolve(sale, if is_paid { SaleState::Paid } else { SaleState::Returned });
         }
     }
 
@@ -379,11 +351,7 @@ impl Scene {
         assert!(paid.len() <= 1, "{paid:?}");
         for payment in paid {
             let sale = sales.iter().find(|sale| sale.key == payment.key).unwrap();
-            assert_eq!(
-                self.balance_atomic(),
-                self.earned_atomic - sale.amount_atomic,
-                "{sale:?}"
-            );
+            assert_eq!(self.balance_atomic(), self.earned_atomic - sale.amount_atomic, "{sale:?}");
         }
     }
 
@@ -393,16 +361,10 @@ impl Scene {
         self.assert_safe();
         assert_eq!(self.view(|view| view.verify()), []);
         let cents = |payment: &FakePayment| payment.amount.replace('.', "").parse::<u64>().unwrap();
-        let theirs: Vec<_> = self
-            .paid()
-            .iter()
-            .map(|it| (it.key.clone(), cents(it)))
-            .collect();
+        let theirs: Vec<_> = self.paid().iter().map(|it| (it.key.clone(), cents(it))).collect();
         let sales = self.sales();
         let paid = sales.iter().filter(|sale| sale.state() == SaleState::Paid);
-        let ours: Vec<_> = paid
-            .map(|sale| (sale.key.clone(), sale.net_minor))
-            .collect();
+        let ours: Vec<_> = paid.map(|sale| (sale.key.clone(), sale.net_minor)).collect();
         assert_eq!((ours.len(), &ours), (1, &theirs), "{sales:?}");
         let miner = self.view(|view| view.miner(MINER)).unwrap();
         assert_eq!(miner.selling_atomic, 0);

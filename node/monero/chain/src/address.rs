@@ -75,8 +75,7 @@ impl Address {
         }
         let key = |start: usize| {
             let key = <[u8; 32]>::try_from(&bytes[start..start + 32]).ok();
-            key.filter(|key| public_key(key).is_some())
-                .ok_or(AddressError::InvalidKey)
+            key.filter(|key| public_key(key).is_some()).ok_or(AddressError::InvalidKey)
         };
         Ok(Self {
             text: text.to_owned(),
@@ -154,12 +153,7 @@ fn other_coin(text: &str) -> Option<&'static str> {
 
 fn kind_of(prefix: u8, expected: Network) -> Result<AddressKind, AddressError> {
     use AddressKind::{Integrated, Standard, Subaddress};
-    for found in [
-        expected,
-        Network::Mainnet,
-        Network::Testnet,
-        Network::Stagenet,
-    ] {
+    for found in [expected, Network::Mainnet, Network::Testnet, Network::Stagenet] {
         let prefixes = found.address_prefixes();
         match prefixes.iter().position(|known| *known == prefix) {
             Some(index) if found == expected => {

@@ -82,9 +82,7 @@ impl Daemon {
     /// A client over this transport.
     pub fn new(transport: Arc<dyn Transport>) -> Self {
         let role = "daemon";
-        Self {
-            rpc: Rpc { role, transport },
-        }
+        Self { rpc: Rpc { role, transport } }
     }
 
     /// The name of its transport.
@@ -97,10 +95,7 @@ impl Daemon {
         const METHOD: &str = "get_info";
         let raw: RawInfo = self.call(METHOD, json!({})).await?;
         let network = raw.nettype.parse::<Network>();
-        let (incoming, outgoing) = (
-            raw.incoming_connections_count,
-            raw.outgoing_connections_count,
-        );
+        let (incoming, outgoing) = (raw.incoming_connections_count, raw.outgoing_connections_count);
         Ok(Info {
             network: network.map_err(|error| self.rpc.invalid(METHOD, &error.to_string()))?,
             tip_height: raw.height.get() - 1,
@@ -117,9 +112,7 @@ impl Daemon {
     pub async fn forward(&self, path: &str, body: &[u8]) -> Result<Bytes, TransportError> {
         let request: Value = serde_json::from_slice(body).unwrap_or_default();
         let call = match path {
-            JSON_RPC_PATH => request["method"]
-                .as_str()
-                .filter(|name| !name.starts_with('/')),
+            JSON_RPC_PATH => request["method"].as_str().filter(|name| !name.starts_with('/')),
             _ => Some(path).filter(|path| path.starts_with('/')),
         };
         let is_allowed = |call: &str| match call {
@@ -128,9 +121,7 @@ impl Daemon {
             _ => CALLS.contains(&call),
         };
         if !request.is_object() || !call.is_some_and(is_allowed) {
-            return Err(TransportError::NotSent(
-                "the call is not allowed".to_owned(),
-            ));
+            return Err(TransportError::NotSent("the call is not allowed".to_owned()));
         }
         // Encoded again, so that the daemon cannot read a repeated key differently.
         let body = request.to_string().into();

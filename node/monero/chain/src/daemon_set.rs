@@ -164,9 +164,7 @@ impl DaemonSet {
 fn summary(members: &[MemberStatus]) -> Vec<(Health, Option<Hash>)> {
     let tip = |member: &MemberStatus| member.info.as_ref().map(|info| info.tip_hash);
     let members = members.iter();
-    members
-        .map(|member| (member.health.clone(), tip(member)))
-        .collect()
+    members.map(|member| (member.health.clone(), tip(member))).collect()
 }
 
 fn unhealthy(members: &[MemberStatus]) -> ChainError {

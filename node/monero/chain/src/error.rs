@@ -86,7 +86,5 @@ impl ChainError {
 /// The start of a foreign text, on one line.
 pub(crate) fn excerpt(text: &str) -> String {
     let start = text.chars().take(EXCERPT_CHARS);
-    start
-        .map(|c| if c.is_control() { ' ' } else { c })
-        .collect()
+    start.map(|c| if c.is_control() { ' ' } else { c }).collect()
 }

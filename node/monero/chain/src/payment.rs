@@ -177,9 +177,7 @@ impl<'a> Transaction<'a> {
             let output = output_secret(&self.prefix, index, &shared, spend_key);
             expected.compress().0 == *published
                 && output.and_then(|output| self.amount(index, output)) == Some(payee.amount_atomic)
-                && address
-                    .payment_id
-                    .is_none_or(|id| self.has_payment_id(id, &shared))
+                && address.payment_id.is_none_or(|id| self.has_payment_id(id, &shared))
         })
     }
 
@@ -198,9 +196,7 @@ impl<'a> Transaction<'a> {
         let encrypted = xor(id, &keccak(&[&shared[..], &[PAYMENT_ID_DOMAIN]]));
         let nonce = [&[ENCRYPTED_PAYMENT_ID][..], &encrypted[..]].concat();
         let fields = self.prefix.extra.try_parse().0;
-        fields
-            .iter()
-            .any(|field| matches!(field, SubField::Nonce(found) if *found == nonce))
+        fields.iter().any(|field| matches!(field, SubField::Nonce(found) if *found == nonce))
     }
 }
 

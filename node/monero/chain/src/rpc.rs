@@ -43,9 +43,7 @@ impl Rpc {
             let message = excerpt(response["error"]["message"].as_str().unwrap_or_default());
             return Err(self.error(method, Failure::Rpc { code, message }));
         }
-        let result = response
-            .get_mut("result")
-            .filter(|result| result.is_object());
+        let result = response.get_mut("result").filter(|result| result.is_object());
         result
             .map(Value::take)
             .ok_or_else(|| self.invalid(method, "it has neither a result nor an error"))
@@ -65,10 +63,6 @@ impl Rpc {
     }
 
     pub(crate) fn error(&self, method: &'static str, failure: Failure) -> ChainError {
-        ChainError {
-            endpoint: format!("{} {}", self.role, self.transport.name()),
-            method,
-            failure,
-        }
+        ChainError { endpoint: format!("{} {}", self.role, self.transport.name()), method, failure }
     }
 }

@@ -52,14 +52,7 @@ pub fn verify_signature(
     let digest = |mode: u8| match is_v2 {
         true => {
             let (spend, view) = (&address.spend_key, &address.view_key);
-            keccak(&[
-                DOMAIN,
-                spend,
-                view,
-                &[mode],
-                &varint(message.len()),
-                message,
-            ])
+            keccak(&[DOMAIN, spend, view, &[mode], &varint(message.len()), message])
         }
         false => keccak(&[message]),
     };

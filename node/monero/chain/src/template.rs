@@ -200,11 +200,7 @@ impl BlockTemplate {
         let mut blob = self.blob.clone();
         blob[self.nonce_offset()..][..NONCE_BYTES].copy_from_slice(&nonce);
         blob[self.reserved_offset..][..EXTRA_NONCE_BYTES].copy_from_slice(extra_nonce);
-        Block {
-            id: self.work(extra_nonce).block_id(nonce),
-            height: self.height,
-            blob,
-        }
+        Block { id: self.work(extra_nonce).block_id(nonce), height: self.height, blob }
     }
 }
 
@@ -230,10 +226,7 @@ impl Work {
 
     /// The ID of the block with this nonce. It is not the proof-of-work hash.
     pub fn block_id(&self, nonce: Nonce) -> Hash {
-        Hash(keccak(&[
-            &varint(self.blob.len()),
-            &self.hashing_blob(nonce),
-        ]))
+        Hash(keccak(&[&varint(self.blob.len()), &self.hashing_blob(nonce)]))
     }
 }
 

@@ -54,9 +54,7 @@ impl Transport for Script {
     }
 
     fn post<'a>(&'a self, _: &'a str, body: Bytes) -> BoxFuture<'a, Result<Bytes, TransportError>> {
-        self.requests
-            .lock()
-            .push(serde_json::from_slice(&body).unwrap());
+        self.requests.lock().push(serde_json::from_slice(&body).unwrap());
         let down = Err(TransportError::NotSent("down".to_owned()));
         let response = self.responses.lock().pop_front().unwrap_or(down);
         Box::pin(async move { Ok(response?.to_string().into()) })

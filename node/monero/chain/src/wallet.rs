@@ -72,8 +72,7 @@ impl Wallet {
 
     /// Its private view key, for [`crate::ViewKey::parse`].
     pub async fn view_key(&self) -> Result<String, ChainError> {
-        self.field("query_key", json!({"key_type": "view_key"}), "key")
-            .await
+        self.field("query_key", json!({"key_type": "view_key"}), "key").await
     }
 
     /// Its primary address. The call fails if the address is for another network.
@@ -124,8 +123,7 @@ impl Wallet {
 
     /// Excludes an output from transactions. A crash before [`Self::store`] undoes it.
     pub async fn freeze(&self, key_image: KeyImage) -> Result<(), ChainError> {
-        self.command("freeze", json!({"key_image": key_image}))
-            .await
+        self.command("freeze", json!({"key_image": key_image})).await
     }
 
     /// Undoes [`Self::freeze`].
@@ -135,8 +133,7 @@ impl Wallet {
 
     /// Whether an output is frozen.
     pub async fn is_frozen(&self, key_image: KeyImage) -> Result<bool, ChainError> {
-        self.field("frozen", json!({"key_image": key_image}), "frozen")
-            .await
+        self.field("frozen", json!({"key_image": key_image}), "frozen").await
     }
 
     /// Builds and signs one transaction without sending it, so a failed call has spent nothing.
@@ -161,9 +158,7 @@ impl Wallet {
             "get_tx_key": true,
         });
         let built: Built = self.call(METHOD, params).await?;
-        built
-            .checked(total)
-            .map_err(|problem| self.rpc.invalid(METHOD, problem))
+        built.checked(total).map_err(|problem| self.rpc.invalid(METHOD, problem))
     }
 
     /// Its transactions in these blocks, by height. The wallet does not know whom a transaction paid
@@ -256,9 +251,7 @@ fn total_of(payees: &[Payee]) -> Result<u64, &'static str> {
         return Err("a transaction has 1 to 15 payees");
     }
     payees.iter().try_fold(0_u64, |total, payee| {
-        total
-            .checked_add(payee.amount_atomic)
-            .ok_or("the total is too large")
+        total.checked_add(payee.amount_atomic).ok_or("the total is too large")
     })
 }
 

@@ -213,8 +213,10 @@ impl Handler for Port {
     }
 
     fn serve(self: Arc<Self>, arrival: Arrival) -> BoxFuture<'static, ()> {
-        Box::pin(self.0.clone().serve_lines(arrival, |client, context| {
-            Box::new(Session::new(client, context))
-        }))
+        Box::pin(
+            self.0
+                .clone()
+                .serve_lines(arrival, |client, context| Box::new(Session::new(client, context))),
+        )
     }
 }

@@ -168,11 +168,7 @@ impl Miner {
             };
             let tail = result.and_then(|hash| hash.last_chunk::<8>().copied());
             if tail.is_none_or(|tail| u64::from_le_bytes(tail) < self.job.target) {
-                return Ok(Solution {
-                    job_id: self.job.id.clone(),
-                    nonce,
-                    result,
-                });
+                return Ok(Solution { job_id: self.job.id.clone(), nonce, result });
             }
         }
     }

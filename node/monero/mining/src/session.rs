@@ -232,11 +232,7 @@ impl Session {
         if self.sent.len() >= JOBS_KEPT {
             self.sent.pop_front();
         }
-        self.sent.push_back(SentJob {
-            number,
-            job: job.clone(),
-            difficulty,
-        });
+        self.sent.push_back(SentJob { number, job: job.clone(), difficulty });
         let template = &job.template;
         let work = template.work(&extra_nonce(context.coin().identity, number));
         Some(JobMessage {

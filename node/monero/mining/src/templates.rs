@@ -78,10 +78,7 @@ impl Templates {
 
     /// Publishes a job if one is due, and returns the time until the next.
     async fn update(&self) -> Result<Duration, Condition> {
-        let Offer {
-            template,
-            base_reward_atomic,
-        } = self.request().await?;
+        let Offer { template, base_reward_atomic } = self.request().await?;
         self.hasher.set_seed(template.seed_hash.0);
         if let Some(next) = template.next_seed_hash {
             self.hasher.prepare(next.0);
@@ -109,10 +106,9 @@ impl Templates {
         let query = |daemon| self.request_from(daemon, highest);
         match self.daemons.query(query).await {
             Ok(offer) => offer.map_err(Condition::Unsupported),
-            Err(ChainError {
-                failure: Failure::Template(error),
-                ..
-            }) => Err(Condition::Unsupported(error)),
+            Err(ChainError { failure: Failure::Template(error), .. }) => {
+                Err(Condition::Unsupported(error))
+            }
             Err(error) => Err(Condition::NoDaemon(error)),
         }
     }
@@ -151,10 +147,7 @@ impl Templates {
             return Err(error(Failure::Template(layout)));
         }
         let base_reward_atomic = self.base_reward(&daemon, &template).await;
-        Ok(Ok(Offer {
-            template,
-            base_reward_atomic,
-        }))
+        Ok(Ok(Offer { template, base_reward_atomic }))
     }
 
     /// The reward without fees. A template does not separate them, and with them PPS would pay as FPPS

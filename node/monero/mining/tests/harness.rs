@@ -27,10 +27,8 @@ pub const MINER: &str = "42ey1afDFnn4886T7196doS9GPMzexD9gXpsZJDwVjeRVdFCSoHnv7K
 pub const POOL: &str = "47Amm36YGKF8dtWAKNyyjMcSPoxvgZ25G31FjDCJKU2nBCDanRzuJTtNaRqVQMAKdDDRzSy3X7B4RjkuX3VRDMY7TPhUXC6";
 
 /// The recorded conversations with XMRig.
-pub const CONVERSATIONS: [&str; 2] = [
-    include_str!("../testdata/xmrig.jsonl"),
-    include_str!("../testdata/xmrig-nicehash.jsonl"),
-];
+pub const CONVERSATIONS: [&str; 2] =
+    [include_str!("../testdata/xmrig.jsonl"), include_str!("../testdata/xmrig-nicehash.jsonl")];
 
 const NOW_MS: u64 = 1_700_000_000_000;
 const DEADLINE: Duration = Duration::from_secs(60);
@@ -39,9 +37,7 @@ const DEADLINE: Duration = Duration::from_secs(60);
 pub fn lines_of(conversation: &str) -> Vec<(bool, Value)> {
     let entries = conversation.lines();
     let entries = entries.map(|entry| serde_json::from_str::<Value>(entry).unwrap());
-    entries
-        .map(|entry| (entry["from"] == "miner", entry["line"].clone()))
-        .collect()
+    entries.map(|entry| (entry["from"] == "miner", entry["line"].clone())).collect()
 }
 
 pub fn bytes_of(text: &Value) -> Vec<u8> {
@@ -126,24 +122,12 @@ impl Pool {
             cluster: cluster.clone(),
             clock: Arc::new(Still),
             registry: registry.clone(),
-            identity: NodeIdentity {
-                node_id: 1,
-                epoch: 1,
-            },
+            identity: NodeIdentity { node_id: 1, epoch: 1 },
         };
         let (server, feed) = start(config, parts, monero).await.unwrap();
         set.poll().await;
         until(|| feed.condition().is_mining()).await;
-        Self {
-            server,
-            feed,
-            memory,
-            cluster,
-            daemons,
-            set,
-            hasher,
-            registry,
-        }
+        Self { server, feed, memory, cluster, daemons, set, hasher, registry }
     }
 
     pub fn address(&self) -> SocketAddr {
@@ -178,9 +162,8 @@ impl Pool {
 
     /// The shares that the ledger has credited to one of `MINER`'s workers.
     pub fn credited(&self, worker: &str) -> u64 {
-        let worker = cluster::read(&*self.cluster, |state| {
-            LedgerView::new(state).worker(MINER, worker)
-        });
+        let worker =
+            cluster::read(&*self.cluster, |state| LedgerView::new(state).worker(MINER, worker));
         worker.unwrap().map_or(0, |worker| worker.shares)
     }
 

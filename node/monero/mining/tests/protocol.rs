@@ -121,10 +121,7 @@ async fn bad_requests_get_clear_errors_and_too_many_malformed_lines_end_the_conn
     let nonce = "00000000";
     for (params, expected) in [
         (json!({"job_id": id, "nonce": "000000"}), "the nonce must"),
-        (
-            json!({"job_id": id, "nonce": nonce, "result": "zz"}),
-            "the result must",
-        ),
+        (json!({"job_id": id, "nonce": nonce, "result": "zz"}), "the result must"),
         (json!({"nonce": nonce}), "requires a job_id"),
         (json!({"job_id": "job1", "nonce": nonce}), "job not found"),
     ] {

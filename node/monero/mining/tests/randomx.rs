@@ -17,15 +17,8 @@ fn hasher(directory: &std::path::Path) -> Arc<dyn Hasher> {
     let path = directory.join("hasher");
     let listener = UnixListener::bind(&path).unwrap();
     std::thread::spawn(move || raftpool_randomx::serve(&listener.accept().unwrap().0, || {}));
-    let launcher = Launcher {
-        socket: Some(path),
-        command: Command::new("false"),
-    };
-    let settings = Settings {
-        mode: Mode::Light,
-        threads: 1,
-        timeout: Duration::from_secs(60),
-    };
+    let launcher = Launcher { socket: Some(path), command: Command::new("false") };
+    let settings = Settings { mode: Mode::Light, threads: 1, timeout: Duration::from_secs(60) };
     Arc::new(HasherPool::start(launcher, settings, &prometheus::Registry::new()).unwrap())
 }
 

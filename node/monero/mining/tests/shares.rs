@@ -18,10 +18,7 @@ async fn a_work_is_credited_once_whatever_it_claims_and_wherever_it_is_sent() {
     miner.submit(&share).await.unwrap();
     assert_eq!(pool.credited("rig"), 1);
     for result in [share.result, None, Some([0; 32])] {
-        let again = Solution {
-            result,
-            ..share.clone()
-        };
+        let again = Solution { result, ..share.clone() };
         assert_rejected(miner.submit(&again).await, "duplicate share");
     }
     let mut other = pool.connect(4).await.unwrap();
@@ -64,11 +61,7 @@ async fn a_share_below_its_difficulty_is_rejected_whatever_it_claims() {
         (2, None, "low difficulty"),
         (3, Some([0; 32]), "wrong result"),
     ] {
-        let share = Solution {
-            job_id: miner.job().id.clone(),
-            nonce: [nonce; 4],
-            result,
-        };
+        let share = Solution { job_id: miner.job().id.clone(), nonce: [nonce; 4], result };
         assert_rejected(miner.submit(&share).await, expected);
     }
     assert_eq!(pool.credited("rig"), 0);
@@ -130,8 +123,7 @@ async fn the_ledger_gets_the_reward_without_fees() {
         (5_000_000_000, false, BASE_REWARD),
         (5_000_000_000, true, 600_000_000_000),
     ] {
-        pool.grow(|chain| (chain.fees, chain.is_restricted) = (fees, is_restricted))
-            .await;
+        pool.grow(|chain| (chain.fees, chain.is_restricted) = (fees, is_restricted)).await;
         pool.connect(4).await.unwrap().mine_share().await.unwrap();
         let share = pool.last_share();
         assert_eq!(share.expected_reward_atomic, expected);

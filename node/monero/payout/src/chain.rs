@@ -66,9 +66,7 @@ impl PayoutChain for MoneroChain {
 
     fn opinions(&self) -> Vec<Arc<dyn payout::Daemon>> {
         let healthy = self.0.daemons.healthy().into_iter();
-        healthy
-            .map(|(daemon, _)| self.adapt(Some(daemon)))
-            .collect()
+        healthy.map(|(daemon, _)| self.adapt(Some(daemon))).collect()
     }
 
     /// Orphaning a block takes this node's own daemons, and in a cluster a second opinion. The daemons

@@ -34,9 +34,7 @@ impl MoneroDaemon {
     }
 
     fn recorded_height(&self, hash: [u8; 32]) -> Result<Option<u64>, DaemonError> {
-        let block = read(&*self.pool.cluster, |state| {
-            LedgerView::new(state).block(&hash)
-        });
+        let block = read(&*self.pool.cluster, |state| LedgerView::new(state).block(&hash));
         Ok(block.map_err(daemon_error)?.map(|block| block.height))
     }
 
@@ -172,10 +170,7 @@ async fn execution(daemon: &Daemon, id: Hash) -> Result<Option<Execution>, Chain
     let header = daemon.header_by_height(height).await?;
     let is_unchanged = daemon.transactions(&[id]).await? == statuses;
     match header.filter(|_| is_unchanged) {
-        Some(header) => Ok(Some(Execution {
-            block_hash: header.hash.0,
-            topoheight: height,
-        })),
+        Some(header) => Ok(Some(Execution { block_hash: header.hash.0, topoheight: height })),
         None => Err(invalid(daemon, "the chain changed during the query")),
     }
 }

@@ -23,11 +23,7 @@ pub(crate) fn sent_to_others(
         all_atomic = all_atomic.saturating_add(amount_atomic);
         if !address.has_keys_of(pool) {
             others_atomic = others_atomic.saturating_add(amount_atomic);
-            others.push(SpentTo {
-                address: address.to_string(),
-                data: None,
-                amount_atomic,
-            });
+            others.push(SpentTo { address: address.to_string(), data: None, amount_atomic });
         }
     }
     match [all_atomic, others_atomic].contains(&transfer.amount_atomic) {

@@ -39,16 +39,10 @@ pub fn signing_obstacle(error: &ChainError) -> Option<(&'static str, &'static st
 
 /// A failure that is neither a payee's fault nor a reason to make a payout smaller.
 pub(crate) fn unavailable(problem: impl ToString) -> WalletError {
-    WalletError {
-        kind: WalletErrorKind::Unreachable,
-        message: problem.to_string(),
-    }
+    WalletError { kind: WalletErrorKind::Unreachable, message: problem.to_string() }
 }
 
 /// A pruned Monero daemon still has everything that is asked of it, so no error counts as a rejection.
 pub(crate) fn daemon_error(problem: impl ToString) -> DaemonError {
-    DaemonError {
-        message: problem.to_string(),
-        is_rejection: false,
-    }
+    DaemonError { message: problem.to_string(), is_rejection: false }
 }

@@ -76,14 +76,11 @@ impl State {
         self.responses.remove(name);
         let mut statuses = result.inspect_err(|error| {
             if error.may_have_executed() {
-                self.responses
-                    .insert(name.to_owned(), (tip, Err(error.clone())));
+                self.responses.insert(name.to_owned(), (tip, Err(error.clone())));
             }
         })?;
         let all: Statuses = batch.into_iter().zip(statuses.iter().copied()).collect();
-        let unspent = all
-            .iter()
-            .filter(|(_, status)| **status != KeyImageStatus::SpentInChain);
+        let unspent = all.iter().filter(|(_, status)| **status != KeyImageStatus::SpentInChain);
         self.unspent = unspent.map(|(key_image, _)| *key_image).collect();
         if daemon.info().await?.tip_hash == tip {
             self.responses.insert(name.to_owned(), (tip, Ok(all)));

@@ -77,9 +77,7 @@ impl Order {
         let payees = payout.payees.iter();
         Self {
             payout_id: payout.id,
-            transfers: payees
-                .map(|payee| (payee.address.clone(), payee.transfer_atomic))
-                .collect(),
+            transfers: payees.map(|payee| (payee.address.clone(), payee.transfer_atomic)).collect(),
             inputs: payout.inputs.iter().copied().map(KeyImage).collect(),
             fee_budget_atomic: payout.fee_budget_atomic(),
             priority,
@@ -88,10 +86,7 @@ impl Order {
 
     pub(crate) fn payees(&self, network: Network) -> Result<Vec<Payee>, WalletError> {
         let payee = |(text, amount_atomic): &(String, u64)| match Address::parse(text, network) {
-            Ok(address) => Ok(Payee {
-                address,
-                amount_atomic: *amount_atomic,
-            }),
+            Ok(address) => Ok(Payee { address, amount_atomic: *amount_atomic }),
             Err(error) => Err(WalletError {
                 kind: WalletErrorKind::Payee,
                 message: format!("{text}: {error}"),

@@ -131,10 +131,7 @@ async fn sign(
         return client.build_transaction(payees, order.priority).await;
     };
     let mut all = payees.to_vec();
-    all.push(Payee {
-        address: client.address().await?,
-        amount_atomic,
-    });
+    all.push(Payee { address: client.address().await?, amount_atomic });
     let larger = match client.build_transaction(&all, order.priority).await {
         Ok(built) if built.fee_atomic <= order.fee_budget_atomic => return Ok(built),
         Err(error) if error.code().is_none() => return Err(error),

@@ -71,19 +71,13 @@ impl Pool {
         if wanted == Priority::Low {
             return Ok(wanted);
         }
-        Ok(rules::affordable_priority(
-            &self.fees().await?,
-            wanted,
-            order,
-        ))
+        Ok(rules::affordable_priority(&self.fees().await?, wanted, order))
     }
 
     /// Until the upgrade is finalized, a peer may ignore the priority and use the lowest. With a higher
     /// estimate, each of its transactions would look underpriced and be replaced.
     fn priority_of(&self, link: &Link) -> Result<Priority, WalletError> {
-        let finalized = read(&*self.cluster, |state| {
-            LedgerView::new(state).finalized_version()
-        });
+        let finalized = read(&*self.cluster, |state| LedgerView::new(state).finalized_version());
         let is_finalized = finalized.map_err(unavailable)?.version >= WALLET_VERSION;
         Ok(match link {
             Link::Peer(..) if !is_finalized => Priority::Low,

@@ -68,18 +68,15 @@ pub(crate) fn select(request: InputRequest<'_>, outputs: &[Output], height: u64)
 /// Such a transfer makes the wallet spend an anchor that it could otherwise do without. It also splits
 /// the change while the wallet has too few outputs for concurrent payouts.
 pub(crate) fn own_transfer_atomic(order: &Order, outputs: &[Output]) -> Option<u64> {
-    let (bound, others): (Vec<&Output>, Vec<&Output>) = outputs
-        .iter()
-        .partition(|output| order.inputs.contains(&output.key_image));
+    let (bound, others): (Vec<&Output>, Vec<&Output>) =
+        outputs.iter().partition(|output| order.inputs.contains(&output.key_image));
     let anchor = order.inputs.first()?;
     let anchor = bound.iter().find(|it| it.key_image == *anchor)?;
     let amounts = bound.iter().map(|output| output.amount_atomic);
     let total = amounts.fold(0, u64::saturating_add);
     let amounts = order.transfers.iter().map(|(_, amount)| *amount);
     let paid = amounts.fold(0, u64::saturating_add);
-    let spare = total
-        .checked_sub(paid)?
-        .checked_sub(order.fee_budget_atomic)?;
+    let spare = total.checked_sub(paid)?.checked_sub(order.fee_budget_atomic)?;
     if total - anchor.amount_atomic >= paid {
         // The change is then smaller than the anchor, so the other inputs are not enough.
         return Some(spare - spare.min(anchor.amount_atomic) / 2).filter(|amount| *amount > 0);

@@ -27,11 +27,7 @@ pub struct WalletServer {
 impl WalletServer {
     /// `cluster` is the coin's ledger.
     pub fn new(wallet: LocalWallet, cluster: Arc<dyn Cluster>) -> Self {
-        Self {
-            wallet,
-            cluster,
-            permits: Semaphore::new(REQUESTS_MAX),
-        }
+        Self { wallet, cluster, permits: Semaphore::new(REQUESTS_MAX) }
     }
 
     /// Handles a request that `from_node`, an authenticated member, sent through its
@@ -42,10 +38,7 @@ impl WalletServer {
     pub async fn respond(&self, from_node: u64, request: &[u8]) -> Result<Vec<u8>, String> {
         let call: Call =
             serde_json::from_slice(request).map_err(|_| "cannot decode the request")?;
-        let _permit = self
-            .permits
-            .try_acquire()
-            .map_err(|_| "the wallet is busy")?;
+        let _permit = self.permits.try_acquire().map_err(|_| "the wallet is busy")?;
         let is_reserved = matches!(call, Call::Build(_) | Call::Probe(_) | Call::Thaw);
         if is_reserved && self.cluster.leadership().leader_id != Some(from_node) {
             return Err(format!("node {from_node} is not the leader"));
@@ -75,7 +68,7 @@ impl WalletServer {
             .any(|payout| Order::of(payout, order.priority) == *order && !payout.awaits_approval());
         if !is_recorded || paused.is_some() {
             return Err(
-                "the request does not match an open payout that is ready for signing".into(),
+                "the request does not match an open payout that is ready for signing".into()
             );
         }
         Ok(())

@@ -58,18 +58,10 @@ pub fn measure(
     duration: Duration,
 ) -> Result<Measurement, BenchError> {
     let mode = if is_fast { Mode::Fast } else { Mode::Light };
-    let settings = Settings {
-        mode,
-        threads,
-        ..Settings::default()
-    };
+    let settings = Settings { mode, threads, ..Settings::default() };
     // With fewer huge pages than this, they are all left to the hasher.
     let huge_bytes = Memory::read().huge_bytes;
-    let pages = if huge_bytes >= 2 * DATASET_BYTES {
-        Pages::Huge
-    } else {
-        Pages::Normal
-    };
+    let pages = if huge_bytes >= 2 * DATASET_BYTES { Pages::Huge } else { Pages::Normal };
     let pool = HasherPool::start(launcher, settings, &Registry::new())?;
     pool.set_seed(SEED);
     let mut engine = Engine::light(&SEED, engine::is_jit_usable(), pages)?;
@@ -89,11 +81,7 @@ pub fn measure(
         bare_rate += rate(threads, &bare)? / slices;
         process_rate += rate(threads, &process)? / slices;
     }
-    Ok(Measurement {
-        bare_rate,
-        process_rate,
-        status: pool.status(),
-    })
+    Ok(Measurement { bare_rate, process_rate, status: pool.status() })
 }
 
 fn wait_until_ready(pool: &HasherPool, is_fast: bool) -> Result<(), BenchError> {
@@ -125,14 +113,10 @@ fn rate(
         Ok(f64::from(count) / started.elapsed().as_secs_f64() / threads as f64)
     };
     std::thread::scope(|scope| {
-        let threads: Vec<_> = (0..threads)
-            .map(|number| scope.spawn(move || run(number)))
-            .collect();
-        let rates = threads.into_iter().map(|thread| {
-            thread
-                .join()
-                .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-        });
+        let threads: Vec<_> = (0..threads).map(|number| scope.spawn(move || run(number))).collect();
+        let rates = threads
+            .into_iter()
+            .map(|thread| thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)));
         rates.sum::<Result<f64, BenchError>>()
     })
 }

@@ -148,10 +148,7 @@ impl Workers {
             Some(engine) => engine.hash(algorithm, &request.blob)?.to_vec(),
             None => Vec::new(),
         };
-        Ok(HashResponse {
-            id: request.id,
-            hash,
-        })
+        Ok(HashResponse { id: request.id, hash })
     }
 }
 
@@ -162,12 +159,10 @@ fn spawn(
     task: impl FnOnce() -> Event + Send + 'static,
 ) -> Result<(), ServeError> {
     let events = events.clone();
-    let thread = std::thread::Builder::new()
-        .name(name.to_owned())
-        .spawn(move || {
-            let event = catch_unwind(AssertUnwindSafe(task));
-            let _ = events.send(event.unwrap_or(Event::Failed(ServeError::Panic(name))));
-        });
+    let thread = std::thread::Builder::new().name(name.to_owned()).spawn(move || {
+        let event = catch_unwind(AssertUnwindSafe(task));
+        let _ = events.send(event.unwrap_or(Event::Failed(ServeError::Panic(name))));
+    });
     thread.map(drop).map_err(ServeError::Thread)
 }
 
@@ -179,11 +174,7 @@ mod tests {
     #[test]
     fn a_node_with_another_protocol_version_is_told_why_the_hasher_exits() {
         let (mut node, hasher) = UnixStream::pair().unwrap();
-        let start = Start {
-            version: VERSION + 1,
-            threads: 1,
-            mode: 0,
-        };
+        let start = Start { version: VERSION + 1, threads: 1, mode: 0 };
         RequestKind::Start(start).send(&node).unwrap();
         let error = serve(&hasher, || ()).unwrap_err();
         assert!(matches!(error, ServeError::Version(_)), "{error}");

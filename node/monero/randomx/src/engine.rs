@@ -8,10 +8,8 @@ use crate::{Algorithm, Hash};
 /// The key, input and hashes of the first test vector of the reference implementation.
 const TEST_KEY: &[u8] = b"test key 000";
 const TEST_INPUT: &[u8] = b"This is a test";
-const TEST_HASHES: [(Algorithm, &str); 1] = [(
-    Algorithm::RandomXV1,
-    "639183aae1bf4c9a35884cb46b09cad9175f04efd7684e7262a0ac1c2f0b4e3f",
-)];
+const TEST_HASHES: [(Algorithm, &str); 1] =
+    [(Algorithm::RandomXV1, "639183aae1bf4c9a35884cb46b09cad9175f04efd7684e7262a0ac1c2f0b4e3f")];
 
 /// A failure of the RandomX library.
 #[derive(Debug, thiserror::Error)]
@@ -72,13 +70,7 @@ impl Engine {
         let mut flags = RandomXFlag::get_recommended_flags();
         flags.set(RandomXFlag::FLAG_JIT, is_jit);
         match RandomXCache::new(flags | pages.flag(), key) {
-            Ok(cache) => Ok(Self {
-                flags,
-                pages,
-                cache,
-                dataset: None,
-                idle: Mutex::default(),
-            }),
+            Ok(cache) => Ok(Self { flags, pages, cache, dataset: None, idle: Mutex::default() }),
             Err(_) if pages == Pages::Huge => Self::light(key, is_jit, Pages::Normal),
             Err(error) => Err(EngineError::Cache(error)),
         }
@@ -152,9 +144,7 @@ impl Pages {
 /// Checks every algorithm against its known answer.
 pub(crate) fn self_test(is_jit: bool) -> Result<(), EngineError> {
     let engine = Engine::light(TEST_KEY, is_jit, Pages::Normal)?;
-    TEST_HASHES
-        .into_iter()
-        .try_for_each(|(algorithm, expected)| engine.check(algorithm, expected))
+    TEST_HASHES.into_iter().try_for_each(|(algorithm, expected)| engine.check(algorithm, expected))
 }
 
 /// Whether the JIT compiler exists for this CPU and may run in this process.

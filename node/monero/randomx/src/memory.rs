@@ -72,11 +72,7 @@ impl Memory {
 
     /// A cache uses only the huge pages that are left over after whole datasets.
     pub(crate) fn pages_for_cache(&self) -> Pages {
-        if self.huge_bytes % DATASET_BYTES >= CACHE_BYTES {
-            Pages::Huge
-        } else {
-            Pages::Normal
-        }
+        if self.huge_bytes % DATASET_BYTES >= CACHE_BYTES { Pages::Huge } else { Pages::Normal }
     }
 
     fn read_under(root: &Path) -> Self {
@@ -183,10 +179,7 @@ mod tests {
             ("sys/fs/cgroup/pod/node/memory.current", "100\n"),
             ("sys/fs/cgroup/pod/memory.max", "5000\n"),
             ("sys/fs/cgroup/pod/memory.current", "4000\n"),
-            (
-                "sys/fs/cgroup/pod/memory.stat",
-                "anon 3700\ninactive_file 200\nactive_file 100\n",
-            ),
+            ("sys/fs/cgroup/pod/memory.stat", "anon 3700\ninactive_file 200\nactive_file 100\n"),
             ("sys/fs/cgroup/pod/hugetlb.2MB.max", "0\n"),
             ("sys/fs/cgroup/pod/hugetlb.2MB.current", "0\n"),
         ];
@@ -208,11 +201,7 @@ mod tests {
     fn a_cache_leaves_huge_pages_to_the_dataset() {
         let pages = |huge_bytes| {
             let available_bytes = None;
-            Memory {
-                available_bytes,
-                huge_bytes,
-            }
-            .pages_for_cache()
+            Memory { available_bytes, huge_bytes }.pages_for_cache()
         };
         assert_eq!(pages(0), Pages::Normal);
         assert_eq!(pages(CACHE_BYTES), Pages::Huge);

@@ -35,11 +35,7 @@ pub struct Settings {
 
 impl Default for Settings {
     fn default() -> Self {
-        Self {
-            mode: Mode::Auto,
-            threads: 1,
-            timeout: Duration::from_secs(10),
-        }
+        Self { mode: Mode::Auto, threads: 1, timeout: Duration::from_secs(10) }
     }
 }
 
@@ -150,10 +146,7 @@ impl HasherPool {
             .name("hasher".to_owned())
             .spawn(move || supervisor::run(&supervised, launcher))
             .map_err(StartError::Thread)?;
-        Ok(Self {
-            shared,
-            supervisor: Some(supervisor),
-        })
+        Ok(Self { shared, supervisor: Some(supervisor) })
     }
 
     /// Sets the seed of new jobs. The seed that it replaces is kept for late shares.
@@ -205,13 +198,11 @@ impl HasherPool {
             self.shared.state.lock().abandon(&socket, false);
             return Err(HashError::ChildFailed);
         }
-        response
-            .recv_timeout(self.shared.settings.timeout)
-            .unwrap_or_else(|error| {
-                let has_timed_out = error == RecvTimeoutError::Timeout;
-                self.shared.state.lock().abandon(&socket, has_timed_out);
-                Err(HashError::ChildFailed)
-            })
+        response.recv_timeout(self.shared.settings.timeout).unwrap_or_else(|error| {
+            let has_timed_out = error == RecvTimeoutError::Timeout;
+            self.shared.state.lock().abandon(&socket, has_timed_out);
+            Err(HashError::ChildFailed)
+        })
     }
 
     /// Waits until the seed is ready and a hashing thread is free, and registers the request.
@@ -249,9 +240,7 @@ impl HasherPool {
         // Sending under the lock keeps successive lists in order.
         if state.seeds != old
             && let Some(socket) = state.socket.clone()
-            && RequestKind::Seeds(SeedList::new(&state.seeds))
-                .send(&socket)
-                .is_err()
+            && RequestKind::Seeds(SeedList::new(&state.seeds)).send(&socket).is_err()
         {
             state.abandon(&socket, false);
         }
@@ -302,11 +291,7 @@ impl State {
 
     /// Closes the connection if it is still the current one, so the supervisor replaces the hasher.
     fn abandon(&mut self, socket: &Arc<UnixStream>, has_timed_out: bool) {
-        if self
-            .socket
-            .take_if(|current| Arc::ptr_eq(current, socket))
-            .is_some()
-        {
+        if self.socket.take_if(|current| Arc::ptr_eq(current, socket)).is_some() {
             self.has_timed_out = has_timed_out;
             let _ = socket.shutdown(Shutdown::Both);
         }

@@ -41,13 +41,9 @@ impl Seeds {
 
     /// The seeds in order of priority.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (Role, Seed)> {
-        [
-            (Role::Current, self.current),
-            (Role::Next, self.next),
-            (Role::Previous, self.previous),
-        ]
-        .into_iter()
-        .filter_map(|(role, seed)| Some((role, seed?)))
+        [(Role::Current, self.current), (Role::Next, self.next), (Role::Previous, self.previous)]
+            .into_iter()
+            .filter_map(|(role, seed)| Some((role, seed?)))
     }
 }
 

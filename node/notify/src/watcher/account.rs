@@ -55,11 +55,7 @@ pub(super) fn examine(
     };
     account.slump();
     for group in view.groups(user.id)? {
-        let subject = Fact {
-            group_id: group.id,
-            name: group.name,
-            ..Fact::default()
-        };
+        let subject = Fact { group_id: group.id, name: group.name, ..Fact::default() };
         if account.needs_series(&subject) {
             let nothing = Box::new([Tally::default(); USUAL_SPANS]);
             account.groups.insert(group.id, (subject, nothing));
@@ -68,12 +64,8 @@ pub(super) fn examine(
     let mut counts = Counts::default();
     for address in addresses_in(user, view.coin_id()) {
         // And the one without a name.
-        let all = view.user_workers(
-            user,
-            &address.miner,
-            None,
-            WORKERS_PER_MINER_MAX as usize + 1,
-        )?;
+        let all =
+            view.user_workers(user, &address.miner, None, WORKERS_PER_MINER_MAX as usize + 1)?;
         for one in all.into_iter().filter(|one| !one.is_cleared) {
             let subject = Fact {
                 miner: address.miner.clone(),
@@ -111,11 +103,7 @@ impl Account<'_> {
         let Some(since_ms) = self.look.slump_ms.filter(could_be_told) else {
             return;
         };
-        let mut fact = Fact {
-            kind: NoticeKind::PoolOutage.into(),
-            since_ms,
-            ..Fact::default()
-        };
+        let mut fact = Fact { kind: NoticeKind::PoolOutage.into(), since_ms, ..Fact::default() };
         if !self.switch(NoticeKind::PoolOutage, &fact).is_on {
             if !is_operator {
                 return;
@@ -124,11 +112,7 @@ impl Account<'_> {
             fact.name = "pool hashrate dropped".into();
             fact.text = "shares and work fell by a third or more from their usual level".into();
         }
-        self.begin(
-            format!("slump {since_ms}").into_bytes(),
-            Some(fact),
-            2 * DAY_MS,
-        );
+        self.begin(format!("slump {since_ms}").into_bytes(), Some(fact), 2 * DAY_MS);
     }
 
     /// An account without addresses counts as a user of the default coin.
@@ -159,9 +143,7 @@ impl Account<'_> {
         let day = series::day_of(&spans, now_ms);
         let is_ok = *presence == Presence::Online && low_hashrate(worker, &spans, now_ms).is_none();
         if let Some((_, sums)) = self.groups.get_mut(&subject.group_id) {
-            sums.iter_mut()
-                .zip(day)
-                .for_each(|(sum, span)| *sum = *sum + span);
+            sums.iter_mut().zip(day).for_each(|(sum, span)| *sum = *sum + span);
         }
         let is_silent = was_silent || silent_ms >= SILENCE_MIN_MS;
         match is_silent && self.switch(NoticeKind::WorkerSilent, subject).is_on {
@@ -177,15 +159,9 @@ impl Account<'_> {
         let Some(report) = self.reports.get(&silence) else {
             return false;
         };
-        let since_ms = report
-            .fact
-            .as_ref()
-            .map_or(report.raised_at_ms, |fact| fact.since_ms);
+        let since_ms = report.fact.as_ref().map_or(report.raised_at_ms, |fact| fact.since_ms);
         if worker.last_share_ms > since_ms {
-            self.end(
-                silence,
-                Some(about(subject, NoticeKind::WorkerBack, since_ms)),
-            );
+            self.end(silence, Some(about(subject, NoticeKind::WorkerBack, since_ms)));
             if self.switch(NoticeKind::LowWork, subject).is_on {
                 // That it did little while it was silent is no news.
                 self.begin(key(NoticeKind::LowWork, subject), None, DAY_MS / 3);
@@ -204,11 +180,7 @@ impl Account<'_> {
             return Ok(false);
         };
         let silent_ms = self.look.now_ms.saturating_sub(worker.last_share_ms);
-        let longest_ms = if self.look.is_thorough {
-            OLD_SILENCE_MS
-        } else {
-            SLOW_SILENCE_MS
-        };
+        let longest_ms = if self.look.is_thorough { OLD_SILENCE_MS } else { SLOW_SILENCE_MS };
         let kinds = [NoticeKind::WorkerSilent, NoticeKind::WorkerBack];
         if !(SILENCE_MIN_MS..longest_ms).contains(&silent_ms) || !self.wants_any(kinds, subject) {
             return Ok(false);
@@ -227,11 +199,7 @@ impl Account<'_> {
 
     /// `is_ok` if the subject is a worker whose state is online and not low.
     fn judge(&mut self, subject: &Fact, day: &Day, kinds: &[NoticeKind], is_ok: bool) {
-        let Look {
-            now_ms,
-            calm_since_ms,
-            ..
-        } = self.look;
+        let Look { now_ms, calm_since_ms, .. } = self.look;
         let running = now_ms / SPAN_MS;
         let fair = calm_since_ms.map_or(0, |since| running.saturating_sub(since.div_ceil(SPAN_MS)));
         let mut history = History::default();
@@ -247,17 +215,9 @@ impl Account<'_> {
                 // Only a stricter threshold of the account reports a worker that is not shown as low.
                 Verdict::Bad { .. }
                     if kind == NoticeKind::LowWork && is_ok && percent <= LOW_PERCENT => {}
-                Verdict::Bad {
-                    spans,
-                    observed,
-                    of,
-                } => {
+                Verdict::Bad { spans, observed, of } => {
                     let since_ms = (running - spans as u64) * SPAN_MS;
-                    let fact = Fact {
-                        observed,
-                        expected: of,
-                        ..about(subject, kind, since_ms)
-                    };
+                    let fact = Fact { observed, expected: of, ..about(subject, kind, since_ms) };
                     self.begin(key(kind, subject), Some(fact), TOLD_MS);
                 }
                 Verdict::Good => self.end(key(kind, subject), None),
@@ -271,20 +231,12 @@ impl Account<'_> {
     }
 
     fn wants_any(&self, kinds: [NoticeKind; 2], subject: &Fact) -> bool {
-        kinds
-            .into_iter()
-            .any(|kind| self.switch(kind, subject).is_on)
+        kinds.into_iter().any(|kind| self.switch(kind, subject).is_on)
     }
 
     fn switch(&self, kind: NoticeKind, subject: &Fact) -> Switch {
         let group_id = (subject.group_id != 0).then_some(subject.group_id);
-        switch(
-            self.settings,
-            kind,
-            &subject.miner,
-            group_id,
-            subject.worker.as_deref(),
-        )
+        switch(self.settings, kind, &subject.miner, group_id, subject.worker.as_deref())
     }
 
     fn begin(&mut self, key: Vec<u8>, fact: Option<Fact>, keep_ms: u64) {
@@ -314,11 +266,7 @@ impl Account<'_> {
 }
 
 fn about(subject: &Fact, kind: NoticeKind, since_ms: u64) -> Fact {
-    Fact {
-        kind: kind.into(),
-        since_ms,
-        ..subject.clone()
-    }
+    Fact { kind: kind.into(), since_ms, ..subject.clone() }
 }
 
 /// Of a report. It is stored: with another form, all that stands would be told again.

@@ -39,10 +39,8 @@ pub(super) fn examine(view: &LedgerView<'_>, now_ms: u64) -> view::Result<Pool> 
             *before.select_nth_unstable(MEDIAN_SPANS / 2).1 as f64 * part
         };
         // Shares alone fall when difficulties rise, work alone when one large miner leaves.
-        is_slump(
-            spans[place].shares as f64,
-            median(|span| span.shares.into()),
-        ) && is_slump(spans[place].work as f64, median(|span| span.work))
+        is_slump(spans[place].shares as f64, median(|span| span.shares.into()))
+            && is_slump(spans[place].work as f64, median(|span| span.work))
     };
     let begins = |place: &usize| {
         is_low(*place, 1.0) && !(place - BETWEEN_SPANS..*place).any(|before| is_low(before, 1.0))

@@ -47,10 +47,7 @@ pub(super) fn day_of(spans: &[Span], now_ms: u64) -> Day {
 
 fn tally(span: &Span) -> Tally {
     let pools_own = [RejectReason::Overloaded, RejectReason::NoQuorum].map(i32::from);
-    let refused = span
-        .rejects
-        .iter()
-        .filter(|(reason, _)| !pools_own.contains(reason));
+    let refused = span.rejects.iter().filter(|(reason, _)| !pools_own.contains(reason));
     let refused = refused.fold(0, |sum: u64, (_, count)| sum.saturating_add(*count));
     Tally::new(span.shares, span.work, refused)
 }

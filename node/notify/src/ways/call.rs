@@ -92,9 +92,7 @@ pub(super) fn with_body(head: Builder, body: String) -> Result<Request, Failure>
 }
 
 pub(super) fn form(fields: &[(&str, &str)]) -> String {
-    form_urlencoded::Serializer::new(String::new())
-        .extend_pairs(fields)
-        .finish()
+    form_urlencoded::Serializer::new(String::new()).extend_pairs(fields).finish()
 }
 
 impl From<HttpError> for Failure {

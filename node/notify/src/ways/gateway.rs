@@ -22,9 +22,7 @@ pub(super) fn request(
     for (name, template) in headers {
         head = head.header(name, fill(template, values, str::to_owned));
     }
-    let named = headers
-        .iter()
-        .find(|(name, _)| CONTENT_TYPE == name.as_str());
+    let named = headers.iter().find(|(name, _)| CONTENT_TYPE == name.as_str());
     let likely = match body.trim_start().chars().next() {
         Some('{' | '[') if body.contains('"') => JSON,
         Some('<') => "application/xml",
@@ -33,10 +31,7 @@ pub(super) fn request(
     if named.is_none() && !body.is_empty() {
         head = head.header(CONTENT_TYPE, likely);
     }
-    let escape: Escape = match named
-        .map_or(likely, |(_, named)| named)
-        .to_ascii_lowercase()
-    {
+    let escape: Escape = match named.map_or(likely, |(_, named)| named).to_ascii_lowercase() {
         kind if kind.contains("json") => in_json,
         kind if kind.contains("xml") => in_xml,
         kind if kind.starts_with(FORM) => in_url,
@@ -64,12 +59,7 @@ pub(super) fn judge(answer: &Answer, success: Option<&(String, String)>) -> Resu
 
 /// Every form in which a value may have been sent.
 pub(super) fn spellings(value: &str) -> Vec<String> {
-    vec![
-        value.to_owned(),
-        in_url(value),
-        in_json(value),
-        in_xml(value),
-    ]
+    vec![value.to_owned(), in_url(value), in_json(value), in_xml(value)]
 }
 
 /// In one pass, so that a value is never taken for a placeholder.

@@ -15,9 +15,7 @@ const DISCORD_SUPPRESS_EMBEDS: u32 = 1 << 2;
 
 /// The header `webhook-signature` of Standard Webhooks; none when the secret is not base64.
 pub fn webhook_signature(secret: &str, id: &str, timestamp_s: u64, body: &str) -> Option<String> {
-    let key = BASE64_STANDARD
-        .decode(secret.trim_start_matches("whsec_"))
-        .ok()?;
+    let key = BASE64_STANDARD.decode(secret.trim_start_matches("whsec_")).ok()?;
     let key = hmac::Key::new(hmac::HMAC_SHA256, &key);
     let tag = hmac::sign(&key, format!("{id}.{timestamp_s}.{body}").as_bytes());
     Some(format!("v1,{}", BASE64_STANDARD.encode(tag)))
@@ -43,9 +41,7 @@ pub(super) fn webhook(
     }
     let body = json!({ "type": message.kind, "data": data }).to_string();
     let (id, now_s) = (format!("msg_{}", message.id), now_ms / 1_000);
-    let mut head = post(url, JSON)
-        .header("webhook-id", &id)
-        .header("webhook-timestamp", now_s);
+    let mut head = post(url, JSON).header("webhook-id", &id).header("webhook-timestamp", now_s);
     if let Some(secret) = secret {
         let signature = webhook_signature(secret, &id, now_s, &body)
             .ok_or_else(|| FailureKind::Failed.saying("the secret is not valid base64"))?;
@@ -109,10 +105,6 @@ pub(super) fn judge(way: Way, answer: &Answer) -> Result<(), Failure> {
         (_, 408 | 429) | (Way::Webhook, _) => FailureKind::Later,
         _ => FailureKind::Refused,
     };
-    let words_at = if way == Way::Ntfy {
-        "/error"
-    } else {
-        "/message"
-    };
+    let words_at = if way == Way::Ntfy { "/error" } else { "/message" };
     Err(answer.failure(kind, words_at))
 }

@@ -42,26 +42,15 @@ pub(super) struct Relay {
 impl Relay {
     pub(super) fn new(config: MailConfig, authorities: Option<&[u8]>) -> Result<Self, ConfigError> {
         let is_host = is_made_of(&config.host, ".-_") || config.host.parse::<IpAddr>().is_ok();
-        require(
-            is_host,
-            "the SMTP host",
-            "a host name or IP address, without a port",
-        )?;
+        require(is_host, "the SMTP host", "a host name or IP address, without a port")?;
         let is_local = config.host.eq_ignore_ascii_case("localhost")
-            || config
-                .host
-                .parse::<IpAddr>()
-                .is_ok_and(|ip| ip.is_loopback());
+            || config.host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback());
         require(
             config.tls != MailTls::None || is_local,
             "the SMTP host for unencrypted email",
             "localhost or a loopback address",
         )?;
-        require(
-            config.connections_max > 0,
-            "the number of SMTP connections",
-            "at least 1",
-        )?;
+        require(config.connections_max > 0, "the number of SMTP connections", "at least 1")?;
         let from = sender(&config.from);
         let from = from.filter(|from| is_plain(&config.from) && from.email.to_string().is_ascii());
         let wanted = "an address such as pool@example.org or Pool <pool@example.org>";
@@ -75,12 +64,7 @@ impl Relay {
             pinned = Some((lax.build_rustls().map_err(no_tls)?, pins.collect()));
             tls = tls.add_root_certificate(Certificate::from_pem(pem).map_err(no_tls)?);
         }
-        Ok(Self {
-            tls: tls.build_rustls().map_err(no_tls)?,
-            config,
-            from,
-            pinned,
-        })
+        Ok(Self { tls: tls.build_rustls().map_err(no_tls)?, config, from, pinned })
     }
 
     pub(super) fn connections_max(&self) -> usize {
@@ -133,12 +117,7 @@ impl Relay {
                     let shown = relay.peer_certificate();
                     shown.is_ok_and(|shown| pins.iter().any(|pin| **pin == *shown))
                 };
-                return self
-                    .connect(lax)
-                    .await
-                    .ok()
-                    .filter(is_pinned)
-                    .ok_or(failure);
+                return self.connect(lax).await.ok().filter(is_pinned).ok_or(failure);
             }
             (Some(rustls::Error::InvalidCertificate(_)), None) => {
                 failure.words += "; to trust this certificate, set it as `ca_file`";
@@ -165,9 +144,7 @@ impl Relay {
     /// All that is between the pool and its relay alone.
     async fn begin(&self, relay: &mut AsyncSmtpConnection) -> Result<(), Error> {
         if let Some((user, password)) = self.config.login.clone() {
-            relay
-                .auth(DEFAULT_MECHANISMS, &Credentials::new(user, password))
-                .await?;
+            relay.auth(DEFAULT_MECHANISMS, &Credentials::new(user, password)).await?;
         }
         let from = Mail::new(Some(self.from.email.clone()), Vec::new());
         relay.command(from).await.map(drop)
@@ -189,11 +166,7 @@ impl Relay {
             .from(self.from.clone())
             .to(to.clone().into())
             .date(UNIX_EPOCH + Duration::from_millis(now_ms))
-            .message_id(Some(format!(
-                "<{}@{}>",
-                message.id,
-                self.from.email.domain()
-            )))
+            .message_id(Some(format!("<{}@{}>", message.id, self.from.email.domain())))
             // Readers would decode what looks like an encoded word, line breaks included.
             .subject(message.headline(pool).replace("=?", "= ?"))
             .raw_header(header("Auto-Submitted", "auto-generated"));
@@ -207,10 +180,7 @@ impl Relay {
             );
             mail = mail
                 .raw_header(header("List-Unsubscribe", &format!("<{url}>")))
-                .raw_header(header(
-                    "List-Unsubscribe-Post",
-                    "List-Unsubscribe=One-Click",
-                ));
+                .raw_header(header("List-Unsubscribe-Post", "List-Unsubscribe=One-Click"));
         }
         mail.singlepart(SinglePart::plain(body))
             .map(|mail| mail.formatted())
@@ -223,9 +193,9 @@ fn sender(typed: &str) -> Option<Mailbox> {
     let typed = typed.trim();
     let named = typed.strip_suffix('>').and_then(|it| it.rsplit_once('<'));
     match named {
-        Some((name, address)) if !name.trim().is_empty() && !name.starts_with('"') => Some(
-            Mailbox::new(Some(name.trim().into()), address.parse().ok()?),
-        ),
+        Some((name, address)) if !name.trim().is_empty() && !name.starts_with('"') => {
+            Some(Mailbox::new(Some(name.trim().into()), address.parse().ok()?))
+        }
         _ => typed.parse().ok(),
     }
 }
@@ -241,19 +211,15 @@ async fn hand_over(
     to: Address,
     mail: &[u8],
 ) -> Result<(), Failure> {
-    relay
-        .command(Rcpt::new(to, Vec::new()))
-        .await
-        .map_err(|error| match enhanced_status(&error) {
+    relay.command(Rcpt::new(to, Vec::new())).await.map_err(|error| {
+        match enhanced_status(&error) {
             // A bad or disabled mailbox, domain or address. A bare 550 may as well say that the relay
             // does not serve the pool, as Exim's does.
             Some((1, 1..=3 | 6 | 10) | (2, 1)) => failure(FailureKind::Refused, &error),
             _ => failure(FailureKind::Later, &error),
-        })?;
-    relay
-        .command(Data)
-        .await
-        .map_err(|error| failure(FailureKind::Later, &error))?;
+        }
+    })?;
+    relay.command(Data).await.map_err(|error| failure(FailureKind::Later, &error))?;
     match relay.message(mail).await {
         Ok(_) => Ok(()),
         // Its content or size. Other permanent codes are the pool's affair, such as a daily limit.

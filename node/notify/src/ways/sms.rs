@@ -19,18 +19,11 @@ const SID_CHARS: usize = 34;
 /// With countries as numbers have them.
 pub(super) fn checked(mut config: SmsConfig) -> Result<SmsConfig, ConfigError> {
     for country in &mut config.countries {
-        *country = format!(
-            "+{}",
-            country.replace(' ', "").trim_start_matches(['+', '0'])
-        );
+        *country = format!("+{}", country.replace(' ', "").trim_start_matches(['+', '0']));
     }
     let countries = &config.countries;
     let are_codes = !countries.is_empty() && countries.iter().all(|code| is_number(&code[1..]));
-    require(
-        are_codes,
-        "the SMS countries",
-        "one or more calling codes such as \"+49\"",
-    )?;
+    require(are_codes, "the SMS countries", "one or more calling codes such as \"+49\"")?;
     let (SmsProvider::Twilio { url, .. }
     | SmsProvider::Vonage { url, .. }
     | SmsProvider::Gateway { url, .. }) = &config.provider;
@@ -40,18 +33,10 @@ pub(super) fn checked(mut config: SmsConfig) -> Result<SmsConfig, ConfigError> {
         Some(format!("{request:?}"))
     };
     let (first, what) = (sample("+1", "a"), "the SMS request");
-    require(
-        first.is_some(),
-        what,
-        "a valid HTTP method, URL and headers",
-    )?;
+    require(first.is_some(), what, "a valid HTTP method, URL and headers")?;
     let has_both = first != sample("+2", "a") && first != sample("+1", "b");
     require(has_both, what, "a template with {to} and {text}")?;
-    if let SmsProvider::Gateway {
-        success: Some((pointer, _)),
-        ..
-    } = &config.provider
-    {
+    if let SmsProvider::Gateway { success: Some((pointer, _)), .. } = &config.provider {
         require(
             pointer.starts_with('/'),
             "the location of the success field",
@@ -63,9 +48,7 @@ pub(super) fn checked(mut config: SmsConfig) -> Result<SmsConfig, ConfigError> {
 
 pub(super) fn secrets(config: &SmsConfig) -> Vec<String> {
     match &config.provider {
-        SmsProvider::Twilio {
-            account_sid, token, ..
-        } => vec![account_sid.clone(), token.clone()],
+        SmsProvider::Twilio { account_sid, token, .. } => vec![account_sid.clone(), token.clone()],
         SmsProvider::Vonage { key, secret, .. } => vec![key.clone(), secret.clone()],
         SmsProvider::Gateway { secret, .. } => gateway::spellings(secret),
     }
@@ -114,30 +97,16 @@ fn segment(pool: &str, message: &Message) -> String {
 
 fn request(provider: &SmsProvider, to: &str, text: &str, id: &str) -> Result<Request, Failure> {
     match provider {
-        SmsProvider::Twilio {
-            url,
-            account_sid,
-            token,
-            from,
-        } => {
+        SmsProvider::Twilio { url, account_sid, token, from } => {
             let url = url.trim_end_matches('/');
             let url = format!("{url}/2010-04-01/Accounts/{account_sid}/Messages.json");
             let login = BASE64_STANDARD.encode(format!("{account_sid}:{token}"));
             let is_service = from.starts_with("MG") && from.len() == SID_CHARS;
-            let sender = if is_service {
-                "MessagingServiceSid"
-            } else {
-                "From"
-            };
+            let sender = if is_service { "MessagingServiceSid" } else { "From" };
             let head = post(&url, FORM).header(AUTHORIZATION, format!("Basic {login}"));
             with_body(head, form(&[("To", to), (sender, from), ("Body", text)]))
         }
-        SmsProvider::Vonage {
-            url,
-            key,
-            secret,
-            from,
-        } => {
+        SmsProvider::Vonage { url, key, secret, from } => {
             let url = format!("{}/sms/json", url.trim_end_matches('/'));
             let body = form(&[
                 ("api_key", key),
@@ -149,20 +118,8 @@ fn request(provider: &SmsProvider, to: &str, text: &str, id: &str) -> Result<Req
             ]);
             with_body(post(&url, FORM), body)
         }
-        SmsProvider::Gateway {
-            method,
-            url,
-            headers,
-            body,
-            secret,
-            ..
-        } => {
-            let values = [
-                ("{to}", to),
-                ("{text}", text),
-                ("{id}", id),
-                ("{secret}", secret),
-            ];
+        SmsProvider::Gateway { method, url, headers, body, secret, .. } => {
+            let values = [("{to}", to), ("{text}", text), ("{id}", id), ("{secret}", secret)];
             gateway::request(method, url, headers, body, &values)
         }
     }

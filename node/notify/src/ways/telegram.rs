@@ -67,10 +67,7 @@ impl Bot {
         let updates = self.ask("getUpdates", question).await?;
         let mut next = 0;
         for update in updates.as_array().map_or(&[][..], Vec::as_slice) {
-            next = update["update_id"]
-                .as_u64()
-                .unwrap_or_default()
-                .saturating_add(1);
+            next = update["update_id"].as_u64().unwrap_or_default().saturating_add(1);
             let message = &update["message"];
             if let Some(chat) = message["chat"]["id"].as_i64()
                 && let Some(text) = message["text"].as_str()

@@ -24,18 +24,12 @@ fn address_in(coin: CoinId, user: u64) -> String {
 }
 
 fn share_in(coin: CoinId, user: u64, worker: &str) -> Share {
-    Share {
-        miner: address_in(coin, user),
-        ..share(user, worker)
-    }
+    Share { miner: address_in(coin, user), ..share(user, worker) }
 }
 
 /// Adds Monero, and an address of it to each of the first accounts.
 fn add_monero(pool: &Pool, accounts: u64) {
-    pool.apply(testing::add_coin(
-        testing::sample_coin(),
-        testing::sample_coin_settings(),
-    ));
+    pool.apply(testing::add_coin(testing::sample_coin(), testing::sample_coin_settings()));
     for user in 1..=accounts {
         let first = vec![share_in(MONERO, user, "first")];
         pool.apply_in(MONERO, pool.batch_in(MONERO, first));
@@ -110,19 +104,13 @@ async fn a_coin_that_is_added_later_is_watched_at_its_own_share_interval() {
     pool.assert_metric("watched_workers 4");
 
     *pool.program.share_intervals_ms.lock() = [(MONERO, 120_000)].into();
-    assert_eq!(
-        mine(&pool, &mut watcher, 38, &[]).await,
-        ["4: Offline: rig"]
-    );
+    assert_eq!(mine(&pool, &mut watcher, 38, &[]).await, ["4: Offline: rig"]);
     pool.pass(3);
     watcher.look().await.unwrap();
     pool.send().await;
     let body = pool.internet.one().fields();
     assert_eq!(body["data"]["title"], "[Monero] Offline: rig");
-    assert_eq!(
-        body["data"]["link"],
-        "https://pool.test/coins/monero/miner/4Baddr01/rig"
-    );
+    assert_eq!(body["data"]["link"], "https://pool.test/coins/monero/miner/4Baddr01/rig");
 }
 
 #[tokio::test]
@@ -144,10 +132,7 @@ async fn an_outage_of_one_coin_neither_raises_nor_delays_the_alerts_of_the_other
     let mut titles = mine(&pool, &mut watcher, 10, &[(XELIS, &users[..8])]).await;
     let after = [(XELIS, &users[..8]), (MONERO, &users[..8])];
     titles.extend(mine(&pool, &mut watcher, 30, &after).await);
-    assert_eq!(
-        titles,
-        ["4: Offline: rig", "10: [Monero] Pool hashrate dropped"]
-    );
+    assert_eq!(titles, ["4: Offline: rig", "10: [Monero] Pool hashrate dropped"]);
 }
 
 #[tokio::test]
@@ -155,10 +140,7 @@ async fn the_same_alarm_begins_and_ends_separately_in_each_coin() {
     let pool = Pool::with_account(Way::Webhook).await;
     add_monero(&pool, 0);
     make_operator(&pool);
-    let alarm = Alarm {
-        key: "1/no_daemon".into(),
-        text: "no response".into(),
-    };
+    let alarm = Alarm { key: "1/no_daemon".into(), text: "no response".into() };
     let mut watch = AlarmWatch::new(pool.service().into());
     // For each coin: whether the alarm is active, or that is not known.
     for (states, expected) in [

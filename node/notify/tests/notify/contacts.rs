@@ -22,23 +22,11 @@ async fn a_contact_has_one_form_however_it_is_typed() {
         (Sms, "+44 (0) 7700-900.123", "+447700900123"),
         (Sms, "+44 07700 900123", "+447700900123"),
         (Sms, "+49 (0151) 2345\u{2011}67\u{2013}89", "+4915123456789"),
-        (
-            Sms,
-            "\u{202a}0044\u{a0}7700/900123\u{202c}",
-            "+447700900123",
-        ),
+        (Sms, "\u{202a}0044\u{a0}7700/900123\u{202c}", "+447700900123"),
         (Telegram, " -100123 ", "-100123"),
-        (
-            Webhook,
-            "HTTPS://Hook.test:443/In/#top",
-            "https://hook.test/In/",
-        ),
+        (Webhook, "HTTPS://Hook.test:443/In/#top", "https://hook.test/In/"),
         (Ntfy, "ntfy.test/rigs/", "https://ntfy.test/rigs"),
-        (
-            Discord,
-            "d.test/api/v10/webhooks/1/a",
-            "https://d.test/api/v10/webhooks/1/a",
-        ),
+        (Discord, "d.test/api/v10/webhooks/1/a", "https://d.test/api/v10/webhooks/1/a"),
     ] {
         assert_eq!(ways.check(way, typed).as_deref(), Ok(kept));
         assert_eq!(ways.check(way, kept).as_deref(), Ok(kept));
@@ -50,11 +38,7 @@ async fn what_is_no_contact_is_refused_with_the_cause() {
     let internet = Internet::start().await;
     let ways = internet.ways(all_ways());
     for (way, typed, cause) in [
-        (
-            Mail,
-            "a@example.org\r\nRCPT TO:<b@example.org>",
-            "a single line",
-        ),
+        (Mail, "a@example.org\r\nRCPT TO:<b@example.org>", "a single line"),
         (Mail, "a@example.org, b@example.org", "email address"),
         (Mail, "\"a b\"@example.org", "email address"),
         (Mail, "a%inner.test@example.org", "email address"),
@@ -89,30 +73,12 @@ async fn a_setting_that_cannot_work_is_refused_at_the_start() {
         config
     };
     for (config, cause) in [
-        (
-            changed(|all| all.mail.as_mut().unwrap().from += "\r\nBcc: x"),
-            "sender",
-        ),
-        (
-            changed(|all| all.mail.as_mut().unwrap().host += ":587"),
-            "without a port",
-        ),
-        (
-            changed(|all| all.sms.as_mut().unwrap().countries.push("DE".into())),
-            "calling codes",
-        ),
-        (
-            changed(|all| all.telegram.as_mut().unwrap().token += "/x"),
-            "token",
-        ),
-        (
-            changed(|all| all.authorities_pem = Some(b"none".into())),
-            "CA certificates",
-        ),
-        (
-            gateway("POST", "/", "to={to}&text={message}", None),
-            "{text}",
-        ),
+        (changed(|all| all.mail.as_mut().unwrap().from += "\r\nBcc: x"), "sender"),
+        (changed(|all| all.mail.as_mut().unwrap().host += ":587"), "without a port"),
+        (changed(|all| all.sms.as_mut().unwrap().countries.push("DE".into())), "calling codes"),
+        (changed(|all| all.telegram.as_mut().unwrap().token += "/x"), "token"),
+        (changed(|all| all.authorities_pem = Some(b"none".into())), "CA certificates"),
+        (gateway("POST", "/", "to={to}&text={message}", None), "{text}"),
         (gateway("PO ST", "/", "to={to}&text={text}", None), "method"),
     ] {
         let error = Ways::on(internet.clone(), config, internet.clock.clone()).err();

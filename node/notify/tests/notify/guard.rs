@@ -42,14 +42,8 @@ async fn a_name_that_changes_its_address_is_reached_only_where_it_was_checked() 
     answer_with(&internet, &["10.0.0.1"]);
     ways.send(&hook, &message()).await.unwrap();
     let failure = ways.send(&hook, &message()).await.unwrap_err();
-    assert_eq!(
-        failure.words,
-        "the URL does not point to port 443 of a public address"
-    );
-    assert_eq!(
-        *internet.dialled.lock(),
-        [format!("{PUBLIC}:443").parse().unwrap()]
-    );
+    assert_eq!(failure.words, "the URL does not point to port 443 of a public address");
+    assert_eq!(*internet.dialled.lock(), [format!("{PUBLIC}:443").parse().unwrap()]);
 }
 
 #[tokio::test]
@@ -61,10 +55,7 @@ async fn no_redirect_is_followed_and_no_certificate_of_another_name_believed() {
     assert_eq!(failure.unwrap_err().words, "HTTP 307");
     let other = contact_at(Way::Webhook, "https://other.test/");
     let failure = ways.send(&other, &message()).await.unwrap_err();
-    assert!(
-        failure.words.starts_with("TLS handshake failed"),
-        "{failure}"
-    );
+    assert!(failure.words.starts_with("TLS handshake failed"), "{failure}");
     assert_eq!(internet.take().len(), 1);
 }
 
@@ -85,11 +76,7 @@ async fn the_operator_opens_and_closes_networks() {
     ] {
         answer_with(&internet, &[address]);
         let hook = contact_at(Way::Webhook, &format!("https://hook.test:{port}/"));
-        assert_eq!(
-            ways.send(&hook, &message()).await.is_ok(),
-            passes,
-            "{address}"
-        );
+        assert_eq!(ways.send(&hook, &message()).await.is_ok(), passes, "{address}");
     }
     assert_eq!(internet.dialled.lock().len(), 1);
 }

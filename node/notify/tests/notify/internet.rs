@@ -40,9 +40,7 @@ pub const DEADLINE: Duration = Duration::from_secs(120);
 pub const WEBHOOK_SECRET: &str = "whsec_c2VjcmV0IG9mIHRoZSB0ZXN0cw==";
 
 pub static CERTIFICATE: LazyLock<CertifiedKey<KeyPair>> = LazyLock::new(|| {
-    let hosts = [
-        "twilio", "vonage", "gateway", "telegram", "discord", "ntfy", "hook", "slow",
-    ];
+    let hosts = ["twilio", "vonage", "gateway", "telegram", "discord", "ntfy", "hook", "slow"];
     let mut names = hosts.map(|host| format!("{host}.test")).to_vec();
     names.push("127.0.0.1".into());
     rcgen::generate_simple_self_signed(names).unwrap()
@@ -66,9 +64,7 @@ pub struct Seen {
 
 impl Seen {
     pub fn header(&self, name: &str) -> &str {
-        self.headers
-            .get(name)
-            .map_or("", |value| value.to_str().unwrap())
+        self.headers.get(name).map_or("", |value| value.to_str().unwrap())
     }
 
     pub fn fields(&self) -> Value {
@@ -134,10 +130,7 @@ impl Internet {
     pub async fn wait_for(&self, is_it: impl Fn(&Seen) -> bool) {
         let mut seen = self.seen.subscribe();
         let arrival = seen.wait_for(|seen| seen.iter().any(&is_it));
-        tokio::time::timeout(DEADLINE, arrival)
-            .await
-            .unwrap()
-            .unwrap();
+        tokio::time::timeout(DEADLINE, arrival).await.unwrap().unwrap();
     }
 
     async fn serve(self: Arc<Self>, listener: TcpListener) {
@@ -155,10 +148,7 @@ impl Internet {
             tokio::spawn(async move {
                 let stream = TokioIo::new(accepting.await.ok()?);
                 let service = hyper::service::service_fn(|asked| internet.clone().answer(asked));
-                http1::Builder::new()
-                    .serve_connection(stream, service)
-                    .await
-                    .ok()
+                http1::Builder::new().serve_connection(stream, service).await.ok()
             });
         }
     }
@@ -183,13 +173,12 @@ impl Internet {
         }
         let reply = self.replies.lock().pop_front();
         let answer = match reply.unwrap_or(Reply::Json(status, success)) {
-            Reply::Json(status, body) => Response::builder()
-                .status(status)
-                .body(body.to_string().into()),
-            Reply::Header(status, name, value) => Response::builder()
-                .status(status)
-                .header(name, value)
-                .body(Full::default()),
+            Reply::Json(status, body) => {
+                Response::builder().status(status).body(body.to_string().into())
+            }
+            Reply::Header(status, name, value) => {
+                Response::builder().status(status).header(name, value).body(Full::default())
+            }
             Reply::Drop => return Err(io::ErrorKind::ConnectionAborted.into()),
         };
         Ok(answer.unwrap())
@@ -254,26 +243,13 @@ pub fn contact(way: Way) -> Contact {
         Way::Discord => ("https://discord.test/api/webhooks/123/hook-token", None),
         Way::Ntfy => ("https://ntfy.test/my-rigs", Some("tk_token")),
     };
-    Contact {
-        way,
-        to: to.into(),
-        secret: secret.map(Into::into),
-    }
+    Contact { way, to: to.into(), secret: secret.map(Into::into) }
 }
 
 pub fn contact_at(way: Way, to: &str) -> Contact {
-    Contact {
-        to: to.into(),
-        ..contact(way)
-    }
+    Contact { to: to.into(), ..contact(way) }
 }
 
 pub fn message() -> Message {
-    Message::new(
-        [0xab; 16],
-        "test",
-        "A test",
-        "It works.",
-        Some("https://pool.test/a"),
-    )
+    Message::new([0xab; 16], "test", "A test", "It works.", Some("https://pool.test/a"))
 }

@@ -107,12 +107,7 @@ async fn dies(pool: &Pool, point: Point) -> bool {
 /// `arrived` gives id and text of what has come since it was called last.
 async fn kill_leaders(pool: &Pool, way: Way, mut arrived: impl AsyncFnMut() -> Vec<[String; 2]>) {
     let mut random = StdRng::seed_from_u64(setting("RAFTPOOL_TEST_SEED", 7));
-    let points = [
-        Point::BeforeClaim,
-        Point::Claimed,
-        Point::Sent,
-        Point::Noted,
-    ];
+    let points = [Point::BeforeClaim, Point::Claimed, Point::Sent, Point::Noted];
     let (mut kills, mut ids, mut by_arrivals) = (0, BTreeSet::new(), BTreeMap::new());
     pool.account(1, &contact(way));
     while kills < KILLS {
@@ -133,11 +128,7 @@ async fn kill_leaders(pool: &Pool, way: Way, mut arrived: impl AsyncFnMut() -> V
             _ => (1 + at(Point::Sent), NoticeState::Sent),
         };
         let mut copies = arrived().await;
-        assert_eq!(
-            (copies.len(), pool.newest(1).state()),
-            expected,
-            "{deaths:?}"
-        );
+        assert_eq!((copies.len(), pool.newest(1).state()), expected, "{deaths:?}");
         *by_arrivals.entry(copies.len()).or_insert(0) += 1;
         copies.dedup();
         assert!(copies.len() <= 1, "{copies:?}");
@@ -164,8 +155,7 @@ async fn no_webhook_is_lost_wherever_leaders_die() {
     let pool = Pool::new(config()).await;
     let arrived = async || {
         let seen = pool.internet.take().into_iter();
-        seen.map(|seen| [seen.header("webhook-id").into(), seen.body])
-            .collect()
+        seen.map(|seen| [seen.header("webhook-id").into(), seen.body]).collect()
     };
     kill_leaders(&pool, Way::Webhook, arrived).await;
 }
@@ -175,8 +165,7 @@ async fn no_sms_goes_twice_wherever_leaders_die() {
     let pool = Pool::new(config()).await;
     let arrived = async || {
         let seen = pool.internet.take().into_iter();
-        seen.map(|seen| [seen.fields()["client-ref"].to_string(), seen.body])
-            .collect()
+        seen.map(|seen| [seen.fields()["client-ref"].to_string(), seen.body]).collect()
     };
     kill_leaders(&pool, Way::Sms, arrived).await;
 }
@@ -191,10 +180,7 @@ async fn a_sender_that_wakes_after_another_has_run_sends_no_second_sms() {
             let frozen = async {
                 let mut sender = raftpool_notify::Sender::new(service.into());
                 let started = sender.send_due(std::time::Duration::ZERO).await;
-                assert_eq!(
-                    started.is_err(),
-                    has_new_term && point == Point::BeforeClaim
-                );
+                assert_eq!(started.is_err(), has_new_term && point == Point::BeforeClaim);
                 sender.land().await;
             };
             let other = async {
@@ -215,11 +201,7 @@ async fn a_sender_that_wakes_after_another_has_run_sends_no_second_sms() {
 #[tokio::test]
 async fn a_claim_whose_answer_is_lost_sends_one_sms() {
     let pool = Pool::with_account(Way::Sms).await;
-    for fault in [
-        Fault::UnknownApplied,
-        Fault::UnknownLost,
-        Fault::NotAccepted,
-    ] {
+    for fault in [Fault::UnknownApplied, Fault::UnknownLost, Fault::NotAccepted] {
         pool.pass(60);
         pool.raise(1, "rig");
         pool.cluster.fail_next(1, fault);

@@ -8,11 +8,7 @@ use crate::relay::Relay;
 
 async fn send(config: Config, name: &str) -> Result<(), Failure> {
     let to = contact_at(Way::Mail, &format!("{name}@example.org"));
-    Internet::start()
-        .await
-        .ways(config)
-        .send(&to, &message())
-        .await
+    Internet::start().await.ways(config).send(&to, &message()).await
 }
 
 #[tokio::test]
@@ -48,10 +44,7 @@ fn self_signed() -> (String, String) {
     let mut parameters = rcgen::CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
     parameters.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
     let key = rcgen::KeyPair::generate().unwrap();
-    (
-        parameters.self_signed(&key).unwrap().pem(),
-        key.serialize_pem(),
-    )
+    (parameters.self_signed(&key).unwrap().pem(), key.serialize_pem())
 }
 
 #[tokio::test]
@@ -59,10 +52,7 @@ async fn a_self_signed_relay_is_trusted_by_its_own_certificate_and_no_other() {
     let (certificate, key) = self_signed();
     let mut relay = Relay::with_certificate("starttls", &format!("{certificate}{key}")).await;
     for (trusted, mails) in [(self_signed().0, 0), (certificate, 1)] {
-        let config = Config {
-            authorities_pem: Some(trusted.into()),
-            ..relay.config()
-        };
+        let config = Config { authorities_pem: Some(trusted.into()), ..relay.config() };
         assert_eq!(send(config, "miner").await.is_ok(), mails == 1);
         assert_eq!(relay.take().await.len(), mails);
     }
@@ -77,10 +67,7 @@ async fn a_local_relay_needs_no_tls_and_a_senders_name_no_quotes() {
         (mail.tls, mail.login) = (MailTls::None, None);
         mail.from = format!("{name} <notices@pool.test>");
         send(config, "miner").await.unwrap();
-        assert_eq!(
-            relay.one().await["headers"]["from"],
-            format!("\"{name}\" <notices@pool.test>")
-        );
+        assert_eq!(relay.one().await["headers"]["from"], format!("\"{name}\" <notices@pool.test>"));
     }
 }
 
@@ -90,20 +77,14 @@ async fn tls_at_a_port_for_starttls_names_the_setting() {
     let mut config = relay.config();
     config.mail.as_mut().unwrap().tls = MailTls::Implicit;
     let failure = send(config, "miner").await.unwrap_err();
-    assert!(
-        failure.words.contains("encryption = \"starttls\""),
-        "{failure}"
-    );
+    assert!(failure.words.contains("encryption = \"starttls\""), "{failure}");
 }
 
 #[tokio::test]
 async fn a_relay_without_tls_or_with_a_strange_certificate_gets_nothing() {
     for (mode, cause) in [("plain", "STARTTLS"), ("starttls", "certificate")] {
         let mut relay = Relay::start(mode).await;
-        let config = Config {
-            authorities_pem: None,
-            ..relay.config()
-        };
+        let config = Config { authorities_pem: None, ..relay.config() };
         let failure = send(config, "miner").await.unwrap_err();
         assert_eq!(failure.kind, FailureKind::Later);
         assert!(failure.words.contains(cause), "{failure}");
@@ -115,23 +96,11 @@ async fn a_relay_without_tls_or_with_a_strange_certificate_gets_nothing() {
 async fn a_refusal_has_the_relays_words_and_only_the_receivers_counts_against_it() {
     let mut relay = Relay::start("starttls").await;
     for (name, kind, words) in [
-        (
-            "nobody",
-            FailureKind::Refused,
-            "550 5.1.1 <***>: Recipient address rejected",
-        ),
-        (
-            "greylisted",
-            FailureKind::Later,
-            "451 4.7.1 Try again later",
-        ),
+        ("nobody", FailureKind::Refused, "550 5.1.1 <***>: Recipient address rejected"),
+        ("greylisted", FailureKind::Later, "451 4.7.1 Try again later"),
         ("elsewhere", FailureKind::Later, "550 5.7.1 Relaying denied"),
         ("exim", FailureKind::Later, "550 relay not permitted"),
-        (
-            "quota",
-            FailureKind::Later,
-            "554 5.2.0 Daily sending limit exceeded",
-        ),
+        ("quota", FailureKind::Later, "554 5.2.0 Daily sending limit exceeded"),
         ("filtered", FailureKind::Failed, "554 5.6.0 Content refused"),
     ] {
         let failure = send(relay.config(), name).await.unwrap_err();
@@ -140,9 +109,6 @@ async fn a_refusal_has_the_relays_words_and_only_the_receivers_counts_against_it
     let mut config = relay.config();
     config.mail.as_mut().unwrap().login = Some(("relay-user".into(), "wrong".into()));
     let failure = send(config, "miner").await.unwrap_err();
-    assert_eq!(
-        (failure.kind, &failure.words[..3]),
-        (FailureKind::Later, "535")
-    );
+    assert_eq!((failure.kind, &failure.words[..3]), (FailureKind::Later, "535"));
     assert!(relay.take().await.is_empty());
 }

@@ -34,20 +34,11 @@ async fn a_mail_that_was_taken_without_an_answer_comes_again_with_the_same_id() 
     pool.raise(1, "rig");
     pool.send().await;
     let first = relay.one().await;
-    assert_eq!(
-        first["headers"]["list-unsubscribe"],
-        "<https://pool.test/off/1/1>"
-    );
-    assert_eq!(
-        first["headers"]["list-unsubscribe-post"],
-        "List-Unsubscribe=One-Click"
-    );
+    assert_eq!(first["headers"]["list-unsubscribe"], "<https://pool.test/off/1/1>");
+    assert_eq!(first["headers"]["list-unsubscribe-post"], "List-Unsubscribe=One-Click");
     pool.pass(1);
     pool.send().await;
-    assert_eq!(
-        relay.one().await["headers"]["message-id"],
-        first["headers"]["message-id"]
-    );
+    assert_eq!(relay.one().await["headers"]["message-id"], first["headers"]["message-id"]);
     assert_eq!(pool.newest(1).state(), NoticeState::Sent);
     pool.assert_metric(r#"total{result="retry",way="mail"} 1"#);
     pool.assert_metric(r#"total{result="sent",way="mail"} 1"#);
@@ -86,8 +77,7 @@ async fn a_webhook_is_tried_for_a_day_with_growing_pauses_and_never_after_a_410(
     let pool = with_a_notice(Way::Webhook).await;
     let mut pauses = Vec::new();
     loop {
-        pool.internet
-            .reply(Reply::Header(503, "retry-after", "180"));
+        pool.internet.reply(Reply::Header(503, "retry-after", "180"));
         assert_eq!(pool.told().await.len(), 1);
         let notice = pool.newest(1);
         if notice.state() != NoticeState::Waiting {
@@ -96,10 +86,7 @@ async fn a_webhook_is_tried_for_a_day_with_growing_pauses_and_never_after_a_410(
         pauses.push((notice.due_at_ms - pool.now_ms()) / MINUTE_MS);
         pool.pass(*pauses.last().unwrap());
     }
-    assert_eq!(
-        pauses,
-        [3, 3, 4, 8, 16, 32, 64, 128, 240, 240, 240, 240, 240]
-    );
+    assert_eq!(pauses, [3, 3, 4, 8, 16, 32, 64, 128, 240, 240, 240, 240, 240]);
     assert_eq!(contact_state(&pool), ContactState::On);
     pool.raise(1, "rig");
     pool.internet.reply(Reply::Json(410, json!({})));
@@ -110,14 +97,11 @@ async fn a_webhook_is_tried_for_a_day_with_growing_pauses_and_never_after_a_410(
 #[tokio::test]
 async fn an_sms_is_tried_again_only_when_it_has_surely_not_gone() {
     let pool = with_a_notice(Way::Sms).await;
-    pool.internet
-        .reply(Reply::Json(200, json!({ "messages": [{ "status": "1" }] })));
+    pool.internet.reply(Reply::Json(200, json!({ "messages": [{ "status": "1" }] })));
     pool.internet.reply(Reply::Drop);
-    for expected in [
-        (1, NoticeState::Waiting),
-        (1, NoticeState::Unknown),
-        (0, NoticeState::Unknown),
-    ] {
+    for expected in
+        [(1, NoticeState::Waiting), (1, NoticeState::Unknown), (0, NoticeState::Unknown)]
+    {
         pool.send().await;
         assert_eq!(pool.fate(1), expected);
         pool.pass(60);
@@ -141,10 +125,7 @@ async fn quiet_hours_follow_the_zone_into_summer_time_and_let_a_log_in_through()
     let pool = Pool::with_account(Way::Webhook).await;
     pool.change(1, Change::SetTimeZone("Europe/Berlin".into()));
     // This night has no 02:30.
-    let hours = QuietHours {
-        from_minute: 22 * 60,
-        until_minute: 150,
-    };
+    let hours = QuietHours { from_minute: 22 * 60, until_minute: 150 };
     pool.change(1, Change::SetQuietHours(hours));
     pool.pass(9 * 60);
     pool.raise(1, "a");
@@ -169,11 +150,7 @@ async fn a_follower_sends_nothing_and_a_leader_without_the_key_loses_nothing() {
     pool.send().await;
     pool.elect(1);
     pool.pass(2);
-    send(Service {
-        keys: keys(2),
-        ..pool.service()
-    })
-    .await;
+    send(Service { keys: keys(2), ..pool.service() }).await;
     assert!(pool.internet.take().is_empty());
     pool.assert_metric("oldest_due_seconds 120");
     pool.assert_metric("waiting 1");
@@ -192,14 +169,9 @@ async fn a_receiver_that_never_answers_keeps_nobody_else_waiting() {
         pool.raise(user, "rig");
         sender.send_due(Duration::ZERO).await.unwrap();
     }
-    pool.internet
-        .wait_for(|seen| seen.header("host") == "hook.test")
-        .await;
+    pool.internet.wait_for(|seen| seen.header("host") == "hook.test").await;
     let slow = pool.read(|view| view.user_notices(1, None, 9));
-    let claims: Vec<_> = slow
-        .iter()
-        .map(|notice| (notice.tries, notice.is_claimed))
-        .collect();
+    let claims: Vec<_> = slow.iter().map(|notice| (notice.tries, notice.is_claimed)).collect();
     assert_eq!(claims, [(0, false), (1, true)]);
 }
 
@@ -244,30 +216,19 @@ async fn the_loops_begin_with_the_lead_greet_a_chat_and_tell_of_a_block() {
     let pool = Pool::with_account(Way::Webhook).await;
     pool.switch_on(1, NoticeKind::BlockFound);
     let start = json!({ "update_id": 41, "message": { "chat": { "id": -77 }, "text": "/start" } });
-    pool.internet
-        .reply(Reply::Json(200, json!({ "ok": true, "result": [start] })));
+    pool.internet.reply(Reply::Json(200, json!({ "ok": true, "result": [start] })));
     pool.elect(2);
     let stop = CancellationToken::new();
     let running = tokio::spawn(pool.service().run(stop.clone()));
     tokio::task::yield_now().await;
     pool.elect(1);
-    pool.internet
-        .wait_for(|seen| seen.body.contains("chat ID is -77"))
-        .await;
+    pool.internet.wait_for(|seen| seen.body.contains("chat ID is -77")).await;
     pool.apply(testing::record_block([1; 32], 9, share(1, "rig")));
-    pool.internet
-        .wait_for(|seen| seen.fields()["offset"] == 42)
-        .await;
-    pool.internet
-        .wait_for(|seen| seen.fields()["type"] == "block_found")
-        .await;
+    pool.internet.wait_for(|seen| seen.fields()["offset"] == 42).await;
+    pool.internet.wait_for(|seen| seen.fields()["type"] == "block_found").await;
     stop.cancel();
     running.await.unwrap();
-    let hook = pool
-        .internet
-        .take()
-        .into_iter()
-        .find(|seen| seen.header("host") == "hook.test");
+    let hook = pool.internet.take().into_iter().find(|seen| seen.header("host") == "hook.test");
     let data = hook.unwrap().fields()["data"].take();
     assert_eq!(
         data["text"],

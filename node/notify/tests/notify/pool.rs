@@ -35,11 +35,7 @@ impl Host for Program {
     }
 
     fn share_interval_ms(&self, coin: CoinId) -> u64 {
-        self.share_intervals_ms
-            .lock()
-            .get(&coin)
-            .copied()
-            .unwrap_or(0)
+        self.share_intervals_ms.lock().get(&coin).copied().unwrap_or(0)
     }
 
     fn transaction_url(&self, coin: &Coin, hash: &str) -> Option<String> {
@@ -100,20 +96,13 @@ impl Pool {
     }
 
     pub fn pass(&self, minutes: u64) {
-        self.internet
-            .clock
-            .0
-            .fetch_add(minutes * MINUTE_MS, Ordering::SeqCst);
+        self.internet.clock.0.fetch_add(minutes * MINUTE_MS, Ordering::SeqCst);
     }
 
     /// This node is number 1.
     pub fn elect(&self, leader: u64) {
         let term = self.cluster.leadership().term + 1;
-        self.cluster.set_leadership(Leadership {
-            node_id: 1,
-            term,
-            leader_id: Some(leader),
-        });
+        self.cluster.set_leadership(Leadership { node_id: 1, term, leader_id: Some(leader) });
     }
 
     #[track_caller]
@@ -123,10 +112,7 @@ impl Pool {
 
     #[track_caller]
     pub fn apply_in(&self, coin: CoinId, body: Body) {
-        let command = Command {
-            coin: coin.field(),
-            ..compose("test", self.now_ms(), body)
-        };
+        let command = Command { coin: coin.field(), ..compose("test", self.now_ms(), body) };
         let done = self.cluster.propose_now(command).unwrap();
         assert!(!matches!(done.outcome, Outcome::Rejected(_)), "{done:?}");
     }
@@ -154,12 +140,7 @@ impl Pool {
             Some(secret) => format!("{}\n{secret}", contact.to),
             None => contact.to.clone(),
         };
-        let sealed = keys(1).seal(
-            Purpose::CONTACT,
-            &user.to_be_bytes(),
-            plain.as_bytes(),
-            [0; 32],
-        );
+        let sealed = keys(1).seal(Purpose::CONTACT, &user.to_be_bytes(), plain.as_bytes(), [0; 32]);
         let channel = match contact.way {
             Way::Mail => Channel::Email,
             Way::Sms => Channel::Sms,
@@ -190,12 +171,7 @@ impl Pool {
             ..Fact::default()
         };
         let key = self.cluster.proposal_count().to_string().into_bytes();
-        let findings = vec![Finding {
-            user_id,
-            key,
-            fact: Some(fact),
-            ..Finding::default()
-        }];
+        let findings = vec![Finding { user_id, key, fact: Some(fact), ..Finding::default() }];
         let term = self.cluster.leadership().term;
         self.apply(Body::RaiseNotices(RaiseNotices { term, findings }));
     }
@@ -210,9 +186,7 @@ impl Pool {
         self.send().await;
         let bodies = self.internet.take().into_iter().map(|seen| seen.fields());
         let told = bodies.map(|body| {
-            ["title", "text"]
-                .map(|part| body["data"][part].as_str().unwrap())
-                .join(" | ")
+            ["title", "text"].map(|part| body["data"][part].as_str().unwrap()).join(" | ")
         });
         told.collect()
     }
@@ -228,9 +202,7 @@ impl Pool {
 
     #[track_caller]
     pub fn assert_metric(&self, line: &str) {
-        let all = TextEncoder
-            .encode_to_string(&self.registry.gather())
-            .unwrap();
+        let all = TextEncoder.encode_to_string(&self.registry.gather()).unwrap();
         assert!(all.contains(&format!("raftpool_notices_{line}\n")), "{all}");
     }
 }
@@ -255,8 +227,5 @@ pub fn address(user: u64) -> String {
 }
 
 pub fn share(user: u64, worker: &str) -> Share {
-    Share {
-        worker: worker.into(),
-        ..testing::sample_share(&address(user), 10_000, 1_000_000)
-    }
+    Share { worker: worker.into(), ..testing::sample_share(&address(user), 10_000, 1_000_000) }
 }

@@ -34,11 +34,7 @@ impl Relay {
             .spawn()
             .expect("Python, which `make test-tools` installs");
         let lines = BufReader::new(process.stdout.take().unwrap()).lines();
-        let mut relay = Self {
-            process,
-            lines,
-            port: 0,
-        };
+        let mut relay = Self { process, lines, port: 0 };
         relay.port = relay.line().await.parse().unwrap();
         relay
     }
@@ -68,9 +64,7 @@ impl Relay {
 
     async fn line(&mut self) -> String {
         let line = tokio::time::timeout(DEADLINE, self.lines.next_line()).await;
-        line.unwrap()
-            .unwrap()
-            .expect("aiosmtpd, which `make test-tools` installs")
+        line.unwrap().unwrap().expect("aiosmtpd, which `make test-tools` installs")
     }
 }
 

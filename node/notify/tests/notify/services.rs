@@ -21,13 +21,9 @@ const JSON: &str = "application/json";
 type Field = (&'static str, bool, fn(&Value) -> bool);
 
 const TWILIO: &[Field] = &[
-    ("To", true, |to| {
-        text(to).strip_prefix('+').is_some_and(is_phone)
-    }),
+    ("To", true, |to| text(to).strip_prefix('+').is_some_and(is_phone)),
     ("From", false, Value::is_string),
-    ("MessagingServiceSid", false, |sid| {
-        text(sid).starts_with("MG") && text(sid).len() == 34
-    }),
+    ("MessagingServiceSid", false, |sid| text(sid).starts_with("MG") && text(sid).len() == 34),
     ("Body", true, has_at_most::<1_600>),
 ];
 const VONAGE: &[Field] = &[
@@ -41,30 +37,22 @@ const VONAGE: &[Field] = &[
 const SEND_MESSAGE: &[Field] = &[
     ("chat_id", true, |id| id.is_i64() || id.is_string()),
     ("text", true, has_at_most::<4_096>),
-    ("link_preview_options", false, |options| {
-        options["is_disabled"].is_boolean()
-    }),
+    ("link_preview_options", false, |options| options["is_disabled"].is_boolean()),
 ];
 const GET_UPDATES: &[Field] = &[
     ("offset", false, Value::is_i64),
-    ("limit", false, |limit| {
-        matches!(limit.as_u64(), Some(1..=100))
-    }),
+    ("limit", false, |limit| matches!(limit.as_u64(), Some(1..=100))),
     ("timeout", false, Value::is_u64),
     ("allowed_updates", false, Value::is_array),
 ];
 const DISCORD: &[Field] = &[
     ("content", true, has_at_most::<2_000>),
-    ("allowed_mentions", false, |allowed| {
-        allowed["parse"].is_array()
-    }),
+    ("allowed_mentions", false, |allowed| allowed["parse"].is_array()),
     ("flags", false, Value::is_u64),
 ];
 const NTFY: &[Field] = &[
     ("topic", true, has_at_most::<64>),
-    ("message", false, |message| {
-        (1..=4_096).contains(&text(message).len())
-    }),
+    ("message", false, |message| (1..=4_096).contains(&text(message).len())),
     ("title", false, Value::is_string),
     ("click", false, |url| url::Url::parse(text(url)).is_ok()),
 ];
@@ -106,27 +94,17 @@ pub fn answer(seen: &Seen) -> Result<(u16, Value), String> {
 }
 
 fn check(seen: &Seen, path: &str, content_type: &str, fields: &[Field]) -> Result<(), String> {
-    let head = (
-        seen.method.as_str(),
-        seen.path.as_str(),
-        seen.header("content-type"),
-    );
+    let head = (seen.method.as_str(), seen.path.as_str(), seen.header("content-type"));
     if head != ("POST", path, content_type) {
         return Err(format!("not described: {head:?}"));
     }
     let mut given = seen.fields().as_object().unwrap().clone();
     for (name, is_required, is_right) in fields {
-        if !given
-            .remove(*name)
-            .map_or(!is_required, |value| is_right(&value))
-        {
+        if !given.remove(*name).map_or(!is_required, |value| is_right(&value)) {
             return Err(format!("wrong or missing: {name}"));
         }
     }
-    given
-        .keys()
-        .next()
-        .map_or(Ok(()), |name| Err(format!("not described: {name}")))
+    given.keys().next().map_or(Ok(()), |name| Err(format!("not described: {name}")))
 }
 
 pub fn text(value: &Value) -> &str {

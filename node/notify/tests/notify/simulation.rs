@@ -8,14 +8,7 @@ use raftpool_notify::judge::{History, SPAN_MS, Tally, USUAL_SPANS, Verdict};
 use crate::setting;
 
 /// Seconds between shares, and the minutes within which a stop has to be told.
-const SPEEDS: [(u64, u64); 6] = [
-    (5, 6),
-    (10, 6),
-    (30, 16),
-    (60, 32),
-    (300, 200),
-    (1_800, 3_600),
-];
+const SPEEDS: [(u64, u64); 6] = [(5, 6), (10, 6), (30, 16), (60, 32), (300, 200), (1_800, 3_600)];
 const DAYS: usize = 30;
 const MINUTE_MS: u64 = 60_000;
 const DIFFICULTY: f64 = 100_000.0;
@@ -71,11 +64,7 @@ impl Rig {
         self.now_ms = end_ms;
         let work = shares as f64 * DIFFICULTY * self.factor;
         self.history.push(Tally::new(shares, work as u128, refused));
-        self.spans.push(Span {
-            shares,
-            work: work as u128,
-            ..Span::default()
-        });
+        self.spans.push(Span { shares, work: work as u128, ..Span::default() });
     }
 
     fn patience_ms(&self) -> u64 {
@@ -97,9 +86,7 @@ impl Rig {
     /// From now to the first look, one a minute, that finds it silent.
     fn minutes_until_missed(&self) -> u64 {
         let silent_ms = (self.now_ms - self.last_share_ms) as u64;
-        self.patience_ms()
-            .saturating_sub(silent_ms)
-            .div_ceil(MINUTE_MS)
+        self.patience_ms().saturating_sub(silent_ms).div_ceil(MINUTE_MS)
     }
 
     fn minutes_until_found_at_a_quarter(mut self) -> Option<u64> {
@@ -124,12 +111,7 @@ fn a_month_of_healthy_workers_raises_at_most_one_alarm_and_every_stop_is_told() 
         let (mut stops, mut slow) = (Vec::new(), Vec::new());
         for _ in 0..each {
             let interval_ms = interval_s as f64 * 1_000.0;
-            let mut rig = Rig {
-                random,
-                interval_ms,
-                factor: 1.0,
-                ..Rig::default()
-            };
+            let mut rig = Rig { random, interval_ms, factor: 1.0, ..Rig::default() };
             false_alarms += rig.false_alarms();
             random = rig.random;
             stops.push(rig.minutes_until_missed());

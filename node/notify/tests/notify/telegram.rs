@@ -35,11 +35,7 @@ async fn a_start_link_verifies_one_chat_and_a_wrong_token_none() {
     pool.internet.reply(Reply::Json(200, updates));
     let stop = CancellationToken::new();
     let running = tokio::spawn(pool.service().run(stop.clone()));
-    for (chat, reply) in [
-        ("11", "expired"),
-        ("22", "Alerts are on"),
-        ("33", "expired"),
-    ] {
+    for (chat, reply) in [("11", "expired"), ("22", "Alerts are on"), ("33", "expired")] {
         pool.internet
             .wait_for(|seen| seen.fields()["chat_id"] == chat && seen.body.contains(reply))
             .await;
@@ -47,10 +43,7 @@ async fn a_start_link_verifies_one_chat_and_a_wrong_token_none() {
     stop.cancel();
     running.await.unwrap();
     let contact = pool.read(|view| view.notice_settings(1)).contacts.remove(0);
-    assert_eq!(
-        (contact.state(), contact.wrong_codes),
-        (ContactState::On, 0)
-    );
+    assert_eq!((contact.state(), contact.wrong_codes), (ContactState::On, 0));
     let chat = keys.open(Purpose::CONTACT, &user, &contact.sealed).unwrap();
     assert_eq!(chat, b"22");
 }

@@ -58,38 +58,21 @@ async fn a_workers_name_stays_text_in_every_way() {
                 assert_eq!(content.replace('\\', ""), format!("{title}\n{linked}"));
                 assert_eq!(got["allowed_mentions"].to_string(), r#"{"parse":[]}"#);
             }
-            Way::Ntfy => assert_eq!(
-                [text(&got["title"]), text(&got["message"])],
-                [&title, &line]
-            ),
+            Way::Ntfy => assert_eq!([text(&got["title"]), text(&got["message"])], [&title, &line]),
         }
     }
     // What is sent at once has not been through the books.
     let message = Message::new([0; 16], "test", HOSTILE, HOSTILE, None);
-    pool.service()
-        .ways
-        .send(&contact(Way::Mail), &message)
-        .await
-        .unwrap();
+    pool.service().ways.send(&contact(Way::Mail), &message).await.unwrap();
     let mail = relay.one().await;
     assert!(is_plain(text(&mail["headers"]["subject"])));
-    assert_eq!(
-        text(&mail["text"])
-            .split('\n')
-            .filter(|line| is_plain(line))
-            .count(),
-        4
-    );
+    assert_eq!(text(&mail["text"]).split('\n').filter(|line| is_plain(line)).count(), 4);
 }
 
 /// Pays 2,000 atomic units.
 pub async fn pay(pool: &Pool, coin: CoinId, miner: &str, number: u8) {
     let (payout_id, tx_hash) = (number.into(), vec![number; 32]);
-    let payees = vec![Payee {
-        address: miner.into(),
-        debit_atomic: 2_020,
-        transfer_atomic: 2_000,
-    }];
+    let payees = vec![Payee { address: miner.into(), debit_atomic: 2_020, transfer_atomic: 2_000 }];
     pool.apply_in(
         coin,
         Body::ReservePayout(ReservePayout {
@@ -149,11 +132,7 @@ async fn the_payouts_of_an_hour_are_one_notice_and_a_hold_is_told() {
     };
     let expected = [
         &format!("0.00002 XEL paid | {}", paid("00", "01")),
-        &format!(
-            "0.00004 XEL paid | {}\n{}",
-            paid("20", "02"),
-            paid("40", "03")
-        ),
+        &format!("0.00004 XEL paid | {}\n{}", paid("20", "02"), paid("40", "03")),
         "Payouts on hold | Payouts to ...miner1 were put on hold on 30 Mar 13:00 UTC. The \
          balance is kept.",
     ];

@@ -29,11 +29,7 @@ impl Farm {
     async fn of(accounts: u64) -> Self {
         let pool = Pool::new(config()).await;
         (1..=accounts).for_each(|user| pool.account(user, &contact(Way::Webhook)));
-        Self {
-            watcher: Watcher::new(pool.service().into()),
-            pool,
-            refusals: Vec::new(),
-        }
+        Self { watcher: Watcher::new(pool.service().into()), pool, refusals: Vec::new() }
     }
 
     fn change_leader(&mut self) {
@@ -54,9 +50,7 @@ impl Farm {
     async fn run(&mut self, minutes: u64, rigs: &[Rig<'_>]) -> Vec<String> {
         let mut told = Vec::new();
         for minute in 1..=minutes {
-            let shares = rigs
-                .iter()
-                .flat_map(|&(user, name, rate)| vec![share(user, name); rate]);
+            let shares = rigs.iter().flat_map(|&(user, name, rate)| vec![share(user, name); rate]);
             if let Body::CreditShares(mut batch) = self.pool.batch(shares.collect())
                 && !rigs.is_empty()
             {
@@ -65,23 +59,14 @@ impl Farm {
             }
             self.pool.pass(1);
             self.watcher.look().await.unwrap();
-            told.extend(
-                self.pool
-                    .told()
-                    .await
-                    .iter()
-                    .map(|text| format!("{minute}: {text}")),
-            );
+            told.extend(self.pool.told().await.iter().map(|text| format!("{minute}: {text}")));
         }
         told
     }
 }
 
 pub fn make_operator(pool: &Pool) {
-    pool.apply(testing::manage_user(
-        1,
-        Action::SetRole(Role::Viewer.into()),
-    ));
+    pool.apply(testing::manage_user(1, Action::SetRole(Role::Viewer.into())));
 }
 
 #[tokio::test]
@@ -89,10 +74,7 @@ async fn a_strong_worker_is_missed_within_minutes_a_weak_one_later_and_each_once
     let mut farm = Farm::of(1).await;
     farm.pool.switch_on(1, NoticeKind::WorkerBack);
     farm.pool.switch_on(1, NoticeKind::LowWork);
-    assert_eq!(
-        farm.run(120, &[(1, "strong", 12), (1, "weak", 1)]).await,
-        NOTHING
-    );
+    assert_eq!(farm.run(120, &[(1, "strong", 12), (1, "weak", 1)]).await, NOTHING);
     farm.pool.assert_metric("watched_workers 3");
     let silent = [
         "4: Offline: strong | Worker strong (...miner1) has not submitted a share since 30 Mar \
@@ -171,10 +153,7 @@ async fn a_new_leader_gives_miners_time_and_a_farm_that_stops_is_one_notice() {
     farm.pool.pass(30);
     farm.change_leader();
     let [told] = farm.run(13, &[]).await.try_into().unwrap();
-    assert!(
-        told.starts_with("11: Offline: rig000 and 599 more |"),
-        "{told}"
-    );
+    assert!(told.starts_with("11: Offline: rig000 and 599 more |"), "{told}");
     assert!(told.ends_with("\nAnd 590 more."), "{told}");
 }
 
@@ -182,8 +161,7 @@ async fn a_new_leader_gives_miners_time_and_a_farm_that_stops_is_one_notice() {
 async fn low_work_is_told_of_a_worker_and_of_a_group_too_weak_to_be_judged_one_by_one() {
     let mut farm = Farm::of(2).await;
     (1..=2).for_each(|user| farm.pool.switch_on(user, NoticeKind::LowWork));
-    farm.pool
-        .apply(testing::make_group(&session(2), 7, "Cellar", &["c"]));
+    farm.pool.apply(testing::make_group(&session(2), 7, "Cellar", &["c"]));
     let rigs = |strong, weak| {
         let cellar = ["c1", "c2", "c3", "c4"].map(|name| (2, name, weak));
         [&[(1, "rig", strong)][..], &cellar].concat()
@@ -205,20 +183,10 @@ async fn refusals_are_told_unless_they_are_the_pools_own() {
     farm.pool.switch_on(1, NoticeKind::Refusals);
     let told = "10: Rejected shares: rig | Worker rig (...miner1) has had 40 of 160 shares \
                 rejected since 30 Mar 13:00 UTC.";
-    for (reason, expected) in [
-        (RejectReason::NoQuorum, &[][..]),
-        (RejectReason::Stale, &[told]),
-    ] {
-        let rejects = vec![RejectCount {
-            reason: reason.into(),
-            count: 4,
-        }];
-        farm.refusals = vec![WorkerReport {
-            miner: address(1),
-            worker: "rig".into(),
-            difficulty: 0,
-            rejects,
-        }];
+    for (reason, expected) in [(RejectReason::NoQuorum, &[][..]), (RejectReason::Stale, &[told])] {
+        let rejects = vec![RejectCount { reason: reason.into(), count: 4 }];
+        farm.refusals =
+            vec![WorkerReport { miner: address(1), worker: "rig".into(), difficulty: 0, rejects }];
         assert_eq!(farm.run(60, &[(1, "rig", 12)]).await, expected);
     }
 }
@@ -245,10 +213,7 @@ async fn a_pool_that_was_down_for_ten_minutes_sends_one_notice() {
         told.extend(farm.run(2, &rigs[..7]).await);
         let [pool, worker] = told.try_into().unwrap();
         assert!(pool.contains("Alert: pool hashrate dropped"), "{pool}");
-        assert!(
-            worker.contains("Worker rig (...miner8) has not submitted a share"),
-            "{worker}"
-        );
+        assert!(worker.contains("Worker rig (...miner8) has not submitted a share"), "{worker}");
     }
 }
 
@@ -256,10 +221,7 @@ async fn a_pool_that_was_down_for_ten_minutes_sends_one_notice() {
 async fn operators_hear_once_of_an_alarm_that_lasts_and_of_its_end() {
     let pool = Farm::of(2).await.pool;
     make_operator(&pool);
-    let alarm = Alarm {
-        key: "DaemonDown/2".into(),
-        text: "no\nanswer".into(),
-    };
+    let alarm = Alarm { key: "DaemonDown/2".into(), text: "no\nanswer".into() };
     let mut told = Vec::new();
     // For each leader: whether it stands at each look, or is not known.
     for looks in ["+--+++", "-++??-+", "---"] {

@@ -26,11 +26,7 @@ pub fn gateway(method: &str, path: &str, body: &str, success: Option<&str>) -> C
 
 async fn sent(config: Config, way: Way, message: &Message) -> Seen {
     let internet = Internet::start().await;
-    internet
-        .ways(config)
-        .send(&contact(way), message)
-        .await
-        .unwrap();
+    internet.ways(config).send(&contact(way), message).await.unwrap();
     internet.one()
 }
 
@@ -42,11 +38,7 @@ async fn assert_meanings(config: Config, way: Way, cases: &[(u16, Value, Failure
     for (status, body, kind) in cases {
         internet.reply(Reply::Json(*status, body.clone()));
         let failure = failure().await;
-        assert_eq!(
-            (failure.kind, failure.words),
-            (*kind, format!("HTTP {status} No")),
-            "{body}"
-        );
+        assert_eq!((failure.kind, failure.words), (*kind, format!("HTTP {status} No")), "{body}");
     }
     for reply in [Reply::Drop, Reply::Json(502, Value::Null)] {
         internet.reply(reply);
@@ -59,41 +51,19 @@ async fn assert_meanings(config: Config, way: Way, cases: &[(u16, Value, Failure
 #[tokio::test]
 async fn a_webhook_is_signed_as_standard_webhooks_says() {
     // The published test vector.
-    let (key, id) = (
-        "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw",
-        "msg_p5jXN8AQM9LWM0D4loKWxJek",
-    );
-    let signature = webhook_signature(
-        &format!("whsec_{key}"),
-        id,
-        1_614_265_330,
-        r#"{"test": 2432232314}"#,
-    );
-    assert_eq!(
-        signature.unwrap(),
-        "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="
-    );
+    let (key, id) = ("MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", "msg_p5jXN8AQM9LWM0D4loKWxJek");
+    let signature =
+        webhook_signature(&format!("whsec_{key}"), id, 1_614_265_330, r#"{"test": 2432232314}"#);
+    assert_eq!(signature.unwrap(), "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=");
 
     let seen = sent(config(), Way::Webhook, &message()).await;
     assert_eq!(seen.path, "/in?key=hook-key");
-    assert_eq!(
-        seen.header("webhook-timestamp").parse(),
-        Ok(START_MS / 1_000)
-    );
-    let signature = webhook_signature(
-        WEBHOOK_SECRET,
-        seen.header("webhook-id"),
-        START_MS / 1_000,
-        &seen.body,
-    );
+    assert_eq!(seen.header("webhook-timestamp").parse(), Ok(START_MS / 1_000));
+    let signature =
+        webhook_signature(WEBHOOK_SECRET, seen.header("webhook-id"), START_MS / 1_000, &seen.body);
     assert_eq!(seen.header("webhook-signature"), signature.unwrap());
     let no = || json!({ "message": "No" });
-    assert_meanings(
-        config(),
-        Way::Webhook,
-        &[(410, no(), Gone), (404, no(), Later)],
-    )
-    .await;
+    assert_meanings(config(), Way::Webhook, &[(410, no(), Gone), (404, no(), Later)]).await;
 }
 
 #[tokio::test]
@@ -102,10 +72,7 @@ async fn twilio_gets_its_form_and_its_codes_are_understood() {
     for (field, from) in [("From", "MGPool"), ("MessagingServiceSid", &service)] {
         let seen = sent(twilio(from), Way::Sms, &message()).await;
         let body = "Pool: A test. It works. https://pool.test/a";
-        assert_eq!(
-            seen.fields(),
-            json!({ "To": "+447700900123", field: from, "Body": body })
-        );
+        assert_eq!(seen.fields(), json!({ "To": "+447700900123", field: from, "Body": body }));
         let login = BASE64_STANDARD.encode(format!("{TWILIO_SID}:twilio-token"));
         assert_eq!(seen.header("authorization"), format!("Basic {login}"));
     }
@@ -124,24 +91,11 @@ async fn twilio_gets_its_form_and_its_codes_are_understood() {
 
 #[tokio::test]
 async fn vonages_refusals_are_found_behind_its_200() {
-    assert_eq!(
-        sent(config(), Way::Sms, &message()).await.fields()["to"],
-        "447700900123"
-    );
+    assert_eq!(sent(config(), Way::Sms, &message()).await.fields()["to"], "447700900123");
     let body = |status| json!({ "messages": [{ "status": status, "error-text": "No" }] });
-    let cases = [
-        ("1", Later),
-        ("3", Later),
-        ("5", Unknown),
-        ("7", Refused),
-        ("9", Later),
-    ];
-    assert_meanings(
-        config(),
-        Way::Sms,
-        &cases.map(|(status, kind)| (200, body(status), kind)),
-    )
-    .await;
+    let cases = [("1", Later), ("3", Later), ("5", Unknown), ("7", Refused), ("9", Later)];
+    assert_meanings(config(), Way::Sms, &cases.map(|(status, kind)| (200, body(status), kind)))
+        .await;
 }
 
 #[tokio::test]
@@ -153,14 +107,8 @@ async fn a_gateways_values_are_escaped_for_where_they_stand() {
     let text = "Pool. \"&to=<(secret)";
     let seen = by("get", "/s?p={secret}&to={to}&t={text}", "").await;
     let path = "/s?p=s%26cret&to=%2B447700900123&t=Pool.%20%22%26to%3D%3C%28secret%29";
-    assert_eq!(
-        (&*seen.method, &*seen.path, seen.header("x-key")),
-        ("GET", path, "Key s&cret")
-    );
-    for body in [
-        "to={to}&t={text}&id={id}",
-        r#"{"to":"{to}","t":"{text}","id":"{id}"}"#,
-    ] {
+    assert_eq!((&*seen.method, &*seen.path, seen.header("x-key")), ("GET", path, "Key s&cret"));
+    for body in ["to={to}&t={text}&id={id}", r#"{"to":"{to}","t":"{text}","id":"{id}"}"#] {
         let fields = json!({ "to": "+447700900123", "t": text, "id": "0".repeat(32) });
         assert_eq!(by("POST", "/", body).await.fields(), fields);
     }
@@ -190,10 +138,7 @@ async fn a_gateways_success_is_what_the_operator_says() {
 async fn the_chats_get_what_they_describe_and_their_refusals_are_understood() {
     let text = "Pool: A test\nIt works.\n\nhttps://pool.test/a";
     let telegram = sent(config(), Way::Telegram, &message()).await.fields();
-    assert_eq!(
-        [&telegram["chat_id"], &telegram["text"]],
-        ["-1001234", text]
-    );
+    assert_eq!([&telegram["chat_id"], &telegram["text"]], ["-1001234", text]);
     let no = || json!({ "ok": false, "description": "No" });
     let cases = [(403, no(), Gone), (400, no(), Refused), (401, no(), Later)];
     assert_meanings(config(), Way::Telegram, &cases).await;
@@ -206,17 +151,9 @@ async fn the_chats_get_what_they_describe_and_their_refusals_are_understood() {
     let ntfy = sent(config(), Way::Ntfy, &message()).await;
     assert_eq!(ntfy.header("authorization"), "Bearer tk_token");
     let ntfy = ntfy.fields();
-    assert_eq!(
-        [&ntfy["topic"], &ntfy["click"]],
-        ["my-rigs", "https://pool.test/a"]
-    );
+    assert_eq!([&ntfy["topic"], &ntfy["click"]], ["my-rigs", "https://pool.test/a"]);
     let no = || json!({ "error": "No" });
-    assert_meanings(
-        config(),
-        Way::Ntfy,
-        &[(403, no(), Refused), (429, no(), Later)],
-    )
-    .await;
+    assert_meanings(config(), Way::Ntfy, &[(403, no(), Refused), (429, no(), Later)]).await;
 }
 
 #[tokio::test]
@@ -224,12 +161,7 @@ async fn the_longest_message_fits_every_service() {
     let long = "ä*".repeat(5_000);
     let message = Message::new([0; 16], "test", &long, &long, Some("https://pool.test/a"));
     for way in [Way::Telegram, Way::Discord, Way::Ntfy] {
-        assert!(
-            sent(config(), way, &message)
-                .await
-                .body
-                .contains("https://pool.test/a")
-        );
+        assert!(sent(config(), way, &message).await.body.contains("https://pool.test/a"));
     }
     let sms = sent(config(), Way::Sms, &message).await.fields();
     assert_eq!(sms["text"].as_str().unwrap().len(), 160);
@@ -242,32 +174,14 @@ async fn a_servers_words_keep_its_pause_and_lose_contacts_and_credentials() {
     let telegram = json!({ "description": BOT_TOKEN, "parameters": { "retry_after": 7 } });
     for (way, body, words, pause_s) in [
         (Way::Telegram, telegram, "***:***", 7),
-        (
-            Way::Discord,
-            json!({ "message": "a\nHOOK-TOKEN", "retry_after": 1.2 }),
-            "a ***",
-            2,
-        ),
-        (
-            Way::Sms,
-            json!({ "message": format!("{TWILIO_SID} to 447700900123") }),
-            "*** to ***",
-            60,
-        ),
+        (Way::Discord, json!({ "message": "a\nHOOK-TOKEN", "retry_after": 1.2 }), "a ***", 2),
+        (Way::Sms, json!({ "message": format!("{TWILIO_SID} to 447700900123") }), "*** to ***", 60),
         // Hiding it would tell the webhook's owner that a guess is right.
-        (
-            Way::Webhook,
-            json!({ "message": "hook-key twilio-token" }),
-            "*** twilio-token",
-            60,
-        ),
+        (Way::Webhook, json!({ "message": "hook-key twilio-token" }), "*** twilio-token", 60),
     ] {
         internet.reply(Reply::Json(429, body));
         let failure = ways.send(&contact(way), &message()).await.unwrap_err();
-        assert_eq!(
-            (failure.words, failure.pause_s),
-            (format!("HTTP 429 {words}"), pause_s)
-        );
+        assert_eq!((failure.words, failure.pause_s), (format!("HTTP 429 {words}"), pause_s));
     }
 }
 
@@ -279,8 +193,5 @@ async fn the_client_reads_an_answer_up_to_its_bound() {
     let request = || hyper::Request::get(&url).body(Full::new(&b""[..])).unwrap();
     assert_eq!(client.send(request()).await.unwrap().body(), "{}");
     internet.reply(Reply::Json(200, json!("a".repeat(1 << 20))));
-    assert!(matches!(
-        client.send(request()).await,
-        Err(HttpError::Exchange(_))
-    ));
+    assert!(matches!(client.send(request()).await, Err(HttpError::Exchange(_))));
 }

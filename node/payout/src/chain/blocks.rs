@@ -75,9 +75,7 @@ impl<'a> Rules<'a> {
             && seen.miner != self.pool_address
             && block.number >= self.first_block_number
         {
-            return BlockFate::ForeignMiner {
-                miner: seen.miner.clone(),
-            };
+            return BlockFate::ForeignMiner { miner: seen.miner.clone() };
         }
         // A block lies at a topoheight of at least its height, so one that is as high as what is
         // pruned cannot be among it.
@@ -88,19 +86,13 @@ impl<'a> Rules<'a> {
                 settle(ordered, self.reward_max_atomic)
             }
             Some(_) => BlockFate::Wait,
-            None if may_be_pruned => BlockFate::Pruned {
-                pruned_topoheight: stable.pruned_topoheight,
-            },
+            None if may_be_pruned => {
+                BlockFate::Pruned { pruned_topoheight: stable.pruned_topoheight }
+            }
             None if height.saturating_add(self.margin_heights) <= stable.height => {
-                let what = if seen.is_some() {
-                    "not ordered"
-                } else {
-                    "unknown to the daemon"
-                };
+                let what = if seen.is_some() { "not ordered" } else { "unknown to the daemon" };
                 let past = stable.height - height;
-                BlockFate::Orphan {
-                    reason: format!("{what} {past} heights past stability"),
-                }
+                BlockFate::Orphan { reason: format!("{what} {past} heights past stability") }
             }
             None => BlockFate::Wait,
         }
@@ -113,11 +105,7 @@ pub(crate) enum BlockFate {
     /// Too early, or not clear.
     Wait,
     /// The chain paid this for good; the fees are part of the amount.
-    Settle {
-        amount_atomic: u64,
-        fees_atomic: u64,
-        topoheight: u64,
-    },
+    Settle { amount_atomic: u64, fees_atomic: u64, topoheight: u64 },
     /// Missing far past stability, as far as this one look goes.
     Orphan { reason: String },
     /// The block exists, but pays somebody else.
@@ -127,11 +115,7 @@ pub(crate) enum BlockFate {
     /// More than any block creates; whatever answered is not to be believed.
     Implausible { reward_atomic: u64, max_atomic: u64 },
     /// More fees than one daemon's word is enough for; the fees are part of the amount.
-    ImplausibleFees {
-        amount_atomic: u64,
-        fees_atomic: u64,
-        topoheight: u64,
-    },
+    ImplausibleFees { amount_atomic: u64, fees_atomic: u64, topoheight: u64 },
     /// A daemon of the configuration cannot be asked whether it misses the block as well.
     Unasked { daemon: String, problem: String },
     /// Missing, but the daemon does not know blocks that old any more.
@@ -142,15 +126,11 @@ impl BlockFate {
     /// The fate when no second daemon says the same.
     fn of_one_daemon(self, fees_max_atomic: u64) -> Self {
         match self {
-            Self::Settle {
-                amount_atomic,
-                fees_atomic,
-                topoheight,
-            } if fees_atomic > fees_max_atomic => Self::ImplausibleFees {
-                amount_atomic,
-                fees_atomic,
-                topoheight,
-            },
+            Self::Settle { amount_atomic, fees_atomic, topoheight }
+                if fees_atomic > fees_max_atomic =>
+            {
+                Self::ImplausibleFees { amount_atomic, fees_atomic, topoheight }
+            }
             fate => fate,
         }
     }
@@ -164,10 +144,7 @@ fn settle(ordered: OrderedBlock, max_atomic: u64) -> BlockFate {
             fees_atomic: ordered.total_fees_atomic,
             topoheight: ordered.topoheight,
         },
-        _ => BlockFate::Implausible {
-            reward_atomic,
-            max_atomic,
-        },
+        _ => BlockFate::Implausible { reward_atomic, max_atomic },
     }
 }
 
@@ -178,11 +155,7 @@ mod tests {
 
     use super::*;
 
-    const STABLE: Stable = Stable {
-        height: 100,
-        topoheight: 150,
-        pruned_topoheight: 20,
-    };
+    const STABLE: Stable = Stable { height: 100, topoheight: 150, pruned_topoheight: 20 };
 
     fn block(height: u64) -> Block {
         Block {
@@ -233,11 +206,7 @@ mod tests {
 
     #[test]
     fn a_block_stable_in_height_and_order_is_settled_with_reward_and_fees() {
-        let settle = BlockFate::Settle {
-            amount_atomic: 42,
-            fees_atomic: 2,
-            topoheight: 150,
-        };
+        let settle = BlockFate::Settle { amount_atomic: 42, fees_atomic: 2, topoheight: 150 };
         assert_eq!(fate(100, Some(seen(100, Some(150)))), settle);
     }
 
@@ -252,10 +221,7 @@ mod tests {
         assert_eq!(fate(77, None), BlockFate::Wait);
         assert_eq!(fate(77, Some(seen(77, None))), BlockFate::Wait);
         assert!(matches!(fate(76, None), BlockFate::Orphan { .. }));
-        assert!(matches!(
-            fate(76, Some(seen(76, None))),
-            BlockFate::Orphan { .. }
-        ));
+        assert!(matches!(fate(76, Some(seen(76, None))), BlockFate::Orphan { .. }));
     }
 
     #[test]
@@ -265,13 +231,8 @@ mod tests {
 
     #[test]
     fn a_block_of_another_miner_is_neither_settled_nor_orphaned() {
-        let foreign = ChainBlock {
-            miner: "thief".into(),
-            ..seen(10, Some(10))
-        };
-        let expected = BlockFate::ForeignMiner {
-            miner: "thief".into(),
-        };
+        let foreign = ChainBlock { miner: "thief".into(), ..seen(10, Some(10)) };
+        let expected = BlockFate::ForeignMiner { miner: "thief".into() };
         assert_eq!(fate(10, Some(foreign)), expected);
     }
 
@@ -284,24 +245,16 @@ mod tests {
                 total_fees_atomic: fees_atomic,
                 ..o
             });
-            let expected = BlockFate::Implausible {
-                reward_atomic,
-                max_atomic: 40,
-            };
+            let expected = BlockFate::Implausible { reward_atomic, max_atomic: 40 };
             assert_eq!(fate(10, Some(block)), expected);
         }
     }
 
     #[test]
     fn a_block_that_may_be_pruned_is_never_orphaned() {
-        let pruned = BlockFate::Pruned {
-            pruned_topoheight: 20,
-        };
+        let pruned = BlockFate::Pruned { pruned_topoheight: 20 };
         assert_eq!(fate(19, None), pruned);
         assert!(matches!(fate(20, None), BlockFate::Orphan { .. }));
-        assert!(matches!(
-            fate(19, Some(seen(19, None))),
-            BlockFate::Orphan { .. }
-        ));
+        assert!(matches!(fate(19, Some(seen(19, None))), BlockFate::Orphan { .. }));
     }
 }

@@ -100,10 +100,7 @@ impl Nonces {
 
     /// Why nothing is done while the chain has not come to a slot.
     pub(crate) fn behind(self, slot: u64) -> Obstacle {
-        Obstacle::SlotBehind {
-            expected: slot,
-            found: self.top,
-        }
+        Obstacle::SlotBehind { expected: slot, found: self.top }
     }
 
     /// What others may know of an open payout's slot.
@@ -144,9 +141,7 @@ impl ExplainedNonces {
     /// After a payout that has ended; none when it says nothing about its nonce.
     pub(crate) fn after(payout: &Payout) -> Option<Self> {
         let next = match &payout.status {
-            PayoutStatus::Abandoned {
-                keeps_nonce: true, ..
-            } => payout.nonce,
+            PayoutStatus::Abandoned { keeps_nonce: true, .. } => payout.nonce,
             PayoutStatus::Confirmed { .. } | PayoutStatus::Abandoned { .. } => {
                 payout.nonce.saturating_add(1)
             }
@@ -154,44 +149,29 @@ impl ExplainedNonces {
                 return None;
             }
         };
-        Some(Self {
-            lowest: next,
-            highest: next,
-        })
+        Some(Self { lowest: next, highest: next })
     }
 
     /// Before the first payout, when the nonces below `start` are the wallet's own past.
     pub(crate) fn before_payouts(start: u64) -> Self {
-        Self {
-            lowest: start,
-            highest: start,
-        }
+        Self { lowest: start, highest: start }
     }
 
     /// The same, when all below `floor` are known as used: an older payout may be confirmed last.
     pub(crate) fn used_below(self, floor: u64) -> Self {
-        Self {
-            lowest: self.lowest.max(floor),
-            highest: self.highest.max(floor),
-        }
+        Self { lowest: self.lowest.max(floor), highest: self.highest.max(floor) }
     }
 
     /// The same, when an operator has accepted all below `accepted`.
     pub(crate) fn accepted_below(self, accepted: u64) -> Self {
-        Self {
-            highest: self.highest.max(accepted),
-            ..self
-        }
+        Self { highest: self.highest.max(accepted), ..self }
     }
 
     /// What it means that `slot` is free.
     pub(crate) fn history_of(self, slot: u64) -> SlotHistory {
         let Self { lowest, highest } = self;
         if slot < lowest {
-            return SlotHistory::Behind(Obstacle::SlotBehind {
-                expected: lowest,
-                found: slot,
-            });
+            return SlotHistory::Behind(Obstacle::SlotBehind { expected: lowest, found: slot });
         }
         if slot <= highest {
             return SlotHistory::Explained;
@@ -313,10 +293,7 @@ mod tests {
 
     #[test]
     fn a_free_nonce_goes_with_the_books_or_is_behind_or_unexplained() {
-        let books = ExplainedNonces {
-            lowest: 5,
-            highest: 5,
-        };
+        let books = ExplainedNonces { lowest: 5, highest: 5 };
         assert!(matches!(books.history_of(4), SlotHistory::Behind(_)));
         assert!(matches!(books.history_of(5), SlotHistory::Explained));
         assert!(matches!(books.history_of(6), SlotHistory::Unexplained(_)));

@@ -22,10 +22,7 @@ pub(crate) struct Mempools {
 impl Mempools {
     /// No daemon has a variant of this payout.
     pub(crate) fn empty(payout: &Payout) -> Self {
-        Self {
-            pending: vec![false; payout.variants.len()],
-            has_gap: false,
-        }
+        Self { pending: vec![false; payout.variants.len()], has_gap: false }
     }
 
     /// The newest pending variant, if some daemon has none.
@@ -89,9 +86,7 @@ impl Chain {
                 let execution = daemon.execution(variant.tx_hash).await;
                 if execution.map_err(Obstacle::daemon("execution"))?.is_some() {
                     let name = daemon.name();
-                    return Err(Obstacle::Inconsistent(format!(
-                        "{name} reports {tx} as executed"
-                    )));
+                    return Err(Obstacle::Inconsistent(format!("{name} reports {tx} as executed")));
                 }
             }
         }
@@ -133,10 +128,9 @@ impl Chain {
                     return Err(self.unstable(tx, found.topoheight, stable));
                 }
                 Some(found) if found.block_hash == execution.block_hash => continue,
-                Some(found) => format!(
-                    "{tx} is executed in block {}",
-                    hex::encode(found.block_hash)
-                ),
+                Some(found) => {
+                    format!("{tx} is executed in block {}", hex::encode(found.block_hash))
+                }
                 None if info.tip.pruned_topoheight.unwrap_or(0) > execution.topoheight => continue,
                 None => format!("{tx} is not executed"),
             };
@@ -148,20 +142,11 @@ impl Chain {
 
     /// Why a transaction that is executed above the stable topoheight is not final.
     pub(crate) fn unstable(&self, tx: String, topoheight: u64, stable: u64) -> Obstacle {
-        Obstacle::Unstable {
-            tx,
-            position: self.coin.position_name(),
-            topoheight,
-            stable,
-        }
+        Obstacle::Unstable { tx, position: self.coin.position_name(), topoheight, stable }
     }
 
     fn single_daemons(&self) -> Vec<Arc<dyn Daemon>> {
         let daemons = self.coin.opinions();
-        if daemons.is_empty() {
-            vec![self.daemons.clone()]
-        } else {
-            daemons
-        }
+        if daemons.is_empty() { vec![self.daemons.clone()] } else { daemons }
     }
 }

@@ -237,9 +237,7 @@ impl PoolWallet {
         &self,
         request: InputRequest<'_>,
     ) -> Result<Selection, Obstacle> {
-        let selection = self
-            .ask("outputs", self.wallet.select_inputs(request))
-            .await?;
+        let selection = self.ask("outputs", self.wallet.select_inputs(request)).await?;
         if let Selection::Inputs(inputs) = &selection
             && (inputs.is_empty() || request.anchor.is_some_and(|anchor| anchor != inputs[0]))
         {
@@ -269,18 +267,10 @@ impl PoolWallet {
 
 /// Only the anchor keeps two variants from both executing, and other outputs belong to other payouts.
 fn check_inputs(built: &SignedTransaction, payout: &Payout) -> Result<(), String> {
-    if payout
-        .inputs
-        .first()
-        .is_some_and(|anchor| !built.inputs.contains(anchor))
-    {
+    if payout.inputs.first().is_some_and(|anchor| !built.inputs.contains(anchor)) {
         return Err("the built transaction does not spend the payout's first input".into());
     }
-    if !built
-        .inputs
-        .iter()
-        .all(|input| payout.inputs.contains(input))
-    {
+    if !built.inputs.iter().all(|input| payout.inputs.contains(input)) {
         return Err("the built transaction spends an output that is not reserved for it".into());
     }
     Ok(())

@@ -61,10 +61,7 @@ async fn run(ctx: Arc<Context>, alarms: Arc<Alarms>, mut stopped: watch::Receive
     let Some(wallet) = ctx.chain.wallet.clone() else {
         return;
     };
-    let mut seen = Seen {
-        heard_at: Instant::now(),
-        offline_since: None,
-    };
+    let mut seen = Seen { heard_at: Instant::now(), offline_since: None };
     let looks = async {
         loop {
             look(&ctx, &*wallet, &alarms, &mut seen).await;

@@ -67,11 +67,7 @@ impl PayoutDriver {
             return Err(obstacle);
         }
         self.check_shared(tx_hash, &execution, stable).await?;
-        tracing::warn!(
-            payout_id,
-            tx,
-            "an abandoned payout was executed; charging its payees"
-        );
+        tracing::warn!(payout_id, tx, "an abandoned payout was executed; charging its payees");
         self.confirm(payout, variant, execution).await
     }
 }

@@ -25,10 +25,7 @@ pub(super) struct Builds {
 impl Builds {
     pub(super) fn of(&mut self, payout: &Payout) -> &mut Self {
         if self.payout_id != payout.id {
-            *self = Self {
-                payout_id: payout.id,
-                ..Self::default()
-            };
+            *self = Self { payout_id: payout.id, ..Self::default() };
         }
         self
     }
@@ -46,9 +43,7 @@ impl PayoutDriver {
         let nonces = self.ctx.chain.slot_of(payout, &tip).await?;
         let slot = nonces.state_of(payout.nonce);
         if slot.is_used_for_good() {
-            return self
-                .slot_taken(snapshot, TakenSlot::of_unsigned(payout))
-                .await;
+            return self.slot_taken(snapshot, TakenSlot::of_unsigned(payout)).await;
         }
         if !slot.is_free() {
             return Err(nonces.unsettled_for(payout));
@@ -56,9 +51,7 @@ impl PayoutDriver {
         self.lane.taken.forget(&payout.nonce);
         self.alarms.clear(AlarmKind::ForeignSpend);
         if let Some(held) = self.held_payee(payout)? {
-            return self
-                .release(payout, term, format!("{held} is on hold"))
-                .await;
+            return self.release(payout, term, format!("{held} is on hold")).await;
         }
         // A search finishes first, so that one cancellation removes all faulty payees.
         let failure = self.lane.builds.of(payout).search.due();
@@ -123,13 +116,7 @@ impl PayoutDriver {
             term,
         });
         let (before, after) = (PayoutPoint::BeforeSign, PayoutPoint::AfterSign);
-        self.propose(Proposal {
-            step: "sign_payout",
-            before,
-            after,
-            body,
-        })
-        .await?;
+        self.propose(Proposal { step: "sign_payout", before, after, body }).await?;
         tracing::info!(
             step = "sign",
             payout_id = payout.id,
@@ -140,10 +127,7 @@ impl PayoutDriver {
             reference_topoheight,
             "payout step"
         );
-        Ok(PayoutStep::Signed {
-            payout_id: payout.id,
-            tx_hash,
-        })
+        Ok(PayoutStep::Signed { payout_id: payout.id, tx_hash })
     }
 
     pub(super) async fn build(

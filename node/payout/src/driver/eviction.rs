@@ -34,11 +34,7 @@ impl PayoutDriver {
         topoheight: u64,
     ) -> Result<PayoutStep, Obstacle> {
         let tx = payout.variants[variant].tx_hash;
-        let seen_now = |problem| Pending {
-            tx,
-            since: topoheight,
-            problem,
-        };
+        let seen_now = |problem| Pending { tx, since: topoheight, problem };
         let known = self.lane.pending.take().filter(|pending| pending.tx == tx);
         let pending = known.unwrap_or_else(|| seen_now(None));
         let is_overdue = topoheight.saturating_sub(pending.since) >= PENDING_BLOCKS_MAX;

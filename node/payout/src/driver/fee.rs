@@ -12,10 +12,8 @@ use crate::obstacle::Obstacle;
 impl PayoutDriver {
     /// Whether blocks would leave this variant out, and would take one that the budget allows.
     pub(super) async fn needs_dearer_variant(&self, payout: &Payout, variant: usize) -> bool {
-        let (fee_atomic, budget_atomic) = (
-            payout.variants[variant].fee_atomic,
-            payout.fee_budget_atomic(),
-        );
+        let (fee_atomic, budget_atomic) =
+            (payout.variants[variant].fee_atomic, payout.fee_budget_atomic());
         let has_room = payout.variants.len() < self.ctx.config.variants_max as usize;
         if !has_room || fee_atomic >= budget_atomic {
             return false;

@@ -38,14 +38,9 @@ impl PayoutDriver {
             _ => TOKEN_ATOMIC,
         };
         let payees = payout.payees.iter();
-        let transfers: Vec<_> = payees
-            .map(|payee| (payee.address.clone(), amount(payee.transfer_atomic)))
-            .collect();
-        let probe = Probe {
-            ctx: &self.ctx,
-            wallet: &wallet,
-            payout: Some(payout),
-        };
+        let transfers: Vec<_> =
+            payees.map(|payee| (payee.address.clone(), amount(payee.transfer_atomic))).collect();
+        let probe = Probe { ctx: &self.ctx, wallet: &wallet, payout: Some(payout) };
         let suspicion = &mut self.memory.suspicion;
         let finding = builds.search.run(probe, &transfers, suspicion).await?;
         let reason = failure.message;

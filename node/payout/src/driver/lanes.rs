@@ -137,8 +137,7 @@ impl PayoutDriver {
             self.lane.retry.clone_from(&lane.retry);
             // The lane's alarms end with it, but the next payout may fail in the same way.
             let detail = format!("payout {id} was cancelled: {reason}");
-            self.alarms
-                .raise(AlarmKind::BuildFailing, detail, self.ctx.now_ms());
+            self.alarms.raise(AlarmKind::BuildFailing, detail, self.ctx.now_ms());
         }
         self.memory.lanes.insert(id, lane);
         step

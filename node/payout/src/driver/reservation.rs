@@ -60,11 +60,7 @@ impl PayoutDriver {
         let rules = Rules::of(settings, snapshot, self.ctx.chain.coin.params());
         let planned = self.plan_payout(snapshot, &rules, &wallet).await?;
         let pool_fee_budget_atomic = planned.pool_fee_budget_atomic;
-        self.check_covered(
-            snapshot,
-            held,
-            owed_atomic + u128::from(pool_fee_budget_atomic),
-        )?;
+        self.check_covered(snapshot, held, owed_atomic + u128::from(pool_fee_budget_atomic))?;
         let (count, amount_atomic) = totals(&planned.payees);
         let abandoned = snapshot.executable_abandoned.iter().map(|payout| payout.id);
         let body = Body::ReservePayout(ReservePayout {
@@ -76,17 +72,10 @@ impl PayoutDriver {
             inputs: planned.inputs.iter().map(|input| input.to_vec()).collect(),
             reserved_height: planned.inputs.first().map_or(0, |_| tip.topoheight),
             continues_round: planned.continues_round,
-            defunct_payout_ids: abandoned
-                .filter(|id| self.memory.defunct.contains(id))
-                .collect(),
+            defunct_payout_ids: abandoned.filter(|id| self.memory.defunct.contains(id)).collect(),
         });
         let (before, after) = (PayoutPoint::BeforeReserve, PayoutPoint::AfterReserve);
-        let proposal = Proposal {
-            step: "reserve_payout",
-            before,
-            after,
-            body,
-        };
+        let proposal = Proposal { step: "reserve_payout", before, after, body };
         if let Err(obstacle) = self.propose(proposal).await {
             if matches!(obstacle, Obstacle::Rejected { .. }) {
                 self.retry_later(obstacle.to_string());
@@ -146,10 +135,7 @@ impl PayoutDriver {
             return Ok(None);
         }
         let (newest, accepted) = self.ctx.read(|view| {
-            Ok((
-                view.stored_payouts(None, 1)?.pop(),
-                view.payout_unexplained_nonce()?,
-            ))
+            Ok((view.stored_payouts(None, 1)?.pop(), view.payout_unexplained_nonce()?))
         })?;
         let start = wallet_start::find(&self.ctx).await?;
         let lag_max = self.ctx.config.wallet_lag_max;
@@ -159,11 +145,7 @@ impl PayoutDriver {
         spends.retain(|spend| spend.topoheight >= from);
         spends.sort_by_key(|spend| spend.topoheight);
         for spend in spends.iter().rev() {
-            if self
-                .ctx
-                .read(|view| view.payout_id_of(&spend.hash))?
-                .is_none()
-            {
+            if self.ctx.read(|view| view.payout_id_of(&spend.hash))?.is_none() {
                 let taken = TakenSlot::of_unknown(spend.hash, spend.topoheight);
                 return self.slot_taken(snapshot, taken).await.map(Some);
             }
@@ -177,8 +159,7 @@ impl PayoutDriver {
     fn slot_behind(&mut self, slot: u64, obstacle: Obstacle) -> Obstacle {
         if self.memory.behind.add(&slot) >= self.ctx.config.foreign_sightings {
             let detail = format!("{obstacle}: check whether the daemon or the ledger is wrong");
-            self.alarms
-                .raise(AlarmKind::NonceBehind, detail, self.ctx.now_ms());
+            self.alarms.raise(AlarmKind::NonceBehind, detail, self.ctx.now_ms());
         }
         obstacle
     }
@@ -204,8 +185,7 @@ impl PayoutDriver {
         match &planned {
             Err(obstacle @ Obstacle::PoolFeesTooLow { .. }) => {
                 let kind = AlarmKind::PoolFeesTooLow;
-                self.alarms
-                    .raise(kind, obstacle.to_string(), self.ctx.now_ms());
+                self.alarms.raise(kind, obstacle.to_string(), self.ctx.now_ms());
                 self.retry_later(obstacle.to_string());
             }
             Err(obstacle @ Obstacle::FeesTooHigh { .. }) => self.retry_later(obstacle.to_string()),
@@ -216,19 +196,10 @@ impl PayoutDriver {
     }
 
     fn planner(&mut self) -> Planner<'_> {
-        Planner {
-            ctx: &self.ctx,
-            suspicion: &mut self.memory.suspicion,
-        }
+        Planner { ctx: &self.ctx, suspicion: &mut self.memory.suspicion }
     }
 }
 
 fn totals(payees: &[Payee]) -> (usize, u128) {
-    (
-        payees.len(),
-        payees
-            .iter()
-            .map(|payee| u128::from(payee.transfer_atomic))
-            .sum(),
-    )
+    (payees.len(), payees.iter().map(|payee| u128::from(payee.transfer_atomic)).sum())
 }

@@ -29,10 +29,7 @@ impl SentLog {
     /// Forgets another payout's transactions.
     pub(super) fn begin(&mut self, payout: &Payout) {
         if self.payout_id != payout.id {
-            *self = Self {
-                payout_id: payout.id,
-                ..Self::default()
-            };
+            *self = Self { payout_id: payout.id, ..Self::default() };
         }
     }
 
@@ -41,26 +38,17 @@ impl SentLog {
         let now = Instant::now();
         let remembered = |variant: &Variant| {
             let Some(entry) = self.variants.get(&variant.tx_hash) else {
-                return Sent {
-                    is_due: true,
-                    ..Sent::default()
-                };
+                return Sent { is_due: true, ..Sent::default() };
             };
             let is_due = now.duration_since(entry.at) >= resend_interval;
-            Sent {
-                refusals: entry.refusals,
-                order: entry.order,
-                is_due,
-            }
+            Sent { refusals: entry.refusals, order: entry.order, is_due }
         };
         payout.variants.iter().map(remembered).collect()
     }
 
     /// What the daemons answered last.
     pub(super) fn answer(&self, tx: [u8; 32]) -> String {
-        self.variants
-            .get(&tx)
-            .map_or_else(|| "none yet".into(), |entry| entry.answer.clone())
+        self.variants.get(&tx).map_or_else(|| "none yet".into(), |entry| entry.answer.clone())
     }
 
     /// Notes an answer, and how it is told.
@@ -78,15 +66,7 @@ impl SentLog {
             Answer::Taken | Answer::TryLater | Answer::Refused => self.conflicts = 0,
         }
         let (order, at, answer) = (self.sendings, Instant::now(), text.to_owned());
-        self.variants.insert(
-            tx,
-            Entry {
-                refusals,
-                order,
-                at,
-                answer,
-            },
-        );
+        self.variants.insert(tx, Entry { refusals, order, at, answer });
     }
 
     /// Answers in a row saying that another transaction holds the slot.

@@ -69,10 +69,7 @@ impl PayoutDriver {
                 self.check_shared(tx, &execution, stable).await?;
                 self.confirm(payout, variant, execution).await
             }
-            Decision::AwaitStability {
-                variant,
-                topoheight,
-            } => {
+            Decision::AwaitStability { variant, topoheight } => {
                 self.clear_obstructions();
                 Err(self.ctx.chain.unstable(hash(variant), topoheight, stable))
             }
@@ -172,12 +169,7 @@ impl PayoutDriver {
             executions,
             pending: mempools.pending,
         };
-        Ok(Look {
-            facts,
-            nonces,
-            topoheight: after.topoheight,
-            missing_variant,
-        })
+        Ok(Look { facts, nonces, topoheight: after.topoheight, missing_variant })
     }
 
     /// A confirmation is for ever: every daemon that can be trusted has to share it.
@@ -195,8 +187,7 @@ impl PayoutDriver {
                 let text = format!(
                     "{obstacle}; identify the faulty daemon and remove it from the configuration"
                 );
-                self.alarms
-                    .raise(AlarmKind::DaemonsDisagree, text, self.ctx.now_ms());
+                self.alarms.raise(AlarmKind::DaemonsDisagree, text, self.ctx.now_ms());
             }
             Err(_) => {}
         }
@@ -205,10 +196,7 @@ impl PayoutDriver {
 
     /// A pause stops everything that could make money leave; what has left is still followed.
     fn check_not_paused(&self, snapshot: &LedgerSnapshot) -> Result<(), Obstacle> {
-        snapshot
-            .paused
-            .as_ref()
-            .map_or(Ok(()), |reason| Err(Obstacle::Paused(reason.clone())))
+        snapshot.paused.as_ref().map_or(Ok(()), |reason| Err(Obstacle::Paused(reason.clone())))
     }
 
     /// The row's bytes, as they were committed, to all daemons.
@@ -232,11 +220,7 @@ impl PayoutDriver {
             answer = text,
             "payout step"
         );
-        PayoutStep::Sent {
-            payout_id: payout.id,
-            tx_hash,
-            answer: text,
-        }
+        PayoutStep::Sent { payout_id: payout.id, tx_hash, answer: text }
     }
 
     pub(super) async fn confirm(
@@ -255,20 +239,11 @@ impl PayoutDriver {
             topoheight,
         });
         let (before, after) = (PayoutPoint::BeforeConfirm, PayoutPoint::AfterConfirm);
-        self.propose(Proposal {
-            step: "confirm_payout",
-            before,
-            after,
-            body,
-        })
-        .await?;
+        self.propose(Proposal { step: "confirm_payout", before, after, body }).await?;
         self.clear_obstructions();
         self.ctx.metrics.confirmed.inc();
         let payees = payout.payees.len();
-        self.ctx
-            .metrics
-            .confirmed_payees
-            .inc_by(u64::try_from(payees).unwrap_or(u64::MAX));
+        self.ctx.metrics.confirmed_payees.inc_by(u64::try_from(payees).unwrap_or(u64::MAX));
         tracing::info!(
             step = "confirm",
             payout_id = payout.id,
@@ -280,19 +255,14 @@ impl PayoutDriver {
             topoheight,
             "payout step"
         );
-        Ok(PayoutStep::Confirmed {
-            payout_id: payout.id,
-            tx_hash,
-        })
+        Ok(PayoutStep::Confirmed { payout_id: payout.id, tx_hash })
     }
 
     /// One of our transactions is on its way: the alarms about what stood in its way are over.
     fn clear_obstructions(&self) {
-        for kind in [
-            AlarmKind::NonceContested,
-            AlarmKind::VariantsExhausted,
-            AlarmKind::BuildFailing,
-        ] {
+        for kind in
+            [AlarmKind::NonceContested, AlarmKind::VariantsExhausted, AlarmKind::BuildFailing]
+        {
             self.alarms.clear(kind);
         }
     }
@@ -302,16 +272,14 @@ impl PayoutDriver {
             return self.alarms.clear(AlarmKind::VariantsExhausted);
         }
         let newest = payout.variants.last();
-        let answer = newest
-            .map(|variant| self.lane.sent.answer(variant.tx_hash))
-            .unwrap_or_default();
+        let answer =
+            newest.map(|variant| self.lane.sent.answer(variant.tx_hash)).unwrap_or_default();
         let detail = format!(
             "payout {}: all {} variants were rejected, the latest with: {answer}",
             payout.id,
             payout.variants.len()
         );
-        self.alarms
-            .raise(AlarmKind::VariantsExhausted, detail, self.ctx.now_ms());
+        self.alarms.raise(AlarmKind::VariantsExhausted, detail, self.ctx.now_ms());
     }
 
     fn note_conflict(&self, payout: &Payout, answer: &str) {
@@ -326,7 +294,6 @@ impl PayoutDriver {
             "payout {}: {slot} is claimed by another pending transaction: {answer}",
             payout.id
         );
-        self.alarms
-            .raise(AlarmKind::NonceContested, detail, self.ctx.now_ms());
+        self.alarms.raise(AlarmKind::NonceContested, detail, self.ctx.now_ms());
     }
 }

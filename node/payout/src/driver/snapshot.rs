@@ -70,9 +70,7 @@ impl LedgerSnapshot {
             paused: view.payouts_paused()?,
             accounts: view.accounts()?,
             open: view.open_payouts()?,
-            open_max: view
-                .coin_params()?
-                .map_or(1, |it| it.open_payouts_max as usize),
+            open_max: view.coin_params()?.map_or(1, |it| it.open_payouts_max as usize),
             executable_abandoned: view.executable_abandoned_payouts()?,
             is_round_unfinished: view.is_payout_round_unfinished()?,
             next_payout_id: view.next_payout_id()?,
@@ -81,11 +79,7 @@ impl LedgerSnapshot {
             next_slot: next_slot.map(|next| next.used_below(floor).accepted_below(accepted)),
             // A command carries the later one of both times.
             taken_today_atomic: view.payouts_taken_on_day_of(now_ms.max(view.time_ms()?))?,
-            maturing: view
-                .blocks_maturing()?
-                .iter()
-                .map(|block| block.hash)
-                .collect(),
+            maturing: view.blocks_maturing()?.iter().map(|block| block.hash).collect(),
             abandoned_ids: view.abandoned_payout_ids()?,
             has_corrections: view.finalized_version()?.version >= CORRECTIONS_VERSION,
         })
@@ -99,9 +93,7 @@ impl LedgerSnapshot {
             return 0;
         }
         let interval_ms = settings.payout_interval_ms;
-        self.last_payout_ms
-            .saturating_add(interval_ms)
-            .saturating_sub(now_ms)
+        self.last_payout_ms.saturating_add(interval_ms).saturating_sub(now_ms)
     }
 
     /// Whether no further payout may be opened. One that is bound to a nonce is always the only one.

@@ -22,17 +22,11 @@ impl PayoutDriver {
         let now_s = self.ctx.now_ms() / 1_000;
         metrics.wallet_timestamp_seconds.set(metric(now_s));
         metrics.unsettled_atomic.set(metric(held.unsettled_atomic));
-        let budgets = snapshot
-            .open
-            .iter()
-            .map(|it| u128::from(it.pool_fee_budget_atomic));
+        let budgets = snapshot.open.iter().map(|it| u128::from(it.pool_fee_budget_atomic));
         let mut owed_atomic = snapshot.owed_atomic() + budgets.sum::<u128>();
         // An executed payout has left the wallet, but is in flight until it is stable.
         for (payout, fee_atomic) in self.ctx.chain.spent_on(&snapshot.open, &held).await? {
-            let transfers = payout
-                .payees
-                .iter()
-                .map(|it| u128::from(it.transfer_atomic));
+            let transfers = payout.payees.iter().map(|it| u128::from(it.transfer_atomic));
             let spent_or_freed = fee_atomic.max(payout.pool_fee_budget_atomic);
             owed_atomic =
                 owed_atomic.saturating_sub(transfers.sum::<u128>() + u128::from(spent_or_freed));
@@ -49,11 +43,7 @@ impl PayoutDriver {
         held: Holdings,
         owed_atomic: u128,
     ) -> Result<(), Obstacle> {
-        let Holdings {
-            balance_atomic,
-            unsettled_atomic,
-            ..
-        } = held;
+        let Holdings { balance_atomic, unsettled_atomic, .. } = held;
         let settled_atomic = balance_atomic.saturating_sub(unsettled_atomic);
         if u128::from(settled_atomic) >= owed_atomic {
             self.memory.short.clear();
@@ -73,8 +63,7 @@ impl PayoutDriver {
             || seen >= self.ctx.config.foreign_sightings
         {
             let kind = AlarmKind::Insolvent;
-            self.alarms
-                .raise(kind, obstacle.to_string(), self.ctx.now_ms());
+            self.alarms.raise(kind, obstacle.to_string(), self.ctx.now_ms());
         }
         Err(obstacle)
     }

@@ -42,8 +42,7 @@ pub(super) struct Standstill {
 impl Standstill {
     /// Whether nothing that should move has moved for so long.
     pub(super) fn has_lasted(&self, time: Duration) -> bool {
-        self.furthest
-            .is_some_and(|(_, since)| since.elapsed() >= time)
+        self.furthest.is_some_and(|(_, since)| since.elapsed() >= time)
     }
 
     /// Notes what a look has led to; returns for how long nothing has moved that should.
@@ -53,11 +52,7 @@ impl Standstill {
         open_id: u64,
         is_any_open: bool,
     ) -> Option<Duration> {
-        let place = |step, stable_topoheight| Place {
-            payout_id: open_id,
-            step,
-            stable_topoheight,
-        };
+        let place = |step, stable_topoheight| Place { payout_id: open_id, step, stable_topoheight };
         let place = match outcome {
             // Without an open payout, there is no change that would unlock.
             Err(Obstacle::FundsLocked) if !is_any_open => Some(Place::default()),
@@ -68,10 +63,9 @@ impl Standstill {
             Err(Obstacle::Unstable { stable, .. }) => Some(place(Step::Executed, *stable)),
             // It says nothing of how far the payout is.
             Err(_) => Some(Place::default()),
-            Ok(PayoutStep::Reserved { payout_id }) => Some(Place {
-                payout_id: *payout_id,
-                ..Place::default()
-            }),
+            Ok(PayoutStep::Reserved { payout_id }) => {
+                Some(Place { payout_id: *payout_id, ..Place::default() })
+            }
             Ok(PayoutStep::Signed { .. } | PayoutStep::Sent { .. }) => Some(place(Step::Signed, 0)),
             Ok(_) => None,
         };
@@ -111,8 +105,7 @@ impl PayoutDriver {
         let told = standstill.told.replace(discriminant(obstacle));
         if told != standstill.told {
             let detail = explain(obstacle, self.ctx.chain.coin.slots());
-            self.alarms
-                .raise(AlarmKind::Standstill, detail, self.ctx.now_ms());
+            self.alarms.raise(AlarmKind::Standstill, detail, self.ctx.now_ms());
         }
     }
 }

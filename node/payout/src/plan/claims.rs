@@ -28,27 +28,13 @@ impl Claims {
         let anchors = abandoned.iter().filter_map(|payout| payout.inputs.first());
         let anchors: BTreeSet<Input> = anchors.filter(|it| !open.contains(*it)).copied().collect();
         let attempt = |anchor: Option<Input>| {
-            let mut claims = Self {
-                anchor,
-                inputs: open.clone(),
-                payees: BTreeSet::new(),
-            };
-            for payout in abandoned
-                .iter()
-                .filter(|it| it.inputs.first() != anchor.as_ref())
-            {
+            let mut claims = Self { anchor, inputs: open.clone(), payees: BTreeSet::new() };
+            for payout in abandoned.iter().filter(|it| it.inputs.first() != anchor.as_ref()) {
                 claims.inputs.extend(&payout.inputs);
-                claims
-                    .payees
-                    .extend(payout.payees.iter().map(|it| it.address.clone()));
+                claims.payees.extend(payout.payees.iter().map(|it| it.address.clone()));
             }
             claims
         };
-        anchors
-            .into_iter()
-            .map(Some)
-            .chain([None])
-            .map(attempt)
-            .collect()
+        anchors.into_iter().map(Some).chain([None]).map(attempt).collect()
     }
 }

@@ -48,10 +48,7 @@ pub(crate) fn share_fee(
         let balance = u128::from(balance);
         share < balance && share * 100 <= balance * u128::from(limits.share_max_percent)
     };
-    let keep = candidates
-        .iter()
-        .take_while(|(_, balance)| bearable(*balance))
-        .count();
+    let keep = candidates.iter().take_while(|(_, balance)| bearable(*balance)).count();
     let Ok(share) = u64::try_from(share) else {
         return FeeShares::Fewer(0);
     };
@@ -68,9 +65,7 @@ pub(crate) fn share_fee(
 
 /// What the payees of a payout bear together: the most its transaction may cost.
 pub(crate) fn fee_budget_atomic(payees: &[Payee]) -> u64 {
-    let shares = payees
-        .iter()
-        .map(|p| p.debit_atomic.saturating_sub(p.transfer_atomic));
+    let shares = payees.iter().map(|p| p.debit_atomic.saturating_sub(p.transfer_atomic));
     shares.fold(0, u64::saturating_add)
 }
 
@@ -86,11 +81,7 @@ mod tests {
     };
 
     fn candidates(balances: &[u64]) -> Vec<(String, u64)> {
-        balances
-            .iter()
-            .enumerate()
-            .map(|(i, balance)| (format!("miner-{i}"), *balance))
-            .collect()
+        balances.iter().enumerate().map(|(i, balance)| (format!("miner-{i}"), *balance)).collect()
     }
 
     #[test]
@@ -109,29 +100,19 @@ mod tests {
     #[test]
     fn payees_for_whom_the_fee_is_too_much_are_left_out() {
         // A share of 42 is at most a tenth of 420, but more than a tenth of 419.
-        assert_eq!(
-            share_fee(&candidates(&[5000, 420, 419]), 100, LIMITS),
-            FeeShares::Fewer(2)
-        );
+        assert_eq!(share_fee(&candidates(&[5000, 420, 419]), 100, LIMITS), FeeShares::Fewer(2));
         assert!(matches!(
             share_fee(&candidates(&[5000, 4200, 420]), 100, LIMITS),
             FeeShares::Pay(_)
         ));
-        assert_eq!(
-            share_fee(&candidates(&[10]), 100, LIMITS),
-            FeeShares::Fewer(0)
-        );
+        assert_eq!(share_fee(&candidates(&[10]), 100, LIMITS), FeeShares::Fewer(0));
         assert_eq!(share_fee(&[], 100, LIMITS), FeeShares::Fewer(0));
     }
 
     #[test]
     fn the_budget_grows_as_far_as_the_payers_can_afford_and_excludes_nobody() {
         let budget = |balance, available_atomic| {
-            let limits = FeeLimits {
-                budget_percent: 200,
-                available_atomic,
-                ..LIMITS
-            };
+            let limits = FeeLimits { budget_percent: 200, available_atomic, ..LIMITS };
             match share_fee(&candidates(&[balance]), 100, limits) {
                 FeeShares::Pay(payees) => fee_budget_atomic(&payees),
                 FeeShares::Fewer(_) => 0,
@@ -144,26 +125,13 @@ mod tests {
 
     #[test]
     fn absurd_estimates_pay_nobody_and_do_not_overflow() {
-        assert_eq!(
-            share_fee(&candidates(&[u64::MAX]), u64::MAX, LIMITS),
-            FeeShares::Fewer(0)
-        );
+        assert_eq!(share_fee(&candidates(&[u64::MAX]), u64::MAX, LIMITS), FeeShares::Fewer(0));
     }
 
     #[test]
     fn a_transfer_is_always_positive_even_without_a_limit_on_the_share() {
-        let limits = FeeLimits {
-            headroom_percent: 100,
-            share_max_percent: 100,
-            ..LIMITS
-        };
-        assert_eq!(
-            share_fee(&candidates(&[100]), 100, limits),
-            FeeShares::Fewer(0)
-        );
-        assert!(matches!(
-            share_fee(&candidates(&[101]), 100, limits),
-            FeeShares::Pay(_)
-        ));
+        let limits = FeeLimits { headroom_percent: 100, share_max_percent: 100, ..LIMITS };
+        assert_eq!(share_fee(&candidates(&[100]), 100, limits), FeeShares::Fewer(0));
+        assert!(matches!(share_fee(&candidates(&[101]), 100, limits), FeeShares::Pay(_)));
     }
 }

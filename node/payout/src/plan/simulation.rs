@@ -101,12 +101,7 @@ impl LeftOutReason {
 
 /// Plans the next payout and says who is not in it.
 pub(crate) async fn simulate(ctx: &Context, insight: Insight) -> Result<Simulation, Obstacle> {
-    let Insight {
-        is_leading,
-        mut suspicion,
-        defunct,
-        ..
-    } = insight;
+    let Insight { is_leading, mut suspicion, defunct, .. } = insight;
     // The driver's search can take minutes.
     suspicion.estimates = Search::default();
     let now_ms = ctx.now_ms();
@@ -114,17 +109,10 @@ pub(crate) async fn simulate(ctx: &Context, insight: Insight) -> Result<Simulati
     let settings = snapshot.settings.clone().ok_or(Obstacle::NoSettings)?;
     let rules = Rules::of(&settings, &snapshot, ctx.chain.coin.params());
     let mut obstacles = waits(&snapshot, &settings, &suspicion, now_ms);
-    let mut planner = Planner {
-        ctx,
-        suspicion: &mut suspicion,
-    };
+    let mut planner = Planner { ctx, suspicion: &mut suspicion };
     let candidates = planner.candidates(&rules).unwrap_or_default();
     let planned = match ctx.chain.ready_wallet(None).await {
-        Ok(wallet) => {
-            planner
-                .plan(&rules, &wallet, &Claims::attempts(&snapshot, &defunct))
-                .await
-        }
+        Ok(wallet) => planner.plan(&rules, &wallet, &Claims::attempts(&snapshot, &defunct)).await,
         Err(obstacle) => Err(obstacle),
     };
     let fee_decides = matches!(planned, Ok(_) | Err(Obstacle::FeesTooHigh { .. }));

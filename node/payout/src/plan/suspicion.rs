@@ -40,8 +40,7 @@ impl Suspicion {
         }
         if let Err(reason) = chain.coin.check_payee(address) {
             let until = None;
-            self.quarantined
-                .insert(address.to_owned(), Quarantine { until, reason });
+            self.quarantined.insert(address.to_owned(), Quarantine { until, reason });
             return false;
         }
         // What the pool earned itself stays in its balance, and needs no operator.
@@ -52,8 +51,7 @@ impl Suspicion {
     pub(crate) fn quarantine(&mut self, address: &str, reason: String, duration: Duration) {
         let until = Some(Instant::now() + duration);
         self.suspects.remove(address);
-        self.quarantined
-            .insert(address.to_owned(), Quarantine { until, reason });
+        self.quarantined.insert(address.to_owned(), Quarantine { until, reason });
     }
 
     /// These payees fail together but not alone, so they are paid in smaller payouts.
@@ -126,9 +124,8 @@ impl Suspicion {
     pub(crate) fn describe(&self) -> Option<String> {
         let count = self.quarantined.len();
         let named = self.quarantined.iter().take(NAMED_MAX);
-        let mut named: Vec<_> = named
-            .map(|(address, it)| format!("{address} ({})", it.reason))
-            .collect();
+        let mut named: Vec<_> =
+            named.map(|(address, it)| format!("{address} ({})", it.reason)).collect();
         if count > NAMED_MAX {
             let others = count - NAMED_MAX;
             named.push(format!("{others} more (see `raftpool payout simulate`)"));
@@ -148,10 +145,7 @@ mod tests {
     use super::*;
 
     fn payee(address: &str) -> [Payee; 1] {
-        [Payee {
-            address: address.into(),
-            ..Payee::default()
-        }]
+        [Payee { address: address.into(), ..Payee::default() }]
     }
 
     #[test]

@@ -27,9 +27,7 @@ impl Reconciliation {
             Ok([view.open_payouts()?, view.stored_payouts(None, SEARCHED)?].concat())
         })?;
         let is_expected = |input: &Input| {
-            let mut signed = records
-                .iter()
-                .filter(|it| it.status == PayoutStatus::Signed);
+            let mut signed = records.iter().filter(|it| it.status == PayoutStatus::Signed);
             signed.any(|payout| payout.inputs.contains(input))
         };
         if !pending.iter().all(is_expected) {
@@ -77,11 +75,7 @@ impl Reconciliation {
 
 fn explanation<'a>(records: &'a [Payout], spend: &WalletSpend) -> Option<&'a Payout> {
     records.iter().find(|payout| {
-        let total: u64 = payout
-            .payees
-            .iter()
-            .map(|payee| payee.transfer_atomic)
-            .sum();
+        let total: u64 = payout.payees.iter().map(|payee| payee.transfer_atomic).sum();
         let anchor = payout.inputs.first();
         total == spend.amount_atomic && anchor.is_some_and(|anchor| spend.inputs.contains(anchor))
     })

@@ -51,8 +51,7 @@ impl<'a> Transfer<'a> {
 
 /// The payout of which this transaction is a variant.
 pub(super) fn owner(view: &LedgerView<'_>, hash: &[u8; 32]) -> Result<Option<Payout>, StateError> {
-    view.payout_id_of(hash)?
-        .map_or(Ok(None), |id| view.stored_payout(id))
+    view.payout_id_of(hash)?.map_or(Ok(None), |id| view.stored_payout(id))
 }
 
 pub(super) fn payees_of(payout: &Payout) -> Vec<PaidTo> {
@@ -123,11 +122,7 @@ impl Reconciliation {
 
     fn assign(&mut self, transfer: Transfer<'_>) {
         let spend = &mut self.spends[transfer.position];
-        let SpentTo {
-            address,
-            amount_atomic,
-            ..
-        } = transfer.shown;
+        let SpentTo { address, amount_atomic, .. } = transfer.shown;
         let (guess, candidates) = match (transfer.named, transfer.attribution) {
             (Some(payee), _) | (None, Attribution::Certain(payee)) => {
                 return add_payee(&mut spend.payees, payee, *amount_atomic);
@@ -251,10 +246,7 @@ fn withdraw_doubtful_guesses(transfers: &mut [Transfer<'_>]) {
 fn add_payee(payees: &mut Vec<PaidTo>, address: String, amount_atomic: u64) {
     match payees.iter_mut().find(|known| known.address == address) {
         Some(known) => known.amount_atomic = known.amount_atomic.saturating_add(amount_atomic),
-        None => payees.push(PaidTo {
-            address,
-            amount_atomic,
-        }),
+        None => payees.push(PaidTo { address, amount_atomic }),
     }
 }
 
@@ -271,10 +263,7 @@ mod tests {
                 ..ExecutedSpend::default()
             };
             let transfer = |amount: &u64| {
-                let paid = PaidTo {
-                    address: format!("miner{amount}"),
-                    amount_atomic: *amount,
-                };
+                let paid = PaidTo { address: format!("miner{amount}"), amount_atomic: *amount };
                 ("AB".to_owned(), paid)
             };
             let statements = Statements {

@@ -72,10 +72,9 @@ impl Scanner {
             Known::Unknown if self.predates_pool(paid)? => Ok(None),
             Known::Unknown => self.report(paid).await,
             Known::Orphaned => match self.reopen(paid).await {
-                Err(Obstacle::Rejected {
-                    rejection: Rejection::BlockWeightsGone(_),
-                    ..
-                }) => self.report(paid).await,
+                Err(Obstacle::Rejected { rejection: Rejection::BlockWeightsGone(_), .. }) => {
+                    self.report(paid).await
+                }
                 answer => answer,
             },
         }
@@ -99,13 +98,7 @@ impl Scanner {
             reason: format!("ordered at {position} {topoheight} after being orphaned"),
         });
         let (before, after) = (PayoutPoint::BeforeReopen, PayoutPoint::AfterReopen);
-        self.propose(Proposal {
-            step: "reopen_block",
-            before,
-            after,
-            body,
-        })
-        .await?;
+        self.propose(Proposal { step: "reopen_block", before, after, body }).await?;
         tracing::warn!(
             block = hash,
             height = paid.height,
@@ -125,17 +118,9 @@ impl Scanner {
             amount_atomic: paid.amount_atomic,
         });
         let (before, after) = (PayoutPoint::BeforeReport, PayoutPoint::AfterReport);
-        let proposed = self.propose(Proposal {
-            step: "report_block",
-            before,
-            after,
-            body,
-        });
+        let proposed = self.propose(Proposal { step: "report_block", before, after, body });
         match proposed.await {
-            Err(Obstacle::Rejected {
-                rejection: Rejection::StrayBlocksFull { .. },
-                ..
-            }) => {
+            Err(Obstacle::Rejected { rejection: Rejection::StrayBlocksFull { .. }, .. }) => {
                 // The samples must go on; the alarm stands already.
                 tracing::error!(
                     block = hash,
@@ -153,11 +138,7 @@ impl Scanner {
             amount_atomic,
             "stray block found: it pays the pool but is not in the ledger"
         );
-        Ok(Some(ScanStep::Reported {
-            hash,
-            amount_atomic,
-            currency: self.ctx.chain.currency,
-        }))
+        Ok(Some(ScanStep::Reported { hash, amount_atomic, currency: self.ctx.chain.currency }))
     }
 
     pub(super) fn show_strays(&self, unacknowledged: u64) {
@@ -178,9 +159,7 @@ impl Paid {
     /// What an ordered block pays; none when no chain can pay that much.
     fn of(block: &ChainBlock) -> Option<Self> {
         let ordered = block.ordered?;
-        let amount = ordered
-            .miner_reward_atomic
-            .checked_add(ordered.total_fees_atomic);
+        let amount = ordered.miner_reward_atomic.checked_add(ordered.total_fees_atomic);
         Some(Self {
             hash: block.hash,
             height: block.height,

@@ -19,18 +19,9 @@ impl BlockSettler {
         let Some(Block { hash, .. }) = waiting.first() else {
             return Ok(None);
         };
-        let body = Body::DistributeBlock(DistributeBlock {
-            hash: hash.to_vec(),
-        });
+        let body = Body::DistributeBlock(DistributeBlock { hash: hash.to_vec() });
         let (before, after) = (PayoutPoint::BeforeDistribute, PayoutPoint::AfterDistribute);
-        self.ctx
-            .propose(Proposal {
-                step: "distribute_block",
-                before,
-                after,
-                body,
-            })
-            .await?;
+        self.ctx.propose(Proposal { step: "distribute_block", before, after, body }).await?;
         let hash = hex::encode(hash);
         tracing::debug!(block = hash, "distributed part of a block reward");
         Ok(Some(BlockStep::Distributed { hash }))

@@ -71,10 +71,7 @@ pub(super) fn alarm_of(
                  faulty daemon and remove it from the configuration"
             ),
         ),
-        BlockFate::Implausible {
-            reward_atomic,
-            max_atomic,
-        } => (
+        BlockFate::Implausible { reward_atomic, max_atomic } => (
             AlarmKind::ImplausibleReward,
             format!(
                 "block {block} cannot be settled yet: the daemon reports a reward of {}, but the \
@@ -83,11 +80,7 @@ pub(super) fn alarm_of(
                 currency.amount(*max_atomic)
             ),
         ),
-        BlockFate::ImplausibleFees {
-            amount_atomic,
-            fees_atomic,
-            ..
-        } => (
+        BlockFate::ImplausibleFees { amount_atomic, fees_atomic, .. } => (
             AlarmKind::ImplausibleReward,
             format!(
                 "block {block} cannot be settled yet: a single daemon reports a reward of {}, \

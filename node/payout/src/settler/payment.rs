@@ -39,20 +39,10 @@ pub(crate) async fn payment(ctx: &Context, hash: [u8; 32]) -> Result<Payment, Ob
         fate => fate,
     };
     match fate {
-        BlockFate::Settle {
-            amount_atomic,
-            fees_atomic,
-            topoheight,
+        BlockFate::Settle { amount_atomic, fees_atomic, topoheight }
+        | BlockFate::ImplausibleFees { amount_atomic, fees_atomic, topoheight } => {
+            Ok(Payment { amount_atomic, fees_atomic, topoheight })
         }
-        | BlockFate::ImplausibleFees {
-            amount_atomic,
-            fees_atomic,
-            topoheight,
-        } => Ok(Payment {
-            amount_atomic,
-            fees_atomic,
-            topoheight,
-        }),
         BlockFate::Wait => Err(unknown("the block is not final on the chain yet")),
         BlockFate::Orphan { reason } => Err(unknown(&format!("the block is {reason}"))),
         fate => {

@@ -111,22 +111,13 @@ impl State {
     }
 
     fn is_spent(&self, input: &Input) -> bool {
-        self.executed
-            .iter()
-            .any(|(tx, _)| tx.inputs.contains(input))
+        self.executed.iter().any(|(tx, _)| tx.inputs.contains(input))
     }
 
     /// The unspent outputs that are at least so many blocks old. Change is named by its transaction.
     fn outputs(&self, age: u64) -> Vec<(Input, u64)> {
-        let old = self
-            .executed
-            .iter()
-            .filter(|(_, at)| at + age <= self.height);
-        let all = self
-            .received
-            .iter()
-            .copied()
-            .chain(old.map(|(tx, _)| (tx.hash, tx.change)));
+        let old = self.executed.iter().filter(|(_, at)| at + age <= self.height);
+        let all = self.received.iter().copied().chain(old.map(|(tx, _)| (tx.hash, tx.change)));
         all.filter(|(input, _)| !self.is_spent(input)).collect()
     }
 
@@ -135,35 +126,18 @@ impl State {
         inputs: Vec<Input>,
         transfers: Vec<(String, u64)>,
     ) -> Option<Tx> {
-        let outputs = self
-            .outputs(0)
-            .into_iter()
-            .filter(|(it, _)| inputs.contains(it));
+        let outputs = self.outputs(0).into_iter().filter(|(it, _)| inputs.contains(it));
         let funds: u64 = outputs.map(|(_, amount)| amount).sum();
         let fee = fee_of(&inputs);
         let change = funds.checked_sub(fee + transfers.iter().map(|it| it.1).sum::<u64>())?;
         self.serial += 1;
-        self.built.push(Tx {
-            hash: id(self.serial),
-            inputs,
-            transfers,
-            fee,
-            change,
-        });
+        self.built.push(Tx { hash: id(self.serial), inputs, transfers, fee, change });
         self.built.last().cloned()
     }
 
     pub(super) fn submit(&mut self, hash: [u8; 32]) -> Answer {
-        let tx = self
-            .built
-            .iter()
-            .find(|tx| tx.hash == hash)
-            .unwrap()
-            .clone();
-        let known = self
-            .mempool
-            .iter()
-            .chain(self.executed.iter().map(|(tx, _)| tx));
+        let tx = self.built.iter().find(|tx| tx.hash == hash).unwrap().clone();
+        let known = self.mempool.iter().chain(self.executed.iter().map(|(tx, _)| tx));
         let mut rivals = known.filter(|other| other.inputs.iter().any(|it| tx.inputs.contains(it)));
         match rivals.next().map(|rival| rival.hash) {
             Some(rival) if rival == hash => Answer::Taken,
@@ -179,15 +153,11 @@ impl State {
     pub(super) fn mine(&mut self, blocks: u64) {
         let is_left_out = |tx: &Tx| {
             self.rejected.contains(&tx.hash)
-                || tx
-                    .transfers
-                    .iter()
-                    .any(|it| Some(&it.0) == self.censored.as_ref())
+                || tx.transfers.iter().any(|it| Some(&it.0) == self.censored.as_ref())
         };
         let (left, mined): (Vec<_>, Vec<_>) = self.mempool.drain(..).partition(is_left_out);
         self.mempool = left;
-        self.executed
-            .extend(mined.into_iter().map(|tx| (tx, self.height + 1)));
+        self.executed.extend(mined.into_iter().map(|tx| (tx, self.height + 1)));
         self.height += blocks;
     }
 }
@@ -242,10 +212,7 @@ impl Daemon for Fake {
     fn execution(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<Option<Execution>, DaemonError>> {
         self.with(|state| {
             let at = state.height_of(&hash)?;
-            Some(Execution {
-                block_hash: id(at),
-                topoheight: at,
-            })
+            Some(Execution { block_hash: id(at), topoheight: at })
         })
     }
 
@@ -311,10 +278,8 @@ impl PayoutChain for Fake {
     fn evict(&self, hash: [u8; 32]) -> Option<BoxFuture<'_, Result<(), DaemonError>>> {
         let mut state = self.0.lock();
         if state.is_restricted {
-            let error = DaemonError {
-                message: "the daemon is restricted".into(),
-                is_rejection: false,
-            };
+            let error =
+                DaemonError { message: "the daemon is restricted".into(), is_rejection: false };
             return Some(Box::pin(std::future::ready(Err(error))));
         }
         state.mempool.retain(|tx| tx.hash != hash);
@@ -353,13 +318,7 @@ impl Wallet for Fake {
     }
 
     fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, WalletError>> {
-        self.with(|state| {
-            state
-                .outputs_since(self.1)
-                .iter()
-                .map(|it| it.1)
-                .sum::<u64>()
-        })
+        self.with(|state| state.outputs_since(self.1).iter().map(|it| it.1).sum::<u64>())
     }
 
     fn knows(&self, entry: HistoryEntry) -> BoxFuture<'_, Result<bool, WalletError>> {
@@ -421,20 +380,15 @@ impl Wallet for Fake {
             others.rotate_left(turn);
             inputs = others[..inputs.len()].to_vec();
         }
-        let transfers = payout
-            .payees
-            .iter()
-            .map(|it| (it.address.clone(), it.transfer_atomic));
-        let signed = state
-            .build(inputs, transfers.collect())
-            .map(|tx| SignedTransaction {
-                tx_hash: tx.hash,
-                bytes: tx.hash.to_vec(),
-                fee_atomic: tx.fee + surcharge,
-                reference_topoheight: 0,
-                inputs: tx.inputs,
-                coin_data: b"key".to_vec(),
-            });
+        let transfers = payout.payees.iter().map(|it| (it.address.clone(), it.transfer_atomic));
+        let signed = state.build(inputs, transfers.collect()).map(|tx| SignedTransaction {
+            tx_hash: tx.hash,
+            bytes: tx.hash.to_vec(),
+            fee_atomic: tx.fee + surcharge,
+            reference_topoheight: 0,
+            inputs: tx.inputs,
+            coin_data: b"key".to_vec(),
+        });
         let payees = payout.payees.iter().map(|it| it.address.clone()).collect();
         Box::pin(async move {
             strike(self, false, payees).await?;

@@ -75,10 +75,7 @@ async fn a_reorganization_that_invalidates_transactions_leads_to_variants_with_t
     let mut leader = world.leader(None);
     world.run(&mut leader, STABILITY - 2).await;
     let undone = std::mem::take(&mut world.chain().executed);
-    world
-        .chain()
-        .rejected
-        .extend(undone.iter().map(|(tx, _)| tx.hash));
+    world.chain().rejected.extend(undone.iter().map(|(tx, _)| tx.hash));
     leader.work().await;
     let variants = Vec::from_iter(world.open().iter().map(|payout| payout.variants.len()));
     assert_eq!(variants, [2, 2]);
@@ -166,11 +163,7 @@ async fn the_ledger_keeps_open_payouts_disjoint_and_limited() {
             payout_id,
             nonce: payout_id,
             term: 1,
-            payees: vec![Payee {
-                address: "miner1".into(),
-                debit_atomic: 10,
-                transfer_atomic: 9,
-            }],
+            payees: vec![Payee { address: "miner1".into(), debit_atomic: 10, transfer_atomic: 9 }],
             inputs: inputs.iter().map(|input| id(*input).to_vec()).collect(),
             ..ReservePayout::default()
         })
@@ -185,10 +178,7 @@ async fn the_ledger_keeps_open_payouts_disjoint_and_limited() {
     for payout_id in [2, 3, 4, 3] {
         world.done(reserve(payout_id, &[payout_id + 1]));
     }
-    assert_eq!(
-        world.propose(reserve(5, &[9])),
-        Outcome::Rejected(Rejection::PayoutOpen(1))
-    );
+    assert_eq!(world.propose(reserve(5, &[9])), Outcome::Rejected(Rejection::PayoutOpen(1)));
     assert_eq!(world.view(|view| view.accounts()).in_flight_atomic, 40);
     assert!(world.view(|view| view.verify()).is_empty());
 }

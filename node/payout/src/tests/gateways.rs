@@ -19,10 +19,7 @@ fn choose(world: &World, miner: &str, provider: Provider, id: u8) {
         challenge: vec![0xf0 + id; 16],
         expires_at_ms: world.view(|view| view.time_ms()) + 60_000,
     }));
-    let proof = AddressProof {
-        miner: miner.into(),
-        owner_session_hash: hash,
-    };
+    let proof = AddressProof { miner: miner.into(), owner_session_hash: hash };
     world.done(as_user("session", Change::OwnAddress(proof)));
     world.done(sample_destination("session", miner, provider, id.into()));
     world.done(sign_destination(miner, id.into()));
@@ -31,10 +28,9 @@ fn choose(world: &World, miner: &str, provider: Provider, id: u8) {
 
 #[tokio::test(start_paused = true)]
 async fn only_the_miners_of_a_disabled_gateway_are_paid_on_chain() {
-    for (disabled, wanted) in [
-        (vec![], [false, false, true]),
-        (vec![Provider::Paypal], [true, false, true]),
-    ] {
+    for (disabled, wanted) in
+        [(vec![], [false, false, true]), (vec![Provider::Paypal], [true, false, true])]
+    {
         let mut world = World::owing(3);
         world.done(change_settings(Settings {
             gateway: Some(sample_gateway().into()),

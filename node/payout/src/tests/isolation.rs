@@ -34,10 +34,7 @@ pub(super) async fn strike(
         return Ok(());
     };
     sleep(fault.delay).await;
-    Err(WalletError {
-        kind: fault.kind,
-        message: "no".into(),
-    })
+    Err(WalletError { kind: fault.kind, message: "no".into() })
 }
 
 /// A number below `bound`, from a linear congruential generator.

@@ -92,14 +92,8 @@ async fn a_foreign_spend_stops_payouts_until_it_is_written_off() {
     let mut leader = world.leader(None);
     leader.work().await;
     let robbed = world.open().remove(0);
-    world
-        .chain()
-        .mempool
-        .retain(|tx| tx.inputs[0] != robbed.inputs[0]);
-    let theft = world
-        .chain()
-        .build(vec![robbed.inputs[0]], vec![("thief".into(), 7)])
-        .unwrap();
+    world.chain().mempool.retain(|tx| tx.inputs[0] != robbed.inputs[0]);
+    let theft = world.chain().build(vec![robbed.inputs[0]], vec![("thief".into(), 7)]).unwrap();
     world.chain().submit(theft.hash);
     world.run(&mut leader, 2 * STABILITY).await;
     assert!(world.view(|view| view.payouts_paused()).is_some());
@@ -108,14 +102,8 @@ async fn a_foreign_spend_stops_payouts_until_it_is_written_off() {
     assert!(queries.nonce_of(robbed.id).unwrap().is_used_by_another);
     let spend = queries.reconciliation().await.unwrap().spends.remove(0);
     assert_eq!((spend.amount_atomic, spend.payees.len()), (7, 0));
-    assert!(matches!(
-        world.propose(reconcile(spend.clone())),
-        Outcome::Rejected(_)
-    ));
-    world.done(reconcile(ExecutedSpend {
-        is_written_off: true,
-        ..spend
-    }));
+    assert!(matches!(world.propose(reconcile(spend.clone())), Outcome::Rejected(_)));
+    world.done(reconcile(ExecutedSpend { is_written_off: true, ..spend }));
     assert_eq!(world.open(), []);
     assert_eq!(world.view(|view| view.accounts()).in_flight_atomic, 0);
     assert!(world.view(|view| view.verify()).is_empty());
@@ -146,10 +134,9 @@ async fn a_restored_ledger_explains_what_it_can_and_takes_the_rest_from_the_oper
     for payee in lost.payees {
         let outcome = world.propose(reconcile(unknown.clone()));
         assert!(matches!(outcome, Outcome::Rejected(_)), "incomplete");
-        unknown.payees.push(PaidTo {
-            address: payee.address,
-            amount_atomic: payee.transfer_atomic,
-        });
+        unknown
+            .payees
+            .push(PaidTo { address: payee.address, amount_atomic: payee.transfer_atomic });
     }
     world.done(reconcile(unknown));
     world.pause(false);
@@ -163,10 +150,7 @@ async fn an_unknown_transaction_stops_the_next_reservation() {
     let spare = world.chain().receive(REWARD / 2);
     let mut leader = world.leader(None);
     leader.work().await;
-    let unknown = world
-        .chain()
-        .build(vec![spare], vec![("someone".into(), 7)])
-        .unwrap();
+    let unknown = world.chain().build(vec![spare], vec![("someone".into(), 7)]).unwrap();
     world.chain().submit(unknown.hash);
     world.run(&mut leader, 2 * STABILITY).await;
     assert_eq!(leader.alarms(), [AlarmKind::UnexplainedNonce]);
@@ -200,8 +184,5 @@ async fn messages_about_a_foreign_spend_mention_no_nonce_and_no_topoheight() {
     ] {
         assert!(text.contains(expected), "{expected}: {text}");
     }
-    assert!(
-        !text.contains("nonce") && !text.contains("topoheight"),
-        "{text}"
-    );
+    assert!(!text.contains("nonce") && !text.contains("topoheight"), "{text}");
 }

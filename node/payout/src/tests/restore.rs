@@ -66,11 +66,7 @@ impl Network for Outputs {
         self.mine(1);
         self.received_atomic.update(|sum| sum + amount_atomic);
         let mut state = self.chain.0.lock();
-        Income {
-            hash: state.receive(amount_atomic),
-            height: state.height,
-            amount_atomic,
-        }
+        Income { hash: state.receive(amount_atomic), height: state.height, amount_atomic }
     }
 
     fn drop_pending(&self) {

@@ -44,10 +44,7 @@ fn import(world: &World, miner: &str) {
 
 fn restore(world: &mut World, backup: MemoryState) {
     world.ledger = Arc::new(MemoryCluster::with_state(backup));
-    world.done(Body::BeginAnew(BeginAnew {
-        version: COMMAND_VERSION,
-        reason: "test".into(),
-    }));
+    world.done(Body::BeginAnew(BeginAnew { version: COMMAND_VERSION, reason: "test".into() }));
 }
 
 async fn scan(leader: &Leader) {

@@ -84,24 +84,14 @@ impl World {
             payout_payees_max: PARAMS.payees_max,
             ..sample_settings()
         };
-        let coin = Coin {
-            name: "outputs".into(),
-            display_name: "Outputs".into(),
-            params: PARAMS,
-        };
+        let coin = Coin { name: "outputs".into(), display_name: "Outputs".into(), params: PARAMS };
         let add = AddCoin {
             coin: Some(coin.to_definition()),
             settings: Some(settings.into()),
             reason: "test".into(),
         };
-        for body in [
-            finalize_version(1),
-            change_settings(sample_settings()),
-            Body::AddCoin(add),
-        ] {
-            let committed = world
-                .ledger
-                .propose_now(compose("test", Stopped.now_ms(), body));
+        for body in [finalize_version(1), change_settings(sample_settings()), Body::AddCoin(add)] {
+            let committed = world.ledger.propose_now(compose("test", Stopped.now_ms(), body));
             assert_eq!(committed.unwrap().outcome, Outcome::Done);
         }
         for miner in 1..=miners {
@@ -117,10 +107,7 @@ impl World {
 
     pub(super) fn credit_amount(&self, miner: &str, amount_atomic: u64) {
         let hash = self.chain().receive(amount_atomic);
-        let share = Share {
-            scheme: Scheme::Solo.into(),
-            ..sample_share(miner, 1_000, 10)
-        };
+        let share = Share { scheme: Scheme::Solo.into(), ..sample_share(miner, 1_000, 10) };
         self.done(record_block(hash, share.height, share));
         self.done(settle_block(hash, amount_atomic, 1));
     }
@@ -130,10 +117,8 @@ impl World {
     }
 
     pub(super) fn propose(&self, body: Body) -> Outcome {
-        let command = Command {
-            coin: PARAMS.id.field(),
-            ..compose("test", Stopped.now_ms(), body)
-        };
+        let command =
+            Command { coin: PARAMS.id.field(), ..compose("test", Stopped.now_ms(), body) };
         self.ledger.propose_now(command).unwrap().outcome
     }
 
@@ -189,10 +174,7 @@ impl World {
         };
         let ctx = Arc::new(Context::new(config, parts).unwrap());
         let alarms = Arc::new(alarms_of("payouts", &ctx));
-        Leader {
-            driver: PayoutDriver::new(ctx, alarms.clone()),
-            alarms,
-        }
+        Leader { driver: PayoutDriver::new(ctx, alarms.clone()), alarms }
     }
 
     pub(super) async fn run(&self, leader: &mut Leader, blocks: u64) {
@@ -209,10 +191,7 @@ impl World {
         for miner in self.view(|view| view.miners(None, usize::MAX)) {
             let chain = self.chain();
             let transfers = chain.executed.iter().flat_map(|(tx, _)| &tx.transfers);
-            let received: u64 = transfers
-                .filter(|it| it.0 == miner.address)
-                .map(|it| it.1)
-                .sum();
+            let received: u64 = transfers.filter(|it| it.0 == miner.address).map(|it| it.1).sum();
             assert_eq!(received, miner.paid_atomic, "{miner:?}");
             assert!((REWARD * 8 / 10..=REWARD).contains(&received), "{miner:?}");
             assert_eq!(miner.debt_atomic, 0, "{miner:?}");

@@ -39,11 +39,7 @@ impl<'a> PublicKey<'a> {
         let (key, _) = cbor::read(bytes).filter(|_| bytes.len() <= KEY_BYTES_MAX)?;
         let coordinate = |name| key.bytes_at(&name).filter(|bytes| bytes.len() == 32);
         let algorithm = i32::try_from(key.integer_at(&ALGORITHM)?).ok()?;
-        match (
-            algorithm,
-            key.integer_at(&KEY_TYPE)?,
-            key.integer_at(&CURVE),
-        ) {
+        match (algorithm, key.integer_at(&KEY_TYPE)?, key.integer_at(&CURVE)) {
             (EDDSA, TYPE_OKP, Some(CURVE_ED25519)) => {
                 let key = UnparsedPublicKey::new(&signature::ED25519, coordinate(X)?.to_vec());
                 Some((algorithm, Self::Curve(key)))

@@ -7,9 +7,7 @@ use raftpool_secrets::password::{self, Hasher, Weakness};
 use raftpool_secrets::{Keyring, KeyringError, OpenError, Purpose, key_id_of, recovery, totp};
 
 fn keyring(keys: &[(u32, u8)]) -> Keyring {
-    let lines = keys
-        .iter()
-        .map(|(id, byte)| Keyring::line(*id, &[*byte; 32]) + "\n");
+    let lines = keys.iter().map(|(id, byte)| Keyring::line(*id, &[*byte; 32]) + "\n");
     Keyring::parse(&lines.collect::<String>()).expect("lines of keys")
 }
 
@@ -18,10 +16,7 @@ fn sealed_values_and_keyed_hashes_are_those_of_another_implementation() {
     let keys = keyring(&[(258, 7)]);
     let sealed = keys.seal(Purpose::CONTACT, b"user", b"a@example.org", [9; 32]);
     let text = "4ba4d40fb37557cfd0c5d2ce2dd10c2efa9b937932a5dc7260763bdd63";
-    assert_eq!(
-        hex::encode(sealed),
-        format!("00000102{}{text}", "09".repeat(32))
-    );
+    assert_eq!(hex::encode(sealed), format!("00000102{}{text}", "09".repeat(32)));
     assert_eq!(
         hex::encode(keys.hash(Purpose::NETWORK, &[b"a", b"bc"])),
         "9afee65bb29ca45ac94818c420be30533a408c547de2090e6406c62d337e1dfa"
@@ -32,17 +27,11 @@ fn sealed_values_and_keyed_hashes_are_those_of_another_implementation() {
 fn a_sealed_value_opens_only_whole_and_in_its_place() {
     let keys = keyring(&[(1, 7)]);
     let sealed = keys.seal(Purpose::TOTP, b"user", b"secret", [9; 32]);
-    assert_eq!(
-        keys.open(Purpose::TOTP, b"user", &sealed).unwrap(),
-        b"secret"
-    );
+    assert_eq!(keys.open(Purpose::TOTP, b"user", &sealed).unwrap(), b"secret");
     let damaged = Err(OpenError::Damaged);
     assert_eq!(keys.open(Purpose::TOTP, b"other", &sealed), damaged);
     assert_eq!(keys.open(Purpose::CONTACT, b"user", &sealed), damaged);
-    assert_eq!(
-        keyring(&[(1, 8)]).open(Purpose::TOTP, b"user", &sealed),
-        damaged
-    );
+    assert_eq!(keyring(&[(1, 8)]).open(Purpose::TOTP, b"user", &sealed), damaged);
     for place in 0..sealed.len() {
         let mut changed = sealed.clone();
         changed[place] ^= 1;
@@ -55,16 +44,10 @@ fn a_sealed_value_opens_only_whole_and_in_its_place() {
 fn a_new_first_key_seals_and_the_old_one_still_opens() {
     let (old, both) = (keyring(&[(1, 7)]), keyring(&[(2, 8), (1, 7)]));
     let before = old.seal(Purpose::TOTP, b"user", b"secret", [9; 32]);
-    assert_eq!(
-        both.open(Purpose::TOTP, b"user", &before).unwrap(),
-        b"secret"
-    );
+    assert_eq!(both.open(Purpose::TOTP, b"user", &before).unwrap(), b"secret");
     let after = both.seal(Purpose::TOTP, b"user", b"secret", [9; 32]);
     assert_eq!(key_id_of(&after), Some(2));
-    assert_eq!(
-        old.open(Purpose::TOTP, b"user", &after),
-        Err(OpenError::UnknownKey(2))
-    );
+    assert_eq!(old.open(Purpose::TOTP, b"user", &after), Err(OpenError::UnknownKey(2)));
 
     let hash = old.hash(Purpose::NETWORK, &[b"a", b"bc"]);
     for length in 0..=32 {
@@ -79,20 +62,14 @@ fn a_new_first_key_seals_and_the_old_one_still_opens() {
 fn a_key_file_is_read_as_editors_leave_it_or_refused_with_its_line() {
     let key = "aB".repeat(32);
     let edited = format!("\u{feff}# keys\r\n\r\n 7 : {key}  # new\r\n3:{key}");
-    assert_eq!(
-        format!("{:?}", Keyring::parse(&edited).unwrap()),
-        "Keyring([7, 3])"
-    );
+    assert_eq!(format!("{:?}", Keyring::parse(&edited).unwrap()), "Keyring([7, 3])");
     for (text, error) in [
         ("# none\n".to_owned(), KeyringError::Empty),
         (format!("\n{key}"), KeyringError::Id(2)),
         (format!("0:{key}"), KeyringError::Id(1)),
         (format!("1:{}", &key[2..]), KeyringError::Key(1)),
         (format!("1:{key}\n1:{key}"), KeyringError::Repeated(1)),
-        (
-            (1..=17).map(|id| format!("{id}:{key}\n")).collect(),
-            KeyringError::TooMany,
-        ),
+        ((1..=17).map(|id| format!("{id}:{key}\n")).collect(), KeyringError::TooMany),
     ] {
         assert_eq!(Keyring::parse(&text).unwrap_err(), error);
     }
@@ -103,10 +80,7 @@ fn hashes_of_passwords_are_argon2id_at_the_costs_they_name() {
     let mut hasher = Hasher::default();
     let stored = hasher.hash("plum kettle drifts nörth", &[3; 16]);
     let output = "efdd94ac00b30d7eea5492a174b3013ad311792132612a2fb524d63c56561014";
-    assert_eq!(
-        hex::encode(&stored),
-        format!("00004c0000000002{output}{}", "03".repeat(16))
-    );
+    assert_eq!(hex::encode(&stored), format!("00004c0000000002{output}{}", "03".repeat(16)));
     assert!(!hasher.matches("plum kettle drifts north", &stored));
     assert!(hasher.matches("plum kettle drifts nörth", &stored));
     let decoy = password::decoy();
@@ -122,12 +96,8 @@ fn hashes_of_passwords_are_argon2id_at_the_costs_they_name() {
 #[test]
 fn length_makes_a_password_unless_it_is_filled_up() {
     let check = |typed: &str| password::check(typed, "garage-farm");
-    for good in [
-        "plum kettle drifts",
-        "Xk3$9fLq0v!Tz7w",
-        "839205718466031",
-        "слива чайник север",
-    ] {
+    for good in ["plum kettle drifts", "Xk3$9fLq0v!Tz7w", "839205718466031", "слива чайник север"]
+    {
         assert_eq!(check(good), Ok(()), "{good}");
     }
     for filled in [
@@ -156,10 +126,7 @@ fn codes_are_those_of_rfc_6238_and_rfc_4226() {
         (2_000_000_000, "69279037"),
         (20_000_000_000, "65353130"),
     ] {
-        assert_eq!(
-            totp::code(SECRET, totp::step_at(seconds * 1_000)),
-            eight_digits[2..]
-        );
+        assert_eq!(totp::code(SECRET, totp::step_at(seconds * 1_000)), eight_digits[2..]);
     }
     let codes: Vec<_> = (0..10).map(|step| totp::code(SECRET, step)).collect();
     assert_eq!(

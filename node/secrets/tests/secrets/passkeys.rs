@@ -35,11 +35,7 @@ fn parts(answer: &Value) -> [Vec<u8>; 3] {
 
 fn verify(site: &RelyingParty, key: &[u8], parts: &[Vec<u8>; 3]) -> Result<Answered, PasskeyError> {
     let [client_data_json, authenticator_data, signature] = parts;
-    let assertion = Assertion {
-        client_data_json,
-        authenticator_data,
-        signature,
-    };
+    let assertion = Assertion { client_data_json, authenticator_data, signature };
     passkey::verify(site, key, assertion)
 }
 
@@ -55,10 +51,7 @@ fn passkeys_of_chromium_are_taken_with_each_algorithm_when_their_user_was_verifi
         let used = answer(&passkey["used"]).unwrap();
         assert_eq!(used.challenge, b"the challenge to get");
         assert_eq!((made.answered.sign_count, used.sign_count), (1, 2));
-        assert_eq!(
-            answer(&passkey["unverified"]),
-            Err(PasskeyError::NotVerified)
-        );
+        assert_eq!(answer(&passkey["unverified"]), Err(PasskeyError::NotVerified));
         for other in passkeys.iter().filter(|other| *other != passkey) {
             assert_eq!(answer(&other["used"]), Err(PasskeyError::Signature));
         }
@@ -69,32 +62,16 @@ fn passkeys_of_chromium_are_taken_with_each_algorithm_when_their_user_was_verifi
 fn an_answer_is_good_for_one_site_and_one_ceremony() {
     let (site, [passkey, ..]) = recorded();
     let key = register(&site, &passkey).unwrap().public_key;
-    for (id, origin) in [
-        ("pool.example", &*site.origin),
-        ("localhost", "http://localhost"),
-    ] {
-        let other = RelyingParty {
-            id: id.into(),
-            origin: origin.into(),
-        };
+    for (id, origin) in [("pool.example", &*site.origin), ("localhost", "http://localhost")] {
+        let other = RelyingParty { id: id.into(), origin: origin.into() };
         assert_eq!(register(&other, &passkey), Err(PasskeyError::OtherSite));
-        assert_eq!(
-            verify(&other, &key, &parts(&passkey["used"])),
-            Err(PasskeyError::OtherSite)
-        );
+        assert_eq!(verify(&other, &key, &parts(&passkey["used"])), Err(PasskeyError::OtherSite));
     }
     let client = String::from_utf8(bytes(&passkey["made"]["clientDataJSON"])).unwrap();
     let object = bytes(&passkey["made"]["attestationObject"]);
     let with = |old, new| passkey::register(&site, client.replace(old, new).as_bytes(), &object);
-    assert_eq!(
-        with(":false", ":true"),
-        Err(PasskeyError::OtherSite),
-        "in a frame"
-    );
-    assert_eq!(
-        with(".create", ".get"),
-        Err(PasskeyError::Malformed("client data"))
-    );
+    assert_eq!(with(":false", ":true"), Err(PasskeyError::OtherSite), "in a frame");
+    assert_eq!(with(".create", ".get"), Err(PasskeyError::Malformed("client data")));
 }
 
 #[test]

@@ -55,12 +55,7 @@ struct Mining {
 
 impl MoneroChain {
     pub(super) fn connect(parts: ChainParts) -> anyhow::Result<Self> {
-        let ChainParts {
-            config,
-            cluster,
-            peers,
-            ..
-        } = parts;
+        let ChainParts { config, cluster, peers, .. } = parts;
         let (network, own) = (config::network_of(&config)?, config::daemons(&config)?);
         let wallet = config::wallet(&config, config.wallet_password.clone())?;
         let wallet = wallet.map(LocalWallet::new);

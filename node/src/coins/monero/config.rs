@@ -173,10 +173,7 @@ pub(super) fn daemons(config: &CoinConfig) -> Result<Vec<Daemon>, ConfigError> {
     let options = config.options::<Options>()?;
     let file = options.daemon_password_file.as_deref();
     let password = file.map(|file| read_secret(DAEMON_PASSWORD_KEY, file));
-    daemons_with(
-        config,
-        login(options.daemon_username, password.transpose()?),
-    )
+    daemons_with(config, login(options.daemon_username, password.transpose()?))
 }
 
 /// The node's own wallet, if it has one.
@@ -207,8 +204,5 @@ fn daemons_with(config: &CoinConfig, login: Option<Login>) -> Result<Vec<Daemon>
 }
 
 fn login(username: Option<String>, password: Option<String>) -> Option<Login> {
-    Some(Login {
-        username: username?,
-        password: password.unwrap_or_default(),
-    })
+    Some(Login { username: username?, password: password.unwrap_or_default() })
 }

@@ -48,12 +48,7 @@ pub(super) struct XelisChain {
 
 impl XelisChain {
     pub(super) fn connect(parts: ChainParts) -> anyhow::Result<Self> {
-        let ChainParts {
-            config,
-            params,
-            cluster,
-            peers,
-        } = parts;
+        let ChainParts { config, params, cluster, peers } = parts;
         let (section, network) = (&config.sections.daemon, network_of(&config)?);
         let pool_address = Address::parse(&config.sections.pool.address, network)
             .with_context(|| config.key("pool.address"))?;

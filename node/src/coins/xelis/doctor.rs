@@ -24,11 +24,7 @@ pub(super) async fn examine(config: &CoinConfig) -> Vec<Finding> {
     let (network, address) = match pool(config) {
         Ok(pool) => pool,
         Err(error) => {
-            return vec![Finding::problem(
-                "pool",
-                chain_of(error),
-                "correct this section",
-            )];
+            return vec![Finding::problem("pool", chain_of(error), "correct this section")];
         }
     };
     let mut findings = Vec::new();
@@ -99,30 +95,17 @@ async fn daemon(
     let info = client.info().await?;
     let status = client.sync_status().await?;
     let (version, topoheight) = (&info.version, status.our_topoheight);
-    let seen = format!(
-        "{url}: {version}, topoheight {topoheight}, {} peers",
-        status.peers
-    );
-    let behind = status
-        .best_topoheight
-        .map_or(0, |best| best.saturating_sub(topoheight));
+    let seen = format!("{url}: {version}, topoheight {topoheight}, {} peers", status.peers);
+    let behind = status.best_topoheight.map_or(0, |best| best.saturating_sub(topoheight));
     let peers_needed = config.sections.daemon.peers_needed(network);
     let mut findings = vec![if behind > BEHIND_MAX {
         let seen = format!("{seen}, {behind} blocks behind its peers");
-        Finding::problem(
-            "daemon",
-            seen,
-            "wait for the daemon to sync, or check its log",
-        )
+        Finding::problem("daemon", seen, "wait for the daemon to sync, or check its log")
     } else if !peers_needed.are_met_by(&status) {
         let advice = "upgrade the daemon if the network has forked, allow it to reach peers (port \
                       2125), or set daemon.peers_needed = false if it is meant to run without \
                       peers";
-        Finding::problem(
-            "daemon",
-            format!("{seen}: it may be on a dead chain"),
-            advice,
-        )
+        Finding::problem("daemon", format!("{seen}: it may be on a dead chain"), advice)
     } else if let Some(pruned) = info.pruned_topoheight {
         let seen = format!("{seen}, pruned up to {pruned}");
         let advice = "keep at least one daemon unpruned, so that old blocks can be verified";
@@ -131,28 +114,19 @@ async fn daemon(
         Finding::fine("daemon", seen)
     }];
     if let Err(error) = client.template(address).await {
-        let seen = format!(
-            "cannot get a block template from {url}: {}",
-            chain_of(error)
-        );
+        let seen = format!("cannot get a block template from {url}: {}", chain_of(error));
         let advice = "enable the daemon's getwork server, and wait for the daemon to sync";
         findings.push(Finding::problem("daemon", seen, advice));
     }
     let newest = client.block(info.top_block_hash).await?;
-    let tip = newest.map(|block| Tip {
-        block_ms: block.timestamp_ms,
-        topoheight,
-    });
+    let tip = newest.map(|block| Tip { block_ms: block.timestamp_ms, topoheight });
     Ok((findings, tip))
 }
 
 /// The host's clock, by the newest block.
 fn clock(block_ms: u64, now_ms: u64) -> Finding {
     let advice = "synchronize the system clock (systemd-timesyncd or chrony)";
-    let (ahead_ms, age_ms) = (
-        block_ms.saturating_sub(now_ms),
-        now_ms.saturating_sub(block_ms),
-    );
+    let (ahead_ms, age_ms) = (block_ms.saturating_sub(now_ms), now_ms.saturating_sub(block_ms));
     if ahead_ms > CLOCK_AHEAD_MAX_MS {
         let ahead = duration(ahead_ms);
         let seen = format!("the latest block's timestamp is {ahead} ahead of this host's clock");

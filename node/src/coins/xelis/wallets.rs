@@ -15,8 +15,5 @@ pub(in crate::coins) use server::WalletServer;
 use raftpool_proto::node::WalletTransfer;
 
 fn on_wire(address: &str, amount_atomic: u64) -> WalletTransfer {
-    WalletTransfer {
-        address: address.to_owned(),
-        amount_atomic,
-    }
+    WalletTransfer { address: address.to_owned(), amount_atomic }
 }

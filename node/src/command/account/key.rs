@@ -44,11 +44,7 @@ pub(super) async fn reseal(args: &ResealArgs) -> anyhow::Result<()> {
         resealed += step.resealed;
         after = step.next_after;
         if after.is_none() {
-            println!(
-                "re-encrypted {} with key {}",
-                counted(resealed, "value"),
-                step.key_id
-            );
+            println!("re-encrypted {} with key {}", counted(resealed, "value"), step.key_id);
             ensure!(
                 step.left == 0,
                 "some values are still encrypted with another key ({} left): check that every node \

@@ -74,12 +74,6 @@ fn print_table(rows: &[UserRow], now_ms: u64) {
             (false, false) => "active",
         };
         let factor = if row.has_second_factor { "yes" } else { "no" };
-        print([
-            &row.name,
-            role,
-            state,
-            factor,
-            &ago(row.created_at_ms, now_ms),
-        ]);
+        print([&row.name, role, state, factor, &ago(row.created_at_ms, now_ms)]);
     }
 }

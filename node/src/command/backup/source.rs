@@ -28,10 +28,7 @@ impl Source {
     /// A name is looked up in the backup directory, then remotely; anything else is a path.
     pub(super) async fn find(args: &OneBackupArgs, is_full: bool) -> anyhow::Result<Self> {
         if args.backup.components().count() > 1 {
-            ensure!(
-                !args.remote,
-                "invalid backup for --remote: expected a name, not a path"
-            );
+            ensure!(!args.remote, "invalid backup for --remote: expected a name, not a path");
             return Ok(Self::local(args.backup.clone()));
         }
         let config = load(&args.config)?;
@@ -44,12 +41,7 @@ impl Source {
     }
 
     fn local(path: PathBuf) -> Self {
-        Self {
-            path,
-            skipped: 0,
-            damage: Vec::new(),
-            _scratch: None,
-        }
+        Self { path, skipped: 0, damage: Vec::new(), _scratch: None }
     }
 
     async fn remote(config: &Config, name: &Path, is_full: bool) -> anyhow::Result<Self> {

@@ -40,13 +40,9 @@ pub(crate) struct DistributeArgs {
 
 pub(super) async fn execute(args: &DistributeArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
-    let client = client
-        .select(option, Access::financial_if(args.apply))
-        .await?;
+    let client = client.select(option, Access::financial_if(args.apply)).await?;
     let coin = client.coin();
-    let mut question = paths::DISTRIBUTION
-        .with("hash", &args.hash)
-        .with("scheme", &args.scheme);
+    let mut question = paths::DISTRIBUTION.with("hash", &args.hash).with("scheme", &args.scheme);
     if let Some(miner) = &args.miner {
         question = question.with("miner", miner);
     }
@@ -81,30 +77,15 @@ fn preview(plan: &Distribution, coin: &PoolCoin) -> String {
         let source = plan.weights_block_number;
         let source = source.map_or("the current window".into(), |at| format!("block {at}"));
         let distance = duration(at_ms.abs_diff(plan.mined_at_ms));
-        let side = if at_ms < plan.mined_at_ms {
-            "before"
-        } else {
-            "after"
-        };
-        let _ = writeln!(
-            text,
-            "weights: from {source}, {distance} {side} the stray block was mined"
-        );
+        let side = if at_ms < plan.mined_at_ms { "before" } else { "after" };
+        let _ =
+            writeln!(text, "weights: from {source}, {distance} {side} the stray block was mined");
     }
     for part in &plan.parts {
-        let _ = write!(
-            text,
-            "  {} to {}",
-            coin.amount(part.amount_atomic),
-            part.miner
-        );
+        let _ = write!(text, "  {} to {}", coin.amount(part.amount_atomic), part.miner);
         let _ = match part.already_paid_atomic.0 {
             0 => writeln!(text),
-            paid => writeln!(
-                text,
-                ", of which {} was paid before the restore",
-                coin.amount(paid)
-            ),
+            paid => writeln!(text, ", of which {} was paid before the restore", coin.amount(paid)),
         };
     }
     text

@@ -75,10 +75,7 @@ pub(super) fn make_authority(command: &AuthorityCommand) -> anyhow::Result<()> {
 
 pub(super) fn issue(args: &IssueArgs) -> anyhow::Result<()> {
     let authority = CertificateAuthority::load(&args.ca)?;
-    let terms = CertificateTerms {
-        dns_names: args.dns.clone(),
-        days: args.days,
-    };
+    let terms = CertificateTerms { dns_names: args.dns.clone(), days: args.days };
     authority.issue_with(&args.out, args.node.into(), &terms, now_ms())?;
     if args.with_ca {
         authority.share_key(&args.out)?;

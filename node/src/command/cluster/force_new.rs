@@ -45,15 +45,10 @@ pub(super) fn execute(args: &ForceNewArgs) -> anyhow::Result<()> {
     );
     write_as_owner(directory)?;
     let identity = new_identity(&config, &old_cluster)?;
-    let founding = founding(
-        &config,
-        &format!("recovered after cluster {old_cluster} lost its quorum"),
-    );
+    let founding =
+        founding(&config, &format!("recovered after cluster {old_cluster} lost its quorum"));
     found_anew(&options(directory, identity), &founding, old.cluster_id)?;
-    println!(
-        "node {} is the only member of a new cluster",
-        identity.node_id
-    );
+    println!("node {} is the only member of a new cluster", identity.node_id);
     tell_what_comes_next(&config, identity);
     Ok(())
 }

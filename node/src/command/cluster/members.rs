@@ -135,10 +135,7 @@ pub(super) async fn replace(args: &ReplaceArgs) -> anyhow::Result<()> {
 }
 
 pub(super) async fn remove(args: &RemoveArgs) -> anyhow::Result<()> {
-    let remove = MemberChange::Remove {
-        node_id: args.node.into(),
-        is_forced: args.force,
-    };
+    let remove = MemberChange::Remove { node_id: args.node.into(), is_forced: args.force };
     change(&args.config, remove).await
 }
 
@@ -153,10 +150,7 @@ pub(super) async fn revoke(args: &RevokeArgs) -> anyhow::Result<()> {
 }
 
 pub(super) async fn finalize(args: &FinalizeArgs) -> anyhow::Result<()> {
-    let finalize = MemberChange::Finalize {
-        is_check: args.check,
-        reason: args.reason.clone(),
-    };
+    let finalize = MemberChange::Finalize { is_check: args.check, reason: args.reason.clone() };
     change(&args.config, finalize).await
 }
 

@@ -52,10 +52,7 @@ pub(super) async fn status(args: &LookArgs) -> anyhow::Result<ExitCode> {
     let status = &client.get(paths::CLUSTER).await?;
     let coins = other_coins(&client).await?;
     if args.output == OutputFormat::Json {
-        println!(
-            "{}",
-            serde_json::to_string_pretty(&Report { status, coins })?
-        );
+        println!("{}", serde_json::to_string_pretty(&Report { status, coins })?);
     } else {
         print!("{}{}", node_table(status), coin_table(&coins));
     }
@@ -94,10 +91,8 @@ pub(super) async fn check(args: &LookArgs) -> anyhow::Result<ExitCode> {
     let status = AdminClient::of(&args.config)?.get(paths::CLUSTER).await?;
     let (table, is_each_safe) = restart_table(&status);
     if args.output == OutputFormat::Json {
-        let nodes: serde_json::Map<_, _> = table
-            .iter()
-            .map(|(id, obstacle)| (id.to_string(), obstacle.clone().into()))
-            .collect();
+        let nodes: serde_json::Map<_, _> =
+            table.iter().map(|(id, obstacle)| (id.to_string(), obstacle.clone().into())).collect();
         let answer = serde_json::json!({
             "health": status.health,
             "problems": status.problems,
@@ -261,11 +256,7 @@ fn restart_table(status: &ClusterStatus) -> (Vec<(u64, Option<String>)>, bool) {
             format!("only {others} of {voters} voters would remain reachable and up to date")
         })
     };
-    let table: Vec<_> = status
-        .nodes
-        .iter()
-        .map(|node| (node.id, obstacle(node)))
-        .collect();
+    let table: Vec<_> = status.nodes.iter().map(|node| (node.id, obstacle(node))).collect();
     let is_each_safe = table.iter().all(|(_, obstacle)| obstacle.is_none());
     (table, is_each_safe)
 }
@@ -317,16 +308,10 @@ mod tests {
         assert_eq!(versions(&status), None);
         status.finalized_version = Some(1);
         let text = node_table(&status);
-        assert!(
-            text.contains("version 2 is not finalized: node 3 must be"),
-            "{text}"
-        );
+        assert!(text.contains("version 2 is not finalized: node 3 must be"), "{text}");
         status.nodes[2].command_version = Some(2);
         let text = node_table(&status);
-        assert!(
-            text.contains("all nodes support it; run `raftpool cluster finalize`"),
-            "{text}"
-        );
+        assert!(text.contains("all nodes support it; run `raftpool cluster finalize`"), "{text}");
     }
 
     #[test]

@@ -21,10 +21,8 @@ use crate::files::WholeFile;
 const NAME: &str = "demo";
 const EMAIL: &str = "demo@example.org";
 /// Each group's name, and the name prefixes of its workers.
-const GROUPS: [(&str, &[&str]); 2] = [
-    ("Downstairs", &["garage", "cellar"]),
-    ("Upstairs", &["attic"]),
-];
+const GROUPS: [(&str, &[&str]); 2] =
+    [("Downstairs", &["garage", "cellar"]), ("Upstairs", &["attic"])];
 
 /// Includes the wait for every miner's first share on a busy machine.
 const SETUP_TIMEOUT: Duration = Duration::from_secs(600);
@@ -64,11 +62,7 @@ impl SampleAccount {
             return serde_json::from_slice(&text)
                 .with_context(|| format!("cannot read {}", file.display()));
         }
-        let account = Self {
-            name: NAME.into(),
-            password: new_password(),
-            is_set_up: false,
-        };
+        let account = Self { name: NAME.into(), password: new_password(), is_set_up: false };
         account.store(file)?;
         Ok(account)
     }
@@ -85,9 +79,7 @@ impl SampleAccount {
             return Ok(None);
         }
         let mut client = Client {
-            http: crate::system::local_http_client()
-                .timeout(STEP_TIMEOUT)
-                .build()?,
+            http: crate::system::local_http_client().timeout(STEP_TIMEOUT).build()?,
             site: format!("http://127.0.0.1:{site_port}"),
             cookie: None,
         };
@@ -106,9 +98,7 @@ impl SampleAccount {
             .context("cannot set up the sample account")?;
         self.is_set_up = true;
         self.store(&file)?;
-        Ok(Some(
-            "the sample account is ready: it tracks alice and bob".into(),
-        ))
+        Ok(Some("the sample account is ready: it tracks alice and bob".into()))
     }
 
     fn store(&self, file: &Path) -> anyhow::Result<()> {
@@ -133,8 +123,7 @@ impl Client {
             self.verify_email(mailbox).await?;
         }
         let rules = json!({"rules": [{"kind": "block_found", "is_on": true}]});
-        self.send(Method::PATCH, "/account/notices/rules", Some(rules))
-            .await?;
+        self.send(Method::PATCH, "/account/notices/rules", Some(rules)).await?;
         for (_, address) in NAMED_MINERS {
             self.track(address).await?;
         }
@@ -263,8 +252,7 @@ async fn next_code(emails: &mut Receiver<Email>) -> anyhow::Result<String> {
 
 fn is_code(word: &str) -> bool {
     let is_half = |half: &str| half.len() == 4 && half.bytes().all(|byte| byte.is_ascii_digit());
-    word.split_once('-')
-        .is_some_and(|(first, second)| is_half(first) && is_half(second))
+    word.split_once('-').is_some_and(|(first, second)| is_half(first) && is_half(second))
 }
 
 fn status_of(error: &anyhow::Error) -> Option<StatusCode> {

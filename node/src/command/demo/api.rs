@@ -19,11 +19,7 @@ pub(super) struct Api<'a> {
 impl<'a> Api<'a> {
     pub(super) fn new(http: &'a reqwest::Client, address: SocketAddr) -> Self {
         let coin = None;
-        Self {
-            http,
-            address,
-            coin,
-        }
+        Self { http, address, coin }
     }
 
     pub(super) fn for_coin(self, name: &'static str) -> Self {

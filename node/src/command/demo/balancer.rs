@@ -26,10 +26,7 @@ pub(super) async fn start(preferred_port: u16, nodes: Vec<SocketAddr>) -> io::Re
         Err(_) => TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?,
     };
     let port = listener.local_addr()?.port();
-    let backends = Backends {
-        nodes,
-        current: AtomicUsize::new(0),
-    };
+    let backends = Backends { nodes, current: AtomicUsize::new(0) };
     tokio::spawn(serve(listener, Arc::new(backends)));
     Ok(port)
 }

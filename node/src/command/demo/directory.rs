@@ -97,10 +97,7 @@ pub(super) fn clear(directory: &Path) -> anyhow::Result<()> {
 /// Whether a directory stays for a good reason: somebody's files are in it, it is the present one
 /// (`.`), or it was never there.
 fn is_left(reason: ErrorKind) -> bool {
-    matches!(
-        reason,
-        ErrorKind::DirectoryNotEmpty | ErrorKind::InvalidInput | ErrorKind::NotFound
-    )
+    matches!(reason, ErrorKind::DirectoryNotEmpty | ErrorKind::InvalidInput | ErrorKind::NotFound)
 }
 
 fn is_ours(directory: &Path) -> bool {
@@ -140,10 +137,7 @@ mod tests {
     fn a_fresh_demo_removes_what_the_demo_made_and_nothing_else() {
         let root = tempfile::tempdir().unwrap();
         let directory = root.path().join("mine");
-        let own = [
-            directory.join("notes.txt"),
-            directory.join("node-2/notes.txt"),
-        ];
+        let own = [directory.join("notes.txt"), directory.join("node-2/notes.txt")];
         own.iter().for_each(|path| write(path));
         clear(&directory).unwrap();
         claim(&directory).unwrap();
@@ -166,11 +160,7 @@ mod tests {
 
     #[test]
     fn somebody_elses_authority_and_password_are_neither_used_nor_removed() {
-        for name in [
-            "authority/ca.key",
-            "wallet-password",
-            "node-1/raftpool.toml",
-        ] {
+        for name in ["authority/ca.key", "wallet-password", "node-1/raftpool.toml"] {
             let directory = tempfile::tempdir().unwrap();
             write(&directory.path().join(name));
             clear(directory.path()).unwrap();

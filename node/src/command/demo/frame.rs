@@ -13,18 +13,14 @@ pub(super) struct Size {
 }
 
 impl Size {
-    pub(super) const STANDARD: Self = Self {
-        columns: 80,
-        rows: 24,
-    };
+    pub(super) const STANDARD: Self = Self { columns: 80, rows: 24 };
 
     /// The current size of standard output, or the standard one if it reports none.
     pub(super) fn of_terminal() -> Self {
         match rustix::termios::tcgetwinsize(std::io::stdout()) {
-            Ok(size) if size.ws_col > 1 && size.ws_row > 1 => Self {
-                columns: size.ws_col.into(),
-                rows: size.ws_row.into(),
-            },
+            Ok(size) if size.ws_col > 1 && size.ws_row > 1 => {
+                Self { columns: size.ws_col.into(), rows: size.ws_row.into() }
+            }
             _ => Self::STANDARD,
         }
     }
@@ -97,10 +93,7 @@ fn take_rows(lines: impl Iterator<Item = String>, free: &mut usize, size: Size) 
 mod tests {
     use super::*;
 
-    const SMALL: Size = Size {
-        columns: 10,
-        rows: 5,
-    };
+    const SMALL: Size = Size { columns: 10, rows: 5 };
 
     fn fitted(header: &[&str], events: &[&str]) -> String {
         let owned = |lines: &[&str]| Vec::from_iter(lines.iter().map(ToString::to_string));
@@ -119,10 +112,7 @@ mod tests {
         let expected = format!("{url}\n2\n0123456789a\n");
         assert_eq!(fitted(&[&url], &["1", "2", "0123456789a"]), expected);
         let wide = "地下室地下室";
-        assert_eq!(
-            fitted(&["url"], &["1", "2", wide]),
-            format!("url\n2\n{wide}\n")
-        );
+        assert_eq!(fitted(&["url"], &["1", "2", wide]), format!("url\n2\n{wide}\n"));
     }
 
     #[test]

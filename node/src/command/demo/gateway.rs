@@ -80,12 +80,8 @@ async fn configure(client: &AdminClient) -> anyhow::Result<()> {
         "approval_above_minor": 50_000,
     });
     settings.0.insert("gateway".into(), terms);
-    let request = SettingsRequest {
-        author: user_name(),
-        reason: REASON.into(),
-        settings,
-        replaces: None,
-    };
+    let request =
+        SettingsRequest { author: user_name(), reason: REASON.into(), settings, replaces: None };
     client.post(paths::CHANGE_SETTINGS, &request).await?;
     Ok(())
 }

@@ -30,10 +30,7 @@ pub(super) const SAMPLE_WORKERS: [Worker; 12] = [
     Worker::new(ALICE, "cellar", 25, 168),
     Worker::new(ALICE, "garage-2", 35, 100),
     Worker::new(ALICE, "cellar-2", 20, 55),
-    Worker {
-        offline_hours: 3,
-        ..Worker::new(ALICE, "shed", 15, 140)
-    },
+    Worker { offline_hours: 3, ..Worker::new(ALICE, "shed", 15, 140) },
     Worker::new(BOB, "attic-2", 25, 80),
     Worker::new(BOB, "office", 15, 35),
     Worker::new(OTHERS[0], "rack-1", 35, 62),
@@ -70,13 +67,7 @@ pub(super) struct Speed {
 
 impl Worker {
     const fn new(address: &'static str, name: &'static str, size: u16, age_hours: u64) -> Self {
-        Self {
-            address,
-            name,
-            size_percent: size,
-            age_hours,
-            offline_hours: 0,
-        }
+        Self { address, name, size_percent: size, age_hours, offline_hours: 0 }
     }
 
     pub(super) fn is_online(&self) -> bool {

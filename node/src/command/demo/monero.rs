@@ -75,10 +75,7 @@ pub(super) fn check_programs() -> anyhow::Result<()> {
 pub(super) async fn allow_coins(client: &AdminClient) -> anyhow::Result<()> {
     let deadline = Instant::now() + FINALIZE_DEADLINE;
     loop {
-        let finalize = MemberChange::Finalize {
-            is_check: false,
-            reason: "demo setup".into(),
-        };
+        let finalize = MemberChange::Finalize { is_check: false, reason: "demo setup".into() };
         match client.change_members(finalize, |_| {}).await {
             // The nodes may be electing a leader.
             Err(_) if Instant::now() < deadline => sleep(Duration::from_millis(500)).await,
@@ -108,11 +105,7 @@ impl DemoMonero {
             stratum.push(SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
         }
         Ok(Self {
-            programs: Arc::new(Programs {
-                daemon,
-                wallet,
-                directory,
-            }),
+            programs: Arc::new(Programs { daemon, wallet, directory }),
             stratum,
             driver: JoinSet::new(),
         })

@@ -28,10 +28,7 @@ pub(super) const FOREIGN_BLOCK_EVERY_MS: u64 = 2_000;
 const TRAFFIC_BYTES: u64 = 400_000;
 
 /// Preferred in the default directory only, so that other demos on the machine leave them free.
-const DEFAULT_PORTS: BalancerPorts = BalancerPorts {
-    site: 8470,
-    panel: 8471,
-};
+const DEFAULT_PORTS: BalancerPorts = BalancerPorts { site: 8470, panel: 8471 };
 
 /// Fee tiers, referrals and a bonus. Like all settings, they take effect at the cluster's bootstrap.
 const INCENTIVES: &str = r#"[settings.incentives]
@@ -221,12 +218,7 @@ impl Layout {
             Err(_) => vec![NodePorts::default(); NODES.len()],
         };
         for node in &mut ports {
-            for port in [
-                &mut node.peer,
-                &mut node.stratum,
-                &mut node.api,
-                &mut node.panel,
-            ] {
+            for port in [&mut node.peer, &mut node.stratum, &mut node.api, &mut node.panel] {
                 let wanted = *port;
                 *port = reserve_port(wanted).with_context(|| match wanted {
                     0 => "cannot find free ports".to_owned(),
@@ -253,10 +245,8 @@ impl Layout {
             Err(_) => BalancerPorts::default(),
         };
         let loopback = |port: u16| SocketAddr::from(([127, 0, 0, 1], port));
-        let (apis, panels): (Vec<_>, Vec<_>) = nodes
-            .iter()
-            .map(|node| (loopback(node.api), loopback(node.panel)))
-            .unzip();
+        let (apis, panels): (Vec<_>, Vec<_>) =
+            nodes.iter().map(|node| (loopback(node.api), loopback(node.panel))).unzip();
         let site = balancer::start(previous.site, apis).await;
         let panel = balancer::start(previous.panel, panels).await;
         let ports = BalancerPorts {
@@ -356,11 +346,7 @@ operator_second_factor = "optional"
         site = shared.site_port,
         mail = shared.mail_port.map(mail_section).unwrap_or_default(),
         gateways = shared.gateways,
-        rules = if shared.has_incentives {
-            INCENTIVES
-        } else {
-            ""
-        },
+        rules = if shared.has_incentives { INCENTIVES } else { "" },
         panel = ports.panel,
         stratum = ports.stratum,
         pool = shared.network.pool_address,

@@ -32,10 +32,7 @@ impl Operator {
                 .with_context(|| format!("cannot read {}", file.display()));
         }
         // The books of an earlier release's demo know no accounts yet.
-        let finalize = MemberChange::Finalize {
-            is_check: false,
-            reason: REASON.into(),
-        };
+        let finalize = MemberChange::Finalize { is_check: false, reason: REASON.into() };
         client.change_members(finalize, |_| {}).await?;
         // An earlier try may have made its account and never heard of it.
         let earlier = client.get(paths::USERS.with("search", NAME)).await?;

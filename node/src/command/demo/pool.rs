@@ -93,9 +93,8 @@ impl DemoPool {
         let arguments = layout.network_arguments(args.dialect, difficulty);
         let log = layout.log("network");
         let mut network = Process::start("network", &executable, &arguments, &[], &log)?;
-        let addresses: DevnetAddresses = network
-            .addresses(&layout.network_file(), START_DEADLINE)
-            .await?;
+        let addresses: DevnetAddresses =
+            network.addresses(&layout.network_file(), START_DEADLINE).await?;
         let shared = Shared {
             network: &addresses,
             site_port: balancer.site,
@@ -120,11 +119,7 @@ impl DemoPool {
             http: scene::http_client()?,
         };
         let owner = pool.start_cluster(&ports).await?;
-        let workers: &[Worker] = if has_history {
-            &SAMPLE_WORKERS
-        } else {
-            &BASIC_WORKERS
-        };
+        let workers: &[Worker] = if has_history { &SAMPLE_WORKERS } else { &BASIC_WORKERS };
         pool.start_miners(workers, args.load)?;
         let account = pool.create_sample_data(args, balancer, mailbox).await?;
         let access = Access {
@@ -168,8 +163,7 @@ impl DemoPool {
         price::set_if_missing(&self.client()?).await?;
         let file = self.layout.sample_account_file();
         let account = SampleAccount::load_or_generate(&file)?;
-        self.setup
-            .spawn(account.clone().set_up(file, balancer.site, mailbox));
+        self.setup.spawn(account.clone().set_up(file, balancer.site, mailbox));
         if args.gateway {
             self.setup.spawn(gateway::enable(self.client()?));
         }
@@ -206,11 +200,7 @@ impl DemoPool {
         let log = self.layout.log(&name);
         let mut process = Process::start(&name, &self.executable, &arguments, &[], &log)?;
         let addresses = process.addresses(&file, START_DEADLINE).await?;
-        Ok(DemoNode {
-            process: Some(process),
-            addresses,
-            died_at: None,
-        })
+        Ok(DemoNode { process: Some(process), addresses, died_at: None })
     }
 
     fn client(&self) -> anyhow::Result<AdminClient> {
@@ -243,18 +233,13 @@ impl DemoPool {
         }
         client.change_members(MemberChange::Init, |_| {}).await?;
         for (id, ports) in NODES.into_iter().zip(ports).skip(1) {
-            let add = MemberChange::Add {
-                node_id: id,
-                address: format!("localhost:{}", ports.peer),
-            };
+            let add =
+                MemberChange::Add { node_id: id, address: format!("localhost:{}", ports.peer) };
             client.change_members(add, |_| {}).await?;
         }
         let deadline = Instant::now() + START_DEADLINE;
         loop {
-            let promote = MemberChange::Promote {
-                node_ids: NODES[1..].to_vec(),
-                is_forced: false,
-            };
+            let promote = MemberChange::Promote { node_ids: NODES[1..].to_vec(), is_forced: false };
             match client.change_members(promote, |_| {}).await {
                 Ok(()) => return Ok(()),
                 // They have not caught up yet.
@@ -285,10 +270,7 @@ impl DemoPool {
             }
             if start.elapsed() > START_DEADLINE {
                 let log = self.layout.log(&format!("node-{id}"));
-                bail!(
-                    "node {id} did not start serving miners; see its log, {}",
-                    log.display()
-                );
+                bail!("node {id} did not start serving miners; see its log, {}", log.display());
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
@@ -330,9 +312,7 @@ impl DemoPool {
             return;
         };
         let body = json!({"every_ms": FOREIGN_BLOCK_EVERY_MS, "difficulty": difficulty});
-        let request = self
-            .http
-            .post(format!("{}/control/auto_mine", self.control));
+        let request = self.http.post(format!("{}/control/auto_mine", self.control));
         // After a failure, the next observation returns a difficulty again.
         let response = request.json(&body).send().await;
         if response.is_ok_and(|response| response.status().is_success()) {
@@ -364,9 +344,7 @@ impl DemoPool {
         for id in back {
             // Where it serves miners is known, and the screen must not wait until it does.
             let mut node = self.start_node(id).await?;
-            node.addresses
-                .stratum
-                .clone_from(&self.nodes[&id].addresses.stratum);
+            node.addresses.stratum.clone_from(&self.nodes[&id].addresses.stratum);
             self.nodes.insert(id, node);
             self.write_process_ids()?;
         }

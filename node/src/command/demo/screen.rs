@@ -126,19 +126,13 @@ impl Access {
             format!("{}   {note}", Style::Bold.apply("Raftpool demo")),
             row("site", &url(site, "/")),
             row("account", &format!("{}   {account}", url(site, "/account"))),
-            row(
-                "panel",
-                &format!("{}     {}", url(panel, "/panel"), login(&self.owner)),
-            ),
+            row("panel", &format!("{}     {}", url(panel, "/panel"), login(&self.owner))),
             row("stratum", &list(&self.stratum)),
         ];
         lines.extend(NAMED_MINERS.map(|(name, address)| row(name, address)));
         if let Some(stratum) = &self.monero_stratum {
             lines.extend([
-                row(
-                    monero::NAME,
-                    &url(site, &format!("/coins/{}", monero::NAME)),
-                ),
+                row(monero::NAME, &url(site, &format!("/coins/{}", monero::NAME))),
                 row("stratum", &list(stratum)),
                 row(monero::MINER_NAME, monero::miner_address().as_str()),
             ]);
@@ -190,10 +184,7 @@ mod tests {
     fn access(password: &str) -> Access {
         let stratum = vec![SocketAddr::from(([127, 0, 0, 1], 65_535)); 3];
         Access {
-            ports: BalancerPorts {
-                site: 65_534,
-                panel: 65_533,
-            },
+            ports: BalancerPorts { site: 65_534, panel: 65_533 },
             account: Some(("demo".into(), password.into())),
             owner: ("admin".into(), password.into()),
             monero_stratum: Some(stratum.clone()),
@@ -208,11 +199,7 @@ mod tests {
         let text = without_styles(&frame(access, status, events, Size::STANDARD));
         let wrap = |line: &str| match line.as_bytes() {
             [] => vec![String::new()],
-            bytes => Vec::from_iter(
-                bytes
-                    .chunks(80)
-                    .map(|it| String::from_utf8_lossy(it).into()),
-            ),
+            bytes => Vec::from_iter(bytes.chunks(80).map(|it| String::from_utf8_lossy(it).into())),
         };
         text.split('\n').flat_map(wrap).collect()
     }

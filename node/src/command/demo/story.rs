@@ -98,17 +98,12 @@ impl Story {
         if let Some(leader) = nodes.leader_id
             && self.is_news("leader", "", &leader.to_string())
         {
-            self.tell(format!(
-                "node {leader} is the leader: it settles blocks and sends payouts"
-            ));
+            self.tell(format!("node {leader} is the leader: it settles blocks and sends payouts"));
         }
     }
 
     fn is_news(&mut self, kind: &str, id: impl Display, status: &str) -> bool {
-        self.told
-            .insert(format!("{kind} {id}"), status.to_owned())
-            .as_deref()
-            != Some(status)
+        self.told.insert(format!("{kind} {id}"), status.to_owned()).as_deref() != Some(status)
     }
 
     /// What a first scene shows has happened before the demo was started, and is no news.

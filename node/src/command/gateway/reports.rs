@@ -144,11 +144,7 @@ fn status_text(status: &GatewayStatus, coin: &PoolCoin, now_ms: u64) -> String {
     }
     for receipt in status.open_sales.iter().map(|sale| &sale.receipt) {
         if !receipt.reason.is_empty() {
-            text.push_str(&format!(
-                "sale {}: {}\n",
-                receipt.id,
-                plain(&receipt.reason)
-            ));
+            text.push_str(&format!("sale {}: {}\n", receipt.id, plain(&receipt.reason)));
         }
     }
     if !status.refunded_sales.is_empty() {
@@ -193,9 +189,7 @@ fn budget_text(status: &GatewayStatus, coin: &PoolCoin) -> String {
 }
 
 fn sales_table(sales: &[SaleDetail], coin: &PoolCoin, now_ms: u64) -> String {
-    let header = [
-        "SALE", "STATUS", "SINCE", "PROVIDER", "AMOUNT", "PAYMENT", "ADDRESS", "KEY",
-    ];
+    let header = ["SALE", "STATUS", "SINCE", "PROVIDER", "AMOUNT", "PAYMENT", "ADDRESS", "KEY"];
     let mut rows = vec![header.map(str::to_owned)];
     for sale in sales {
         let receipt = &sale.receipt;

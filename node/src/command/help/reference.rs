@@ -84,27 +84,18 @@ fn write_argument(text: &mut String, argument: &Arg) {
         (Some(long), false) => format!("--{long} {values}"),
     };
     let help = argument.get_help().map(ToString::to_string);
-    let help = help
-        .unwrap_or_default()
-        .replace('\n', " ")
-        .replace('|', "\\|");
+    let help = help.unwrap_or_default().replace('\n', " ").replace('|', "\\|");
     let choices: Vec<_> = match argument.get_action().takes_values() {
         true => argument.get_possible_values(),
         false => Vec::new(),
     };
-    let choices: Vec<_> = choices
-        .iter()
-        .map(|choice| format!("`{}`", choice.get_name()))
-        .collect();
+    let choices: Vec<_> = choices.iter().map(|choice| format!("`{}`", choice.get_name())).collect();
     let mut about = vec![help];
     if !choices.is_empty() {
         about.push(choices.join(", "));
     }
     let defaults = argument.get_default_values();
-    let defaults: Vec<_> = defaults
-        .iter()
-        .map(|value| value.to_string_lossy())
-        .collect();
+    let defaults: Vec<_> = defaults.iter().map(|value| value.to_string_lossy()).collect();
     if !defaults.is_empty() && argument.get_action().takes_values() {
         about.push(format!("default `{}`", defaults.join(" ")));
     }

@@ -34,12 +34,8 @@ pub(super) struct Database<F> {
 
 impl<F: Read + Seek> Database<F> {
     pub(super) fn open(mut file: F) -> Result<Self> {
-        let mut database = Self {
-            length: file.seek(SeekFrom::End(0))?,
-            file,
-            page_size: 0,
-            buckets: Vec::new(),
-        };
+        let mut database =
+            Self { length: file.seek(SeekFrom::End(0))?, file, page_size: 0, buckets: Vec::new() };
         let size = (HEADER + META + 8) as u64;
         let first = database.bytes(0, size)?;
         database.page_size = integer(&first, HEADER + 8, 4)?;
@@ -126,9 +122,7 @@ fn read_meta(page: &[u8]) -> Result<(u64, u64)> {
 
 fn read_leaf(page: &[u8], element: usize) -> Result<(&[u8], &[u8])> {
     let rest = page.get(element + size(page, element + 4, 4)?..);
-    let split = rest
-        .context(DAMAGED)?
-        .split_at_checked(size(page, element + 8, 4)?);
+    let split = rest.context(DAMAGED)?.split_at_checked(size(page, element + 8, 4)?);
     let (key, rest) = split.context(DAMAGED)?;
     let value = rest.get(..size(page, element + 12, 4)?);
     Ok((key, value.context(DAMAGED)?))

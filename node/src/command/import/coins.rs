@@ -25,10 +25,7 @@ impl Coins {
         });
         let first = separators.next();
         let is_consistent = separators.all(|other| Some(other) == first);
-        Self {
-            currency,
-            decimal_separator: first.filter(|_| is_consistent),
-        }
+        Self { currency, decimal_separator: first.filter(|_| is_consistent) }
     }
 
     /// In atomic units, rounded down as payouts of pools with more decimals are; none for a blank cell.
@@ -69,9 +66,7 @@ impl Coins {
         let decimals = self.currency.decimals() as usize;
         let digits = format!("0{whole}{fraction:0<decimals$.decimals$}");
         let digits = &digits[..digits.len().saturating_sub(shift).max(1)];
-        let amount = digits
-            .parse()
-            .map_err(|_| format!("`{shown}` is too large"));
+        let amount = digits.parse().map_err(|_| format!("`{shown}` is too large"));
         amount.map(Some)
     }
 }
@@ -133,10 +128,7 @@ mod tests {
         assert_eq!(read("1,234", &["0,5"]), Ok(Some(123_400_000)));
         for others in [&["7"][..], &["0,5"], &["0.5", "0,5"], &["2.345"]] {
             let problem = read("1.234", others).unwrap_err();
-            assert!(
-                problem.contains("1234") && problem.contains("1.2340"),
-                "{problem}"
-            );
+            assert!(problem.contains("1234") && problem.contains("1.2340"), "{problem}");
         }
     }
 
@@ -152,10 +144,7 @@ mod tests {
             ("999999999999999", "too large"),
         ] {
             let problem = read(cell, &[]).unwrap_err();
-            assert!(
-                problem.contains(cause) && problem.contains(cell),
-                "{problem}"
-            );
+            assert!(problem.contains(cause) && problem.contains(cell), "{problem}");
         }
     }
 

@@ -38,11 +38,7 @@ pub(super) struct Plan {
 
 impl Plan {
     pub(super) fn new(is_undo: bool, coin: PoolCoin) -> Self {
-        Self {
-            is_undo,
-            coin,
-            ..Self::default()
-        }
+        Self { is_undo, coin, ..Self::default() }
     }
 
     /// Compares rows with the opening balances that the ledger has for their addresses.
@@ -52,10 +48,9 @@ impl Plan {
         for (balance, known) in batch.iter().zip(&ledger.amounts_atomic) {
             let known = known.map(|known| u64::try_from(known.0).unwrap_or(u64::MAX));
             match (self.is_undo, known) {
-                (true, Some(amount_atomic)) => self.new.push(Balance {
-                    amount_atomic,
-                    ..balance.clone()
-                }),
+                (true, Some(amount_atomic)) => {
+                    self.new.push(Balance { amount_atomic, ..balance.clone() })
+                }
                 (true, None) => self.unchanged += 1,
                 (false, Some(known)) if known == balance.amount_atomic => self.unchanged += 1,
                 (false, None | Some(0)) => self.new.push(balance.clone()),
@@ -90,8 +85,7 @@ impl Plan {
                 continue;
             };
             let (address, amount) = (balance.address.as_str(), coin.amount(balance.amount_atomic));
-            self.suspects
-                .push(format!("{address}: balance {amount}; {evidence}"));
+            self.suspects.push(format!("{address}: balance {amount}; {evidence}"));
             self.suspect_atomic += u128::from(balance.amount_atomic);
             if decision == Some(Decision::Skip) {
                 balance.amount_atomic = 0;
@@ -126,11 +120,8 @@ impl Plan {
             let (higher, lower): (Vec<_>, Vec<_>) = thresholds
                 .filter(|threshold| *threshold > 0)
                 .partition(|threshold| *threshold > self.pool_threshold_atomic);
-            let (higher, lower, pool) = (
-                higher.len(),
-                lower.len(),
-                coin.amount(self.pool_threshold_atomic),
-            );
+            let (higher, lower, pool) =
+                (higher.len(), lower.len(), coin.amount(self.pool_threshold_atomic));
             let value = format!("{higher} above the pool's {pool}; {lower} use the pool's");
             line("Payout thresholds", value);
         }
@@ -225,10 +216,7 @@ mod tests {
         };
         let coin = 100_000_000;
         assert!(is_suspect(coin, None, coin, coin));
-        assert!(
-            is_suspect(coin, None, 5 * coin, coin - 50_000),
-            "less a fee"
-        );
+        assert!(is_suspect(coin, None, 5 * coin, coin - 50_000), "less a fee");
         assert!(!is_suspect(coin / 2, None, coin, coin), "earned since");
         assert!(!is_suspect(2 * coin, None, coin, coin), "earned since");
         assert!(is_suspect(2 * coin, Some(0), coin, coin), "not recorded");

@@ -58,9 +58,9 @@ pub(super) fn read(
         });
         let coins = Coins::of(cells, currency);
         let rows = records.iter();
-        return Ok(Vec::from_iter(rows.map(|(line, record)| {
-            header.row(*line, record, &coins, is_address)
-        })));
+        return Ok(Vec::from_iter(
+            rows.map(|(line, record)| header.row(*line, record, &coins, is_address)),
+        ));
     }
     bail!(
         "it is neither xelis-pool's pool.db nor a CSV file with a header row that names the columns \
@@ -98,9 +98,7 @@ fn records(text: &str, separator: u8) -> impl Iterator<Item = (u64, StringRecord
     records.filter_map(move |record| {
         // The position is where the reader started, before the empty lines that it skipped.
         let position = record.position()?;
-        let rest = text
-            .as_bytes()
-            .get(usize::try_from(position.byte()).ok()?..)?;
+        let rest = text.as_bytes().get(usize::try_from(position.byte()).ok()?..)?;
         let skipped = rest.iter().take_while(|byte| **byte == b'\n').count();
         Some((position.line() + skipped as u64, record))
     })
@@ -109,10 +107,7 @@ fn records(text: &str, separator: u8) -> impl Iterator<Item = (u64, StringRecord
 impl Header {
     /// None if the record is not the header.
     fn of(record: &StringRecord, currency: Currency) -> anyhow::Result<Option<Self>> {
-        let names: Vec<_> = record
-            .iter()
-            .map(|cell| column_name(cell, currency))
-            .collect();
+        let names: Vec<_> = record.iter().map(|cell| column_name(cell, currency)).collect();
         let has = |accepted: &[&str]| names.iter().any(|name| accepted.contains(&name.as_str()));
         if !has(ADDRESS) || !has(AMOUNT) {
             return Ok(None);
@@ -154,11 +149,8 @@ impl Header {
         };
         let mut fill = || {
             self.check_shape(record, is_address)?;
-            let read = |name, column| {
-                coins
-                    .read(cell(column))
-                    .map_err(|it| format!("{name}: {it}"))
-            };
+            let read =
+                |name, column| coins.read(cell(column)).map_err(|it| format!("{name}: {it}"));
             let amount = read("amount", Some(self.amount))?;
             let threshold = read("threshold", self.threshold)?;
             amount.or(threshold).ok_or("the amount is missing")?;
@@ -193,9 +185,7 @@ fn column_name(cell: &str, currency: Currency) -> String {
     let letters = cell.chars().filter(|c| c.is_alphanumeric());
     let name = letters.collect::<String>().to_lowercase();
     let symbol = currency.symbol().to_lowercase();
-    name.strip_suffix(symbol.as_str())
-        .unwrap_or(&name)
-        .to_owned()
+    name.strip_suffix(symbol.as_str()).unwrap_or(&name).to_owned()
 }
 
 #[cfg(test)]
@@ -212,12 +202,7 @@ mod tests {
         let rows = read(bytes).unwrap().into_iter();
         let values = |row: Row| {
             let address = trimmed(&row.address).to_owned();
-            (
-                address,
-                row.amount_atomic,
-                row.threshold_atomic,
-                row.problem,
-            )
+            (address, row.amount_atomic, row.threshold_atomic, row.problem)
         };
         rows.map(values).collect()
     }
@@ -289,9 +274,7 @@ mod tests {
     fn no_mutation_of_a_file_panics() {
         use rand::{Rng, SeedableRng};
         let mut random = rand::rngs::StdRng::seed_from_u64(37);
-        let pieces = [
-            "\"", ",", ";", "\n", "\r", ".", "e-", "9", "é", "\u{feff}", "\0", "XEL",
-        ];
+        let pieces = ["\"", ",", ";", "\n", "\r", ".", "e-", "9", "é", "\u{feff}", "\0", "XEL"];
         for _ in 0..5_000 {
             let mut file = b"address,amount,threshold\nxel:a,1234.5,\nxel:b,1.125,2\n".to_vec();
             for _ in 0..random.random_range(1..6) {

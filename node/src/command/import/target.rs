@@ -17,10 +17,7 @@ pub(super) struct Target {
 impl Target {
     pub(super) fn new(config: CoinConfig) -> anyhow::Result<Self> {
         let addresses = config.kind.addresses(&config.sections.pool.network);
-        Ok(Self {
-            addresses: addresses.map_err(anyhow::Error::msg)?,
-            config,
-        })
+        Ok(Self { addresses: addresses.map_err(anyhow::Error::msg)?, config })
     }
 
     /// The ledger's spelling of an address. Letter case is corrected only if the address is invalid as it

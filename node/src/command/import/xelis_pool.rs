@@ -96,11 +96,7 @@ impl Debts {
 
     pub(super) fn into_rows(self, with_pending: bool) -> Vec<Row> {
         let row = |(address, miner): (String, Miner)| {
-            let pending_atomic = if with_pending {
-                miner.pending_atomic
-            } else {
-                0
-            };
+            let pending_atomic = if with_pending { miner.pending_atomic } else { 0 };
             Row {
                 address,
                 amount_atomic: miner.balance_atomic.saturating_add(pending_atomic),

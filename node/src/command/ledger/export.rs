@@ -322,22 +322,10 @@ fn write_csv(csv: &mut TableWriter<Out>, of: &mut Of, row: &ExportRow) -> anyhow
             };
             // The lines of the miners have the rest.
             let of_pool = |account: &str| !miners_accounts().contains(&account);
-            let line = CsvLine {
-                index: *index,
-                kind,
-                ..CsvLine::default()
-            };
+            let line = CsvLine { index: *index, kind, ..CsvLine::default() };
             write_amounts(csv, of, &line, amounts, of_pool)
         }
-        ExportRow::Line {
-            index,
-            kind,
-            miner,
-            amounts,
-            shares,
-            score,
-            fee_atomic,
-        } => {
+        ExportRow::Line { index, kind, miner, amounts, shares, score, fee_atomic } => {
             let line = CsvLine {
                 index: *index,
                 kind,
@@ -402,13 +390,11 @@ fn time_ms(text: &str) -> Result<u64, String> {
         Some(date.midnight().assume_utc())
     });
     let milliseconds = moment.map(|moment| moment.unix_timestamp_nanos() / 1_000_000);
-    milliseconds
-        .and_then(|milliseconds| u64::try_from(milliseconds).ok())
-        .ok_or_else(|| {
-            "expected a date (2026-11-26), a timestamp (2026-11-26T08:00:00Z) or Unix time in \
+    milliseconds.and_then(|milliseconds| u64::try_from(milliseconds).ok()).ok_or_else(|| {
+        "expected a date (2026-11-26), a timestamp (2026-11-26T08:00:00Z) or Unix time in \
              milliseconds"
-                .to_owned()
-        })
+            .to_owned()
+    })
 }
 
 #[cfg(test)]
@@ -425,16 +411,9 @@ mod tests {
             ("1", ["shares,score", "bonus,-9,,", "mature,9,,"]),
             (
                 r#"1,"coin":{"name":"monero","symbol":"XMR","decimals":12}"#,
-                [
-                    "score,coin,symbol,decimals",
-                    "-9,,,monero,XMR,12",
-                    "mature,9,,,monero,XMR,12",
-                ],
+                ["score,coin,symbol,decimals", "-9,,,monero,XMR,12", "mature,9,,,monero,XMR,12"],
             ),
-            (
-                "2",
-                ["score,day,fee_atomic", "bonus,-9,,,7,", "mature,9,,,7,3"],
-            ),
+            ("2", ["score,day,fee_atomic", "bonus,-9,,,7,", "mature,9,,,7,3"]),
         ] {
             let file = directory.path().join("table.csv");
             let out = Out::File(WholeFile::replacing(&file).unwrap());

@@ -57,9 +57,7 @@ fn replay(mut export: impl BufRead) -> anyhow::Result<Vec<String>> {
         let row = serde_json::from_str(line).with_context(|| {
             format!("invalid line {number}: expected an export created with `--format json`")
         })?;
-        replay
-            .add(row)
-            .with_context(|| format!("in line {number}"))?;
+        replay.add(row).with_context(|| format!("in line {number}"))?;
     }
     replay.finish()
 }
@@ -85,13 +83,7 @@ impl Replay {
     fn add(&mut self, row: ExportRow) -> anyhow::Result<()> {
         self.incentives.add(&row);
         match row {
-            ExportRow::Head {
-                format,
-                index,
-                is_selection,
-                coin,
-                ..
-            } => {
+            ExportRow::Head { format, index, is_selection, coin, .. } => {
                 ensure!(
                     !is_selection,
                     "cannot replay an export that contains only part of the journal: export again \
@@ -110,12 +102,7 @@ impl Replay {
                     false => println!("ledger of {} at log index {index}", plain(&self.coin.name)),
                 }
             }
-            ExportRow::Entry {
-                index,
-                kind,
-                amounts,
-                ..
-            } => {
+            ExportRow::Entry { index, kind, amounts, .. } => {
                 self.entries += 1;
                 let amounts = read(&amounts)?;
                 let sum: i128 = amounts.values().sum();
@@ -185,9 +172,7 @@ fn compare(problems: &mut Vec<String>, coin: &PoolCoin, whose: &str, held: &Sums
         let (held, sum) = (of(held), of(sums));
         if held != sum {
             let (held, sum) = (coin.signed_amount(held), coin.signed_amount(sum));
-            problems.push(format!(
-                "{whose} has {held} in {name}, but its entries add up to {sum}"
-            ));
+            problems.push(format!("{whose} has {held} in {name}, but its entries add up to {sum}"));
         }
     }
 }
@@ -196,9 +181,8 @@ fn read(amounts: &Amounts) -> anyhow::Result<Sums> {
     let amounts = amounts.iter();
     amounts
         .map(|(account, amount)| {
-            let amount = amount
-                .parse()
-                .with_context(|| format!("invalid amount {amount} in {account}"))?;
+            let amount =
+                amount.parse().with_context(|| format!("invalid amount {amount} in {account}"))?;
             Ok((account.clone(), amount))
         })
         .collect()
@@ -266,46 +250,19 @@ mod tests {
             let spoilt = EXPORT.replacen(right, wrong, 1);
             assert_ne!(spoilt, EXPORT, "{right}");
             let problems = problems(&spoilt).unwrap();
-            assert!(
-                problems.iter().any(|found| found.contains(what)),
-                "{what}: {problems:?}"
-            );
+            assert!(problems.iter().any(|found| found.contains(what)), "{what}: {problems:?}");
         }
     }
 
     #[test]
     fn half_an_export_and_no_export_are_told_apart_from_a_whole_one() {
         let half: Vec<_> = EXPORT.lines().take(3).collect();
-        assert!(
-            problems(&half.join("\n"))
-                .unwrap_err()
-                .to_string()
-                .contains("incomplete export")
-        );
-        let part = EXPORT.replacen(
-            "\"digest\":\"\"",
-            "\"digest\":\"\",\"is_selection\":true",
-            1,
-        );
-        assert!(
-            problems(&part)
-                .unwrap_err()
-                .to_string()
-                .contains("part of the journal")
-        );
-        assert!(
-            problems("")
-                .unwrap_err()
-                .to_string()
-                .contains("invalid ledger export")
-        );
+        assert!(problems(&half.join("\n")).unwrap_err().to_string().contains("incomplete export"));
+        let part = EXPORT.replacen("\"digest\":\"\"", "\"digest\":\"\",\"is_selection\":true", 1);
+        assert!(problems(&part).unwrap_err().to_string().contains("part of the journal"));
+        assert!(problems("").unwrap_err().to_string().contains("invalid ledger export"));
         let newer = EXPORT.replacen("\"format\":1", "\"format\":4", 1);
-        assert!(
-            problems(&newer)
-                .unwrap_err()
-                .to_string()
-                .contains("format 4")
-        );
+        assert!(problems(&newer).unwrap_err().to_string().contains("format 4"));
     }
 
     #[test]

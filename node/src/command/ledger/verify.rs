@@ -114,9 +114,5 @@ fn described(status: &ArchiveStatus, directory: &Path) -> String {
         ]);
         problems.extend(segment.problems.iter().map(|it| plain(it) + "\n"));
     }
-    format!(
-        "directory {}\n{}{problems}",
-        directory.display(),
-        table(&rows)
-    )
+    format!("directory {}\n{}{problems}", directory.display(), table(&rows))
 }

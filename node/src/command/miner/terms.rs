@@ -102,10 +102,9 @@ fn miner_terms(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String {
         Some(own) if own == preferences.threshold_atomic => {
             format!("{in_force} (set for this miner)")
         }
-        Some(own) => format!(
-            "{in_force} (pool default; the miner's setting is {})",
-            coin.amount(own)
-        ),
+        Some(own) => {
+            format!("{in_force} (pool default; the miner's setting is {})", coin.amount(own))
+        }
     };
     let _ = writeln!(lines, "threshold {threshold}");
     let in_force = &preferences.scheme;

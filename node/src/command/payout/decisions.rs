@@ -46,9 +46,7 @@ pub(crate) struct AbandonArgs {
 pub(super) async fn pause(args: &ChangeArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
-    let paused = client
-        .post(paths::PAUSE, &request(args, "payouts paused"))
-        .await?;
+    let paused = client.post(paths::PAUSE, &request(args, "payouts paused")).await?;
     println!("payouts paused at log index {}", paused.index);
     println!(
         "a transaction that was already sent may still execute, and is tracked until it is final"
@@ -59,18 +57,13 @@ pub(super) async fn pause(args: &ChangeArgs, option: &CoinOption) -> anyhow::Res
 pub(super) async fn resume(args: &ChangeArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
-    let resumed = client
-        .post(paths::RESUME, &request(args, "payouts resumed"))
-        .await?;
+    let resumed = client.post(paths::RESUME, &request(args, "payouts resumed")).await?;
     println!("payouts resumed at log index {}", resumed.index);
     Ok(())
 }
 
 fn request(args: &ChangeArgs, action: &str) -> PauseRequest {
-    PauseRequest {
-        author: user_name(),
-        reason: reason(args.reason.as_deref(), action),
-    }
+    PauseRequest { author: user_name(), reason: reason(args.reason.as_deref(), action) }
 }
 
 pub(super) async fn release(args: &DecideArgs, option: &CoinOption) -> anyhow::Result<()> {
@@ -182,10 +175,7 @@ fn open_payout(status: &Status, id: Option<u64>) -> anyhow::Result<Option<&Payou
     let open: Vec<&PayoutSummary> = open.map(|payout| &payout.summary).collect();
     if id.is_none() && open.len() > 1 {
         let ids: Vec<String> = open.iter().map(|payout| payout.id.to_string()).collect();
-        bail!(
-            "several payouts are open ({}); specify the ID of one",
-            ids.join(", ")
-        );
+        bail!("several payouts are open ({}); specify the ID of one", ids.join(", "));
     }
     let mut open = open.into_iter();
     Ok(open.find(|payout| id.is_none_or(|id| id == payout.id)))

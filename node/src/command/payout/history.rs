@@ -147,9 +147,6 @@ mod tests {
                  for older payouts, use --before 1\n"
             )
         );
-        assert_eq!(
-            history(&payouts(&json!([]), None), 0, &PoolCoin::default()),
-            "no payouts\n"
-        );
+        assert_eq!(history(&payouts(&json!([]), None), 0, &PoolCoin::default()), "no payouts\n");
     }
 }

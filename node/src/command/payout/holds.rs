@@ -33,11 +33,7 @@ pub(super) async fn hold(
 ) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
-    let action = if is_held {
-        "hold placed"
-    } else {
-        "hold removed"
-    };
+    let action = if is_held { "hold placed" } else { "hold removed" };
     let request = HoldRequest {
         author: user_name(),
         reason: reason(args.reason.as_deref(), action),
@@ -46,10 +42,7 @@ pub(super) async fn hold(
     };
     client.post(paths::HOLD, &request).await?;
     match is_held {
-        true => println!(
-            "payouts to {} are on hold; the address continues to earn",
-            args.address
-        ),
+        true => println!("payouts to {} are on hold; the address continues to earn", args.address),
         false => println!("removed the hold on {}", args.address),
     }
     Ok(())
@@ -96,10 +89,7 @@ mod tests {
             since_ms: 0,
             author: "eve".into(),
         };
-        assert_eq!(
-            hold_list(&[hold], 60_000),
-            "xel:a: held by eve 1 minute ago: looked at\n"
-        );
+        assert_eq!(hold_list(&[hold], 60_000), "xel:a: held by eve 1 minute ago: looked at\n");
         assert_eq!(hold_list(&[], 0), "no address is on hold\n");
     }
 }

@@ -27,9 +27,7 @@ pub(super) async fn execute(args: &ProofArgs, option: &CoinOption) -> anyhow::Re
     let client = client.select(option, Access::Ordinary).await?;
     let request = paths::PAYMENT_PROOF.of(&args.payout.to_string());
     let text = |response: &At<PaymentProof>| {
-        let PaymentProof {
-            tx_hash, tx_key, ..
-        } = &response.value;
+        let PaymentProof { tx_hash, tx_key, .. } = &response.value;
         format!("transaction: {tx_hash}\ntransaction key: {tx_key}\n")
     };
     client.show(request, args.output, text).await

@@ -68,9 +68,7 @@ fn transfer(text: &str) -> Result<TypedTransfer, String> {
 
 pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow::Result<ExitCode> {
     let client = AdminClient::of(&args.config)?;
-    let client = client
-        .select(option, Access::financial_if(args.apply))
-        .await?;
+    let client = client.select(option, Access::financial_if(args.apply)).await?;
     let coin = client.coin();
     let paid = args.paid.iter().map(|transfer| transfer.stated(coin));
     let paid = paid.collect::<anyhow::Result<Vec<_>>>()?;
@@ -83,11 +81,7 @@ pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow
         return Ok(ExitCode::from(EXIT_IN_THE_WAY));
     }
     if !args.apply {
-        if found
-            .spends
-            .iter()
-            .any(|it| it.unexplained_atomic.is_some())
-        {
+        if found.spends.iter().any(|it| it.unexplained_atomic.is_some()) {
             println!("these transactions cannot be recorded until their unknown payees are stated");
         }
         println!(
@@ -106,12 +100,7 @@ pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow
         bail!("--apply requires --reason");
     };
     let author = user_name();
-    let request = ReconcileRequest {
-        author,
-        reason,
-        paid,
-        write_off: args.write_off.clone(),
-    };
+    let request = ReconcileRequest { author, reason, paid, write_off: args.write_off.clone() };
     let changed = client.post(paths::RECONCILE, &request).await?;
     println!(
         "reconciled the ledger at log index {}; run {} to resume payouts",
@@ -159,15 +148,8 @@ fn print_finding(found: &Reconciliation, coin: &PoolCoin) {
 }
 
 fn print_payees(spend: &Spend, coin: &PoolCoin) {
-    if let Some(sent) = spend
-        .unexplained_atomic
-        .as_ref()
-        .filter(|_| spend.uncertain.is_empty())
-    {
-        println!(
-            "  {} to unknown payees: use --paid or --write-off",
-            coin.amount(sent.0)
-        );
+    if let Some(sent) = spend.unexplained_atomic.as_ref().filter(|_| spend.uncertain.is_empty()) {
+        println!("  {} to unknown payees: use --paid or --write-off", coin.amount(sent.0));
     }
     for payee in &spend.payees {
         let balance = match payee.balance_atomic {

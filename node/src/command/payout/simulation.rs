@@ -40,11 +40,8 @@ fn simulation(answer: &Simulation, coin: &PoolCoin) -> String {
     }
     let budget = answer.pool_fee_budget_atomic;
     if budget != Decimal(0) {
-        let _ = writeln!(
-            lines,
-            "the pool would set {} aside for the network fee",
-            coin.amount(budget)
-        );
+        let _ =
+            writeln!(lines, "the pool would set {} aside for the network fee", coin.amount(budget));
     }
     for payee in &answer.payees {
         let _ = writeln!(
@@ -57,12 +54,7 @@ fn simulation(answer: &Simulation, coin: &PoolCoin) -> String {
     }
     for left in &answer.left_out {
         let balance = coin.amount(left.balance_atomic);
-        let _ = writeln!(
-            lines,
-            "  skip {}: {balance}, {}",
-            left.address,
-            why(left, coin)
-        );
+        let _ = writeln!(lines, "  skip {}: {balance}, {}", left.address, why(left, coin));
     }
     for (reason, count) in &answer.left_out_counts {
         let _ = writeln!(lines, "{count} skipped: {}", reason.replace('_', " "));

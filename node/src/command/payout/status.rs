@@ -147,16 +147,9 @@ fn describe_nonce(nonce: &NonceInsight, now_ms: u64, coin: &PoolCoin) -> Option<
 }
 
 fn describe_variant(variant: &Variant, coin: &PoolCoin) -> String {
-    let text = format!(
-        "{}, fee {}",
-        variant.tx_hash,
-        coin.amount(variant.fee_atomic)
-    );
+    let text = format!("{}, fee {}", variant.tx_hash, coin.amount(variant.fee_atomic));
     match coin.shows_nonces() {
-        true => format!(
-            "{text}, reference topoheight {}",
-            variant.reference_topoheight
-        ),
+        true => format!("{text}, reference topoheight {}", variant.reference_topoheight),
         false => text,
     }
 }
@@ -292,11 +285,7 @@ mod tests {
 
     #[test]
     fn a_status_without_a_leader_says_that_it_may_be_old() {
-        let text = describe(
-            &status(false, &json!({"open_payout": null})),
-            0,
-            &PoolCoin::default(),
-        );
+        let text = describe(&status(false, &json!({"open_payout": null})), 0, &PoolCoin::default());
         assert!(text.contains("NOT confirmed by a leader"), "{text}");
         assert!(text.contains("open      no payout\n"), "{text}");
     }

@@ -94,16 +94,10 @@ pub(super) async fn move_funds(args: &MoveArgs, option: &CoinOption) -> anyhow::
 pub(super) async fn reverse(args: &ReverseArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
-    let request = ReverseRequest {
-        author: user_name(),
-        reason: args.reason.clone(),
-        index: args.index,
-    };
+    let request =
+        ReverseRequest { author: user_name(), reason: args.reason.clone(), index: args.index };
     let changed = client.post(paths::REVERSE_MOVE, &request).await?;
-    println!(
-        "move {} was reversed at log index {}",
-        args.index, changed.index
-    );
+    println!("move {} was reversed at log index {}", args.index, changed.index);
     Ok(())
 }
 

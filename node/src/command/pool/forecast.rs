@@ -38,11 +38,7 @@ fn cost_listing(cost: &IncentivesCost, coin: &PoolCoin) -> String {
         ("commissions", cost.commissions_atomic, ""),
         ("bonus pool", cost.pot_atomic, ""),
         ("total", cost.total_atomic, ""),
-        (
-            "maximum",
-            cost.at_most_atomic,
-            "  if every miner had the top rebate and a referrer",
-        ),
+        ("maximum", cost.at_most_atomic, "  if every miner had the top rebate and a referrer"),
     ];
     format!("{}  {miners}\n", lines.map(line).concat())
 }

@@ -144,10 +144,7 @@ mod tests {
         ];
         let entries = change_history(&changes, 20_000, &PoolCoin::default());
         let newest: Vec<&str> = entries[0].lines().collect();
-        assert_eq!(
-            newest[0],
-            "11 seconds ago at log index 9: settings changed by otto: a b"
-        );
+        assert_eq!(newest[0], "11 seconds ago at log index 9: settings changed by otto: a b");
         assert!(newest[1].starts_with("    - settings.pplns_fee_bps = "));
         assert_eq!(newest[2], "    + settings.pplns_fee_bps = 77");
         assert_eq!(newest.len(), 3);

@@ -35,10 +35,8 @@ fn undone_panel_changes(
     wanted: &AdminSettings,
     coin: &PoolCoin,
 ) -> Vec<String> {
-    let history: Vec<(&ChangeByHand, &AdminSettings)> = changes
-        .iter()
-        .filter_map(|change| Some((change, change.settings.as_ref()?)))
-        .collect();
+    let history: Vec<(&ChangeByHand, &AdminSettings)> =
+        changes.iter().filter_map(|change| Some((change, change.settings.as_ref()?))).collect();
     let mut warnings = Vec::new();
     for (key, value) in &wanted.0 {
         let mut steps = history.iter().zip(history.iter().skip(1));

@@ -57,9 +57,7 @@ pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Resu
     let file = args.config.display();
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let client = AdminClient::new(&config, &args.config)?;
-    let client = client
-        .select(option, Access::financial_if(!args.dry_run))
-        .await?;
+    let client = client.select(option, Access::financial_if(!args.dry_run)).await?;
     let coin = client.coin();
     let present = in_force(client.get(paths::SETTINGS).await?.value)?;
     let configured = config.coin(Some(&coin.name))?.ledger_settings()?;
@@ -90,10 +88,7 @@ pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Resu
         replaces: Some(present),
     };
     let changed = client.post(paths::CHANGE_SETTINGS, &request).await?;
-    println!(
-        "applied the settings from {file} at log index {}",
-        changed.index
-    );
+    println!("applied the settings from {file} at log index {}", changed.index);
     Ok(())
 }
 
@@ -117,24 +112,16 @@ fn is_confirmed() -> anyhow::Result<bool> {
         bail!("nothing was changed: cannot prompt for confirmation without a terminal; pass --yes");
     }
     print!("Apply these settings to the whole pool? [y/N] ");
-    std::io::stdout()
-        .flush()
-        .context("cannot show the prompt")?;
+    std::io::stdout().flush().context("cannot show the prompt")?;
     let mut answer = String::new();
-    stdin
-        .lock()
-        .read_line(&mut answer)
-        .context("cannot read the confirmation")?;
+    stdin.lock().read_line(&mut answer).context("cannot read the confirmation")?;
     Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
 }
 
 /// The settings in force for people.
 fn settings_in_force(answer: At<SettingsInForce>, coin: &PoolCoin) -> anyhow::Result<String> {
     let settings = listing(&in_force(answer.value)?, coin);
-    Ok(format!(
-        "# in effect at log index {}\n{settings}",
-        answer.index
-    ))
+    Ok(format!("# in effect at log index {}\n{settings}", answer.index))
 }
 
 /// The whole set, one key of the configuration file a line.
@@ -175,9 +162,7 @@ pub(super) fn difference(
 /// Every value with its name; those of tables with dotted ones, so that each has a line.
 fn lines(settings: &AdminSettings) -> Vec<(String, Value)> {
     let entries = settings.entries().into_iter();
-    entries
-        .flat_map(|(name, value)| dotted(name.into(), value))
-        .collect()
+    entries.flat_map(|(name, value)| dotted(name.into(), value)).collect()
 }
 
 fn dotted(name: String, value: Value) -> Vec<(String, Value)> {
@@ -237,11 +222,9 @@ mod tests {
                 "payout_approval_above_atomic": null, "network_fee_payer": "miners",
             },
         });
-        let shown = settings_in_force(
-            serde_json::from_value(answer).unwrap(),
-            &PoolCoin::default(),
-        )
-        .unwrap();
+        let shown =
+            settings_in_force(serde_json::from_value(answer).unwrap(), &PoolCoin::default())
+                .unwrap();
         // Newer settings follow.
         let known = shown.starts_with(
             "# in effect at log index 9\n\
@@ -289,9 +272,7 @@ mod tests {
     #[test]
     fn a_listing_is_read_back_as_the_same_settings() {
         let manual = include_str!("../../../../docs/features/incentives.md");
-        let rules = manual
-            .split("```")
-            .find_map(|part| part.strip_prefix("toml"));
+        let rules = manual.split("```").find_map(|part| part.strip_prefix("toml"));
         let text = format!("{EXAMPLE}{}", rules.unwrap());
         let config = Config::parse(Path::new("raftpool.toml"), &text, []).unwrap();
         let settings = example(|settings| {

@@ -64,10 +64,7 @@ pub(super) async fn show(
 fn router(last: &LastStop) -> anyhow::Result<Router> {
     let registry = Registry::new();
     let gauges = [
-        (
-            "raftpool_raft_stopped",
-            "1 if storage or consensus has stopped after a fatal error",
-        ),
+        ("raftpool_raft_stopped", "1 if storage or consensus has stopped after a fatal error"),
         (
             "raftpool_raft_diverged",
             "1 if this node's ledger has diverged from another node's and may be incorrect",
@@ -76,9 +73,7 @@ fn router(last: &LastStop) -> anyhow::Result<Router> {
     for (name, help) in gauges {
         let gauge = IntGauge::new(name, help).context("cannot create a metric")?;
         gauge.set(1);
-        registry
-            .register(Box::new(gauge))
-            .context("cannot register a metric")?;
+        registry.register(Box::new(gauge)).context("cannot register a metric")?;
     }
     let metrics = TextEncoder::new().encode_to_string(&registry.gather());
     let metrics = metrics.context("cannot write the metrics")?;

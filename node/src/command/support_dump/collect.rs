@@ -61,10 +61,7 @@ pub(super) async fn collect(config_file: &Path, log: &LogSource) -> Dump {
         let lines = variables.map(|(name, value)| redaction.variable(config_file, name, value));
         lines.collect::<String>()
     });
-    dump.add_or_miss(
-        "environment.txt",
-        shown.map_err(|error| anyhow::anyhow!("{error}")),
-    );
+    dump.add_or_miss("environment.txt", shown.map_err(|error| anyhow::anyhow!("{error}")));
     dump.add("machine.txt", machine());
     dump.add_or_miss("log.txt", read_log(log));
     let config = variables.and_then(|found| Config::load_without_secrets(config_file, found));
@@ -135,9 +132,7 @@ fn pretty(value: &impl serde::Serialize) -> anyhow::Result<String> {
 async fn metrics(config: &Config) -> anyhow::Result<String> {
     let listen = config.raw.health.listen.unwrap_or(config.raw.api.listen);
     let url = format!("http://{}/metrics", reachable(listen));
-    let client = crate::system::local_http_client()
-        .timeout(METRICS_TIMEOUT)
-        .build()?;
+    let client = crate::system::local_http_client().timeout(METRICS_TIMEOUT).build()?;
     let answer = client.get(url).send().await?.error_for_status()?;
     Ok(answer.text().await?)
 }
@@ -205,12 +200,7 @@ fn read_log(log: &LogSource) -> anyhow::Result<Vec<u8>> {
         }
         LogSource::Journal(unit) => {
             let output = Command::new("journalctl")
-                .args([
-                    "--no-pager",
-                    "--output=short-iso",
-                    "--lines",
-                    JOURNAL_LINES_MAX,
-                ])
+                .args(["--no-pager", "--output=short-iso", "--lines", JOURNAL_LINES_MAX])
                 .args(["--unit", unit])
                 .stdin(Stdio::null())
                 .output()

@@ -42,11 +42,8 @@ pub(super) struct Redaction {
 
 impl Redaction {
     pub(super) fn new() -> Self {
-        let mut redaction = Self {
-            known: BTreeSet::new(),
-            own_tables: BTreeSet::new(),
-            taken: BTreeSet::new(),
-        };
+        let mut redaction =
+            Self { known: BTreeSet::new(), own_tables: BTreeSet::new(), taken: BTreeSet::new() };
         redaction.learn(&schema_for!(RawConfig).to_value());
         redaction
     }
@@ -113,10 +110,7 @@ impl Redaction {
                 fields.for_each(|(key, value)| self.clean(path, key, value));
             }
             Value::Array(words) if COMMANDS.contains(&key) => {
-                words
-                    .iter_mut()
-                    .skip(1)
-                    .for_each(|word| self.take_out(word));
+                words.iter_mut().skip(1).for_each(|word| self.take_out(word));
             }
             Value::Array(values) => {
                 let values = values.iter_mut();
@@ -182,10 +176,7 @@ impl Redaction {
             let is_part = |byte: &&u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
             rest.iter().take_while(is_part).count()
         };
-        for prefix in [TOKEN_PREFIX, SESSION_PREFIX]
-            .iter()
-            .chain(&ACCOUNT_SECRET_PREFIXES)
-        {
+        for prefix in [TOKEN_PREFIX, SESSION_PREFIX].iter().chain(&ACCOUNT_SECRET_PREFIXES) {
             content = replace(&content, prefix.as_bytes(), rest_of_token);
         }
         content
@@ -195,9 +186,7 @@ impl Redaction {
     /// nothing to take out.
     fn without_credentials(&mut self, text: &str) -> Option<String> {
         let is_url = text.contains("://");
-        let has_user = text
-            .split_once('@')
-            .is_some_and(|(user, _)| user.contains(':'));
+        let has_user = text.split_once('@').is_some_and(|(user, _)| user.contains(':'));
         if !is_url && !has_user {
             return None;
         }
@@ -296,10 +285,7 @@ url = "https://sms.example/send?key=hunter13&to={to}"
 headers = { Authorization = "Bearer hunter14" }
 body = "key=hunter15&text={text}"
 "#;
-        let text = text.replace(
-            "secrets/wallet-password",
-            "/etc/raftpool/secrets/wallet-password",
-        );
+        let text = text.replace("secrets/wallet-password", "/etc/raftpool/secrets/wallet-password");
         let cleaned = configuration(&text).expect("TOML");
         assert!(!cleaned.contains("hunter"), "{cleaned}");
         let kept = [
@@ -348,17 +334,11 @@ body = "key=hunter15&text={text}"
         let uncommented = EXAMPLE.replace("\n#", "\n");
         let lines = uncommented.lines().filter(|line| {
             line.starts_with('[')
-                || line
-                    .split_once(" = ")
-                    .is_some_and(|(key, _)| !key.contains(' '))
+                || line.split_once(" = ").is_some_and(|(key, _)| !key.contains(' '))
         });
         let whole = lines.collect::<Vec<_>>().join("\n");
         let shown = configuration(&whole).unwrap_or_else(|_| panic!("no TOML: {whole}"));
-        assert_eq!(
-            shown.matches(REMOVED).count(),
-            7,
-            "arguments, templates and key IDs: {shown}"
-        );
+        assert_eq!(shown.matches(REMOVED).count(), 7, "arguments, templates and key IDs: {shown}");
     }
 
     #[test]
@@ -404,18 +384,13 @@ body = "key=hunter15&text={text}"
         let mut redaction = Redaction::new();
         let text =
             r#"backup = { copy_command = ["curl", "--user", "raftpool:hunter2", "{path}"] }"#;
-        redaction
-            .configuration(Path::new("raftpool.toml"), text)
-            .expect("TOML");
+        redaction.configuration(Path::new("raftpool.toml"), text).expect("TOML");
         redaction.remember("correct horse");
         let log =
             b"\xffcurl: no access for raftpool with hunter2; correct horse; rpt_a-B_1, rps_2-3.";
         let scrubbed = redaction.scrub(log);
         let expected =
             b"\xffcurl: no access for raftpool with (removed); (removed); (removed), (removed).";
-        assert_eq!(
-            String::from_utf8_lossy(&scrubbed),
-            String::from_utf8_lossy(expected)
-        );
+        assert_eq!(String::from_utf8_lossy(&scrubbed), String::from_utf8_lossy(expected));
     }
 }

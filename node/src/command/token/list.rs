@@ -44,10 +44,7 @@ pub(super) async fn execute(args: &ListTokensArgs, option: &CoinOption) -> anyho
         }
         None if args.restored => {
             let restored = all_restored(&client).await?;
-            (
-                json!({ "items": restored }),
-                restored_list(&restored, now_ms()),
-            )
+            (json!({ "items": restored }), restored_list(&restored, now_ms()))
         }
         None => {
             let rules = all_rules(&client).await?;
@@ -159,10 +156,7 @@ fn rule_list(rules: &[TokenRule]) -> String {
             false => "requires no token",
         };
         let address = plain(&rule.address);
-        format!(
-            "{address}  {requires}, has {}\n",
-            counted(rule.tokens, "token")
-        )
+        format!("{address}  {requires}, has {}\n", counted(rule.tokens, "token"))
     };
     rules.iter().map(line).collect()
 }
@@ -213,23 +207,13 @@ mod tests {
              22ff  ...efgh  all workers, EXPIRED, created by otto 10 minutes ago, restored from a backup: old\n"
         );
         let none = tokens(false, &json!([]));
-        assert_eq!(
-            token_list(&none, 0),
-            "xel:a requires no token\nthe address has no tokens\n"
-        );
+        assert_eq!(token_list(&none, 0), "xel:a requires no token\nthe address has no tokens\n");
     }
 
     #[test]
     fn addresses_are_listed_with_what_holds_for_them() {
-        let rule = TokenRule {
-            address: "xel:a".into(),
-            is_required: true,
-            tokens: 2,
-        };
-        assert_eq!(
-            rule_list(&[rule]),
-            "xel:a  requires a token, has 2 tokens\n"
-        );
+        let rule = TokenRule { address: "xel:a".into(), is_required: true, tokens: 2 };
+        assert_eq!(rule_list(&[rule]), "xel:a  requires a token, has 2 tokens\n");
         assert_eq!(rule_list(&[]), "no address has tokens or requires one\n");
     }
 }

@@ -120,11 +120,7 @@ impl SmsSection {
             },
             Provider::Gateway(gateway) => gateway.read()?,
         };
-        Ok(SmsConfig {
-            provider,
-            countries: self.countries.clone(),
-            daily_max: self.daily_max,
-        })
+        Ok(SmsConfig { provider, countries: self.countries.clone(), daily_max: self.daily_max })
     }
 
     pub(super) fn secret_file_mut(&mut self) -> Option<(&'static str, &mut PathBuf)> {

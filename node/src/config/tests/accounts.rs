@@ -18,35 +18,15 @@ fn each_mistake_about_accounts_and_notices_is_named() {
     for (before, keys, expected) in [
         ("", "[panel]", "panel: requires an [accounts] section"),
         (ACCOUNTS, "[panel]\nlisten = \"0.0.0.0:8002\"", "panel: "),
-        (
-            ACCOUNTS,
-            "[panel]\nlisten = \"localhost:8000\"",
-            "conflicts with api.listen",
-        ),
-        (
-            ACCOUNTS,
-            "url = \"pool.example\"",
-            "accounts.url: invalid URL `pool.example`",
-        ),
-        (
-            ACCOUNTS,
-            "hashing_nice = 20",
-            "20 exceeds the maximum of 19",
-        ),
+        (ACCOUNTS, "[panel]\nlisten = \"localhost:8000\"", "conflicts with api.listen"),
+        (ACCOUNTS, "url = \"pool.example\"", "accounts.url: invalid URL `pool.example`"),
+        (ACCOUNTS, "hashing_nice = 20", "20 exceeds the maximum of 19"),
         (MAIL, "password = \"x\"", "did you mean `password_file`?"),
-        (
-            MAIL,
-            "username = \"x\"",
-            "must be set together with `username`",
-        ),
+        (MAIL, "username = \"x\"", "must be set together with `username`"),
         (MAIL, "encryption = \"ssl3\"", "`starttls`, `tls`"),
         (SMS, "", "exactly one of"),
         (SMS, gateway, "must be set together with a {secret}"),
-        (
-            "[settings]\n",
-            "registration = \"yes\"",
-            "open, approved or closed",
-        ),
+        ("[settings]\n", "registration = \"yes\"", "open, approved or closed"),
     ] {
         check_error(&format!("{MINIMAL}{before}{keys}"), &[], expected);
     }
@@ -62,24 +42,16 @@ fn port_and_encryption_of_mail_follow_from_each_other() {
     ] {
         let config = parse(&format!("{MINIMAL}{MAIL}{keys}"), &[]).unwrap();
         let mail = config.raw.notices.mail.unwrap().read().unwrap();
-        assert_eq!(
-            (mail.port, matches!(mail.tls, MailTls::Implicit)),
-            expected,
-            "{keys}"
-        );
+        assert_eq!((mail.port, matches!(mail.tls, MailTls::Implicit)), expected, "{keys}");
     }
 }
 
 /// A section that the example has commented out.
 fn of_example(name: &str) -> String {
     let (_, rest) = EXAMPLE.split_once(&format!("#[{name}]\n")).unwrap();
-    let lines = rest
-        .lines()
-        .take_while(|line| !line.is_empty() && !line.starts_with("#["));
-    let keys: Vec<_> = lines
-        .filter(|line| !line.starts_with("# "))
-        .map(|line| &line[1..])
-        .collect();
+    let lines = rest.lines().take_while(|line| !line.is_empty() && !line.starts_with("#["));
+    let keys: Vec<_> =
+        lines.filter(|line| !line.starts_with("# ")).map(|line| &line[1..]).collect();
     format!("[{name}]\n{}\n", keys.join("\n"))
 }
 
@@ -90,9 +62,7 @@ fn every_way_of_the_example_is_set_up_once_its_credential_is_beside_the_file() {
         let sections = ["mail", "telegram", "sms", &format!("sms.{provider}")];
         let sections = sections.map(|name| of_example(&format!("notifications.{name}")));
         let text = MINIMAL.to_owned() + &sections.concat();
-        let raw = Config::parse(&directory.path().join("pool.toml"), &text, [])
-            .unwrap()
-            .raw;
+        let raw = Config::parse(&directory.path().join("pool.toml"), &text, []).unwrap().raw;
         for (key, file) in raw.secret_files() {
             let problem = || raw.ways().map(drop).unwrap_err().to_string();
             assert!(problem().starts_with(key), "{}", problem());
@@ -100,11 +70,7 @@ fn every_way_of_the_example_is_set_up_once_its_credential_is_beside_the_file() {
             assert!(problem().contains("on one line") && !problem().contains("hunter"));
             write(&file, "\u{feff}123:hunter2 \r\n").unwrap();
             set_permissions(&file, Permissions::from_mode(0o644)).unwrap();
-            assert!(
-                raw.doubts_about_accounts()
-                    .iter()
-                    .any(|doubt| doubt.starts_with(key))
-            );
+            assert!(raw.doubts_about_accounts().iter().any(|doubt| doubt.starts_with(key)));
         }
         assert_eq!(raw.ways().unwrap().offered(), Way::ALL, "{provider}");
     }

@@ -21,9 +21,7 @@ struct Case {
 }
 
 fn cases() -> impl Iterator<Item = Case> {
-    let keys = ALIASES
-        .into_iter()
-        .filter(|(section, ..)| !section.is_empty());
+    let keys = ALIASES.into_iter().filter(|(section, ..)| !section.is_empty());
     keys.map(|(section, alias, current)| Case {
         section,
         alias,
@@ -124,13 +122,7 @@ fn the_environment_wins_whichever_name_each_side_uses() {
 
 #[test]
 fn both_names_in_one_file_or_in_the_environment_are_an_error_that_names_both() {
-    for Case {
-        section,
-        alias,
-        current,
-        values: [value, _],
-    } in cases()
-    {
+    for Case { section, alias, current, values: [value, _] } in cases() {
         let text = file(section, &format!("{current} = {value}\n{alias} = {value}"));
         let line = text.lines().count();
         let expected = format!(
@@ -163,10 +155,7 @@ fn subsections_follow_the_alias_of_their_section() {
     // The key wins over its whole section, although its variable sorts first.
     let variables = [
         ("RAFTPOOL__NOTICES__MAIL__HOST", "b.example"),
-        (
-            "RAFTPOOL__NOTIFICATIONS__MAIL",
-            "{ host = \"a.example\", from = \"a@a.example\" }",
-        ),
+        ("RAFTPOOL__NOTIFICATIONS__MAIL", "{ host = \"a.example\", from = \"a@a.example\" }"),
     ];
     let config = parse(MINIMAL, &variables).unwrap();
     assert_eq!(config.raw.notices.mail.unwrap().host, "b.example");
@@ -213,22 +202,12 @@ fn the_reference_and_the_schema_name_every_alias_and_the_example_uses_none() {
         let (_, rest) = reference.split_once(&heading).unwrap();
         let start = format!("| `{}` |", case.current);
         let row = rest.lines().find(|line| line.starts_with(&start)).unwrap();
-        assert!(
-            row.ends_with(&format!(" Alias: `{}`. |", case.alias)),
-            "{row}"
-        );
-        assert!(
-            !example.contains(&format!("{} = ", case.alias)),
-            "{}",
-            case.alias
-        );
+        assert!(row.ends_with(&format!(" Alias: `{}`. |", case.alias)), "{row}");
+        assert!(!example.contains(&format!("{} = ", case.alias)), "{}", case.alias);
     }
     assert!(reference.contains(" Alias: `notices`.\n") && !example.contains("[notices"));
     let schema = schema_for!(RawConfig).to_value();
     for (_, alias, _) in ALIASES {
-        assert!(
-            schema["x-aliases"]["properties"][alias].is_object(),
-            "{alias}"
-        );
+        assert!(schema["x-aliases"]["properties"][alias].is_object(), "{alias}");
     }
 }

@@ -75,18 +75,9 @@ fn mistakes_in_a_coin_are_named_with_their_full_key() {
             "[coins.simcoin.stratum]\nlisten = \"127.0.0.1:5077\"",
             "coins.simcoin.stratum.listen: 127.0.0.1:5077 conflicts with stratum.listen",
         ),
-        (
-            "[coins.simcoin.settings]\npayout_threshold_atomic = 0.5",
-            "250000000000 for 0.25 SIM",
-        ),
-        (
-            "[coins.simcoin.settings]\npayout_payees_max = 17",
-            "coins.simcoin.settings: ",
-        ),
-        (
-            "[coins.simcoin.settings]\nregistration = \"closed\"",
-            "coins.simcoin.settings",
-        ),
+        ("[coins.simcoin.settings]\npayout_threshold_atomic = 0.5", "250000000000 for 0.25 SIM"),
+        ("[coins.simcoin.settings]\npayout_payees_max = 17", "coins.simcoin.settings: "),
+        ("[coins.simcoin.settings]\nregistration = \"closed\"", "coins.simcoin.settings"),
         (
             "[coins.simcoin.public]\nregion = \"EU\"",
             "coins.simcoin.public.region: applies to the whole node",
@@ -99,10 +90,7 @@ fn mistakes_in_a_coin_are_named_with_their_full_key() {
             "[coins.simcoin.wallet]\nurl = \"127.0.0.1:1\"",
             "coins.simcoin.wallet.username: must be set",
         ),
-        (
-            WALLET,
-            "coins.simcoin.wallet.password_file: cannot read /etc/raftpool/secret",
-        ),
+        (WALLET, "coins.simcoin.wallet.password_file: cannot read /etc/raftpool/secret"),
     ] {
         check_error(&file(more), &[], expected);
     }

@@ -39,9 +39,7 @@ fn a_text_in_a_variable_is_text_and_a_number_is_a_number() {
 #[test]
 fn a_variable_reaches_a_nested_section() {
     let text = with("[stratum.tls]\ncertificate = \"a.crt\"\nkey = \"a.key\"");
-    let raw = parse(&text, &[("RAFTPOOL__STRATUM__TLS__KEY", "/b.key")])
-        .unwrap()
-        .raw;
+    let raw = parse(&text, &[("RAFTPOOL__STRATUM__TLS__KEY", "/b.key")]).unwrap().raw;
     assert_eq!(raw.stratum.tls.unwrap().key, Path::new("/b.key"));
     let below_a_key = [("RAFTPOOL__STRATUM__TLS__KEY__X", "1")];
     check_error(&text, &below_a_key, "`key` is not a section");
@@ -71,42 +69,18 @@ fn a_site_below_a_path_is_named() {
 fn a_mistake_in_a_variable_names_it_and_one_in_the_file_keeps_its_place() {
     let one = ("RAFTPOOL__LOG__FILTER", "debug");
     let unknown = with("[stratum]\nlistn = []");
-    check_error(
-        &unknown,
-        &[one],
-        "line 10, column 1: unknown key `listn`; did you mean",
-    );
-    check_error(
-        &with("[api]\nlisten = 3"),
-        &[one],
-        "line 10, column 10: invalid type",
-    );
+    check_error(&unknown, &[one], "line 10, column 1: unknown key `listn`; did you mean");
+    check_error(&with("[api]\nlisten = 3"), &[one], "line 10, column 10: invalid type");
     for (variable, value, expected) in [
         ("RAFTPOOL__NODE__ID", "two", "expected u64"),
         ("RAFTPOOL__NODE__ID", "-1", "invalid value: integer `-1`"),
         ("RAFTPOOL__NODE__ID", "0", "node.id: must be at least 1"),
         ("RAFTPOOL__API__LISTEN", "[\"a\"]", "invalid type: sequence"),
-        (
-            "RAFTPOOL__STRATUM__LISTEN",
-            "[\"a\"]",
-            "invalid listen address `a`",
-        ),
-        (
-            "RAFTPOOL__POOL__ADDRESS",
-            "xel:x",
-            "pool.address: the address is mistyped",
-        ),
+        ("RAFTPOOL__STRATUM__LISTEN", "[\"a\"]", "invalid listen address `a`"),
+        ("RAFTPOOL__POOL__ADDRESS", "xel:x", "pool.address: the address is mistyped"),
         ("RAFTPOOL__WALLET__USERNAME", "pool", "missing field"),
-        (
-            "RAFTPOOL__PUBLIC__NODE_NAME",
-            "",
-            "public.node_name: must be a single line",
-        ),
-        (
-            "RAFTPOOL__NODE__DATA_DIRECTORY",
-            "~/pool",
-            "use the full path",
-        ),
+        ("RAFTPOOL__PUBLIC__NODE_NAME", "", "public.node_name: must be a single line"),
+        ("RAFTPOOL__NODE__DATA_DIRECTORY", "~/pool", "use the full path"),
     ] {
         let named = format!("variable {variable}: ");
         check_error(MINIMAL, &[one, (variable, value)], &named);
@@ -117,32 +91,20 @@ fn a_mistake_in_a_variable_names_it_and_one_in_the_file_keeps_its_place() {
 #[test]
 fn what_would_only_fail_at_the_start_is_refused_or_understood_by_the_check() {
     let urls = |urls: &str| MINIMAL.replace("[\"http://127.0.0.1:8080\"]", urls);
-    for one in [
-        "[\"127.0.0.1:8080\"]",
-        "\"127.0.0.1:8080\"",
-        "\" http://127.0.0.1:8080 \"",
-    ] {
+    for one in ["[\"127.0.0.1:8080\"]", "\"127.0.0.1:8080\"", "\" http://127.0.0.1:8080 \""] {
         let raw = parse(&urls(one), &[]).unwrap().raw;
         assert_eq!(raw.daemon.urls, ["http://127.0.0.1:8080"], "{one}");
     }
     for (wrong, expected) in [
-        (
-            "\"ftp://a:8080\"",
-            "daemon.urls: invalid URL `ftp://a:8080`",
-        ),
-        (
-            "\"http://a:80800\"",
-            "daemon.urls: invalid URL `http://a:80800`",
-        ),
+        ("\"ftp://a:8080\"", "daemon.urls: invalid URL `ftp://a:8080`"),
+        ("\"http://a:80800\"", "daemon.urls: invalid URL `http://a:80800`"),
         ("\"ftp://a\"", "expected http:// or https://host:port"),
         ("[8080]", "expected a URL such as"),
     ] {
         check_error(&urls(wrong), &[], expected);
     }
     let wallet = |url: &str| {
-        with(&format!(
-            "[wallet]\nurl = \"{url}\"\nusername = \"u\"\npassword_file = \"p\""
-        ))
+        with(&format!("[wallet]\nurl = \"{url}\"\nusername = \"u\"\npassword_file = \"p\""))
     };
     check_error(&wallet("ftp://a:1"), &[], "wallet.url: ");
 
@@ -151,9 +113,7 @@ fn what_would_only_fail_at_the_start_is_refused_or_understood_by_the_check() {
         ("listen = \"0.0.0.0:5077, localhost:5078\"", 2),
         ("listen = [\" 0.0.0.0:5077\"]", 1),
     ] {
-        let raw = parse(&with(&format!("[stratum]\n{line}")), &[])
-            .unwrap()
-            .raw;
+        let raw = parse(&with(&format!("[stratum]\n{line}")), &[]).unwrap().raw;
         assert_eq!(raw.stratum.listen.len(), expected, "{line}");
         assert_eq!(raw.stratum.listen[0].port(), 5077, "{line}");
     }
@@ -180,11 +140,7 @@ fn two_listeners_on_one_port_are_found_by_the_check() {
         "api.listen: 127.0.0.1:5077 conflicts with stratum.listen (0.0.0.0:5077)",
     );
     let both = with("[health]\nlisten = \"127.0.0.1:8000\"");
-    check_error(
-        &both,
-        &[],
-        "health.listen: 127.0.0.1:8000 conflicts with api.listen",
-    );
+    check_error(&both, &[], "health.listen: 127.0.0.1:8000 conflicts with api.listen");
     let twice = with("[stratum]\nlisten = [\"0.0.0.0:5077\", \"0.0.0.0:5077\"]");
     check_error(&twice, &[], "stratum.listen: 0.0.0.0:5077 conflicts with");
     for apart in [
@@ -198,9 +154,7 @@ fn two_listeners_on_one_port_are_found_by_the_check() {
 
 #[test]
 fn names_may_have_any_letter_case_and_blanks_around_them() {
-    let text = MINIMAL
-        .replace("mainnet", " MainNet ")
-        .replace("xel:", "\u{200b}xel:")
+    let text = MINIMAL.replace("mainnet", " MainNet ").replace("xel:", "\u{200b}xel:")
         + "[stratum]\nverification = \"Full\"\n[[stratum.listener]]\naddress = \"127.0.0.1:0\"\n\
            dialect = \"GetWork\"\nencryption = \"PLAIN\"\ndefault_scheme = \"Solo\"\n\
            [settings]\nschemes = [\"PPLNS\", \" solo\"]\ndefault_scheme = \"Pplns\"\n\
@@ -217,21 +171,9 @@ fn names_may_have_any_letter_case_and_blanks_around_them() {
 #[test]
 fn letters_that_only_look_right_are_named() {
     for (from, to, expected) in [
-        (
-            "\"mainnet\"",
-            "“mainnet”",
-            "line 3, column 11: `“` is a typographic quotation mark",
-        ),
-        (
-            "network =",
-            "network\u{a0}=",
-            "line 3, column 8: unexpected non-ASCII space (U+00A0)",
-        ),
-        (
-            "[node]",
-            "\u{200b}[node]",
-            "line 5, column 1: unexpected invisible character (U+200B)",
-        ),
+        ("\"mainnet\"", "“mainnet”", "line 3, column 11: `“` is a typographic quotation mark"),
+        ("network =", "network\u{a0}=", "line 3, column 8: unexpected non-ASCII space (U+00A0)"),
+        ("[node]", "\u{200b}[node]", "line 5, column 1: unexpected invisible character (U+200B)"),
     ] {
         check_error(&MINIMAL.replace(from, to), &[], expected);
     }
@@ -247,10 +189,7 @@ fn one_stands_for_a_list_of_one_and_a_host_for_itself() {
     );
     let config = parse(&text, &[]).unwrap();
     let doubts = config.doubts();
-    assert!(
-        doubts[0].contains("192.0.2.1 is an IP address"),
-        "{doubts:?}"
-    );
+    assert!(doubts[0].contains("192.0.2.1 is an IP address"), "{doubts:?}");
     let dns = config.raw.dns.unwrap();
     assert_eq!(dns.addresses_of(1).map(<[_]>::len), Some(2));
     assert_eq!(dns.txt["_acme-challenge"], ["one, two"]);
@@ -315,12 +254,8 @@ fn a_password_is_read_as_it_was_meant_or_named() {
         let doubts = config.doubts();
         (config.coin(None).unwrap().wallet_password.unwrap(), doubts)
     };
-    let forms: [&[u8]; 4] = [
-        b"hush\n",
-        b"\xef\xbb\xbfhush",
-        b"hush\r\n",
-        b"\xff\xfeh\0u\0s\0h\0\r\0\n\0",
-    ];
+    let forms: [&[u8]; 4] =
+        [b"hush\n", b"\xef\xbb\xbfhush", b"hush\r\n", b"\xff\xfeh\0u\0s\0h\0\r\0\n\0"];
     for form in forms {
         assert_eq!(read(form), ("hush".to_owned(), Vec::new()), "{form:?}");
     }
@@ -332,9 +267,5 @@ fn a_password_is_read_as_it_was_meant_or_named() {
         "{doubts:?}"
     );
     assert!(read(b"\n").1[0].contains("secret is empty"));
-    assert!(
-        load(wallet.as_bytes(), b"h\xfcsh")
-            .unwrap_err()
-            .contains("not valid UTF-8")
-    );
+    assert!(load(wallet.as_bytes(), b"h\xfcsh").unwrap_err().contains("not valid UTF-8"));
 }

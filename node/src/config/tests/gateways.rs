@@ -20,17 +20,11 @@ fn paypal(secret_file: &Path, url: &str) -> String {
 #[test]
 fn gateways_are_off_by_default_and_stripe_needs_a_statement_of_consent() {
     let raw = parse(MINIMAL, &[]).unwrap().raw;
-    assert!(
-        PROVIDERS
-            .into_iter()
-            .all(|id| raw.provider(id).unwrap().is_none())
-    );
+    assert!(PROVIDERS.into_iter().all(|id| raw.provider(id).unwrap().is_none()));
     let stripe = format!("{MINIMAL}\n[gateways.stripe]\nsecret_file = \"key\"\n");
     let error = parse(&stripe, &[]).unwrap_err().to_string();
     assert!(error.contains("written consent"), "{error}");
-    let raw = parse(&format!("{stripe}has_written_consent = true\n"), &[])
-        .unwrap()
-        .raw;
+    let raw = parse(&format!("{stripe}has_written_consent = true\n"), &[]).unwrap().raw;
     assert_eq!(raw.secret_files()[0].0, "gateways.stripe.secret_file");
 }
 
@@ -55,21 +49,13 @@ async fn doctor_tells_working_credentials_from_wrong_ones_without_paying() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("secret");
     let config: Config = parse(&paypal(&file, &fake.url()), &[]).unwrap();
-    for (secret, is_fine) in [
-        (None, false),
-        (Some("mistyped"), false),
-        (Some(SECRET), true),
-    ] {
+    for (secret, is_fine) in [(None, false), (Some("mistyped"), false), (Some(SECRET), true)] {
         if let Some(secret) = secret {
             std::fs::write(&file, format!("{secret}\n")).unwrap();
         }
         let findings = gateways::examine(&config.raw).await;
         assert_eq!(findings.len(), 1);
-        assert_eq!(
-            findings[0].severity != Severity::Problem,
-            is_fine,
-            "{findings:?}"
-        );
+        assert_eq!(findings[0].severity != Severity::Problem, is_fine, "{findings:?}");
         assert!(!findings[0].seen.contains("mistyped"));
     }
     assert_eq!(fake.payments(), []);

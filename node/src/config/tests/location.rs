@@ -19,10 +19,7 @@ fn with(keys: &str) -> String {
 fn a_location_is_accepted_as_typed_and_its_paths_are_relative_to_the_file() {
     let raw = parse(&with(BUCKET), &[]).unwrap().raw;
     let secret = Path::new("/etc/raftpool/s3-secret").to_owned();
-    assert_eq!(
-        raw.secret_files(),
-        [("backup.remote.secret_key_file", secret)]
-    );
+    assert_eq!(raw.secret_files(), [("backup.remote.secret_key_file", secret)]);
     let remote = raw.backup.unwrap().remote.unwrap();
     assert_eq!(remote.url.unwrap(), "https://s3.example.org");
     assert_eq!(remote.prefix.unwrap(), "main/backups");

@@ -71,10 +71,7 @@ fn what_monero_does_not_support_is_rejected_by_name() {
             "[coins.monero.wallet]\nurl = \"ftp://u:hunter2@host\"".into(),
             "coins.monero.wallet.url: invalid daemon or wallet URL: expected http",
         ),
-        (
-            "[coins.monero.settings]\npayout_payees_max = 16".into(),
-            "coins.monero.settings: ",
-        ),
+        ("[coins.monero.settings]\npayout_payees_max = 16".into(), "coins.monero.settings: "),
     ] {
         check_error(&file(&more), &[], expected);
     }
@@ -96,9 +93,5 @@ fn a_coins_section_accepts_the_aliases_of_the_top_level_section() {
     let variable = ("RAFTPOOL__COINS__MONERO__PAYOUT__SIGHTING_GAP_MS", "72");
     assert_eq!(interval_ms(section, &[variable]), 72);
     let both = file(&format!("{section}\nobservation_interval_ms = 73"));
-    check_error(
-        &both,
-        &[],
-        "`coins.monero.payout.sighting_gap_ms` is an alias",
-    );
+    check_error(&both, &[], "`coins.monero.payout.sighting_gap_ms` is an alias");
 }

@@ -13,19 +13,13 @@ fn with(keys: &str, sources: &[(&str, &str)]) -> String {
 #[test]
 fn the_price_feed_is_off_by_default_and_its_mistakes_are_named() {
     assert!(parse(EXAMPLE, &[]).unwrap().raw.price.is_none());
-    let (a, b) = (
-        ("https://a.example/x", "/p"),
-        (" https://b.example/x", "/p"),
-    );
+    let (a, b) = (("https://a.example/x", "/p"), (" https://b.example/x", "/p"));
     let config = parse(&with("currency = \" eur\"", &[a, b]), &[]).unwrap();
     assert_eq!(config.raw.price.unwrap().currency, "EUR");
     for (text, expected) in [
         (with("", &[a]), "must list 2 to 16 sources"),
         (with("", &[a, a]), "repeats an earlier URL"),
-        (
-            with("", &[a, ("b.example", "/p")]),
-            "invalid URL in source 2",
-        ),
+        (with("", &[a, ("b.example", "/p")]), "invalid URL in source 2"),
         (with("", &[a, (b.0, "data.last")]), "invalid JSON pointer"),
         (with("currency = \"USDT\"", &[a, b]), "three-letter code"),
         (with("lifetime_ms = 300000", &[a, b]), "at least twice"),

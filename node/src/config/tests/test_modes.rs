@@ -14,10 +14,9 @@ fn keys(config: &Config) -> Vec<String> {
 fn each_coin_on_mainnet_hashes_whatever_the_file_says() {
     use VerificationMode::{Full, WithoutHashing};
     let both = ["stratum.verification", "coins.monero.stratum.verification"];
-    for (network, modes, overridden) in [
-        ("mainnet", [Full, Full], &both[..]),
-        ("regtest", [Full, WithoutHashing], &both[..1]),
-    ] {
+    for (network, modes, overridden) in
+        [("mainnet", [Full, Full], &both[..]), ("regtest", [Full, WithoutHashing], &both[..1])]
+    {
         let text = format!(
             "{MINIMAL}[stratum]\nverification = \"without-hashing\"\n\
              [coins.monero.pool]\nnetwork = \"{network}\"\naddress = \"{MONERO_ADDRESS}\"\n\

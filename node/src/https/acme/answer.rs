@@ -18,9 +18,7 @@ const TOKEN_BYTES_MAX: usize = 128;
 
 /// The path that authorities ask.
 pub(crate) fn router(shared: Arc<Shared>) -> Router {
-    Router::new()
-        .route("/.well-known/acme-challenge/{token}", get(answer))
-        .with_state(shared)
+    Router::new().route("/.well-known/acme-challenge/{token}", get(answer)).with_state(shared)
 }
 
 async fn answer(State(shared): State<Arc<Shared>>, Path(token): Path<String>) -> Response {

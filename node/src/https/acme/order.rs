@@ -107,10 +107,7 @@ pub(super) async fn finish(section: &AcmeSection, mut order: Order) -> anyhow::R
         let doubts = doubts(&mut order).await;
         bail!("domain validation failed: {doubts}");
     }
-    let key = order
-        .finalize()
-        .await
-        .context("cannot finalize the certificate order")?;
+    let key = order.finalize().await.context("cannot finalize the certificate order")?;
     let chain = order.poll_certificate(&PATIENCE).await;
     let mut pem = chain.context("cannot download the certificate")?;
     if !pem.ends_with('\n') {
@@ -168,10 +165,7 @@ async fn prove(order: &mut Order, kind: &ChallengeType) -> anyhow::Result<()> {
         let challenge = authorization.challenge(kind.clone());
         let mut challenge =
             challenge.context("the CA does not offer the configured challenge type")?;
-        challenge
-            .set_ready()
-            .await
-            .context("cannot request validation of the challenge")?;
+        challenge.set_ready().await.context("cannot request validation of the challenge")?;
     }
     Ok(())
 }

@@ -23,9 +23,7 @@ impl Issued {
     /// When it lacks a certificate or its key.
     pub(super) fn read(pem: &str) -> anyhow::Result<Self> {
         let chain = CertificateDer::pem_slice_iter(pem.as_bytes());
-        let chain: Vec<_> = chain
-            .collect::<Result<_, _>>()
-            .context("invalid certificate")?;
+        let chain: Vec<_> = chain.collect::<Result<_, _>>().context("invalid certificate")?;
         let key =
             PrivateKeyDer::from_pem_slice(pem.as_bytes()).context("cannot read the private key")?;
         let certificate = chain.first().context("no certificate found")?.clone();
@@ -35,15 +33,8 @@ impl Issued {
             .context("invalid private key for this certificate")?;
         let (from_ms, until_ms) =
             times_of(&certificate).context("cannot read the certificate's validity period")?;
-        ensure!(
-            from_ms < until_ms,
-            "the certificate expires before it becomes valid"
-        );
-        Ok(Self {
-            certificate,
-            from_ms,
-            until_ms,
-        })
+        ensure!(from_ms < until_ms, "the certificate expires before it becomes valid");
+        Ok(Self { certificate, from_ms, until_ms })
     }
 
     /// Whether browsers take it for every one of these names.
@@ -69,10 +60,7 @@ fn times_of(certificate: &CertificateDer<'_>) -> anyhow::Result<(u64, u64)> {
     let (_, parsed) = X509Certificate::from_der(certificate)?;
     let in_ms = |seconds: i64| u64::try_from(seconds).unwrap_or(0).saturating_mul(1_000);
     let validity = parsed.validity();
-    Ok((
-        in_ms(validity.not_before.timestamp()),
-        in_ms(validity.not_after.timestamp()),
-    ))
+    Ok((in_ms(validity.not_before.timestamp()), in_ms(validity.not_after.timestamp())))
 }
 
 #[cfg(test)]

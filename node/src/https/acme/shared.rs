@@ -125,9 +125,7 @@ impl Shared {
             kept.map_err(|error| format!("{error:#}"))?;
         }
         let held = self.held();
-        Ok(SiteCertificateResponse {
-            other: (digest_of(&held) != request.digest).then_some(held),
-        })
+        Ok(SiteCertificateResponse { other: (digest_of(&held) != request.digest).then_some(held) })
     }
 
     fn write(&self, name: &str, content: &str) -> anyhow::Result<()> {
@@ -179,10 +177,7 @@ mod tests {
     }
 
     fn held(account: &str, certificate: &str) -> SiteCertificate {
-        SiteCertificate {
-            account: account.to_owned(),
-            certificate: certificate.to_owned(),
-        }
+        SiteCertificate { account: account.to_owned(), certificate: certificate.to_owned() }
     }
 
     #[test]
@@ -213,11 +208,8 @@ mod tests {
         let shared = Shared::open(directory.path());
         let own = held(&account("a"), &made(&["pool.example"], 2027));
         let ask = |offered: Option<&SiteCertificate>, digest: Vec<u8>| {
-            let request = SiteCertificateRequest {
-                digest,
-                offered: offered.cloned(),
-                texts: Vec::new(),
-            };
+            let request =
+                SiteCertificateRequest { digest, offered: offered.cloned(), texts: Vec::new() };
             shared.answer(request).unwrap().other
         };
         assert_eq!(ask(None, digest_of(&own)), Some(held("", "")));

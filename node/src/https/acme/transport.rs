@@ -39,10 +39,7 @@ impl Transport {
         };
         let pem = file.map(read).transpose()?;
         Ok(Self {
-            client: Client::new(
-                pem.as_deref()
-                    .map_or(Authorities::System, Authorities::Only),
-            )?,
+            client: Client::new(pem.as_deref().map_or(Authorities::System, Authorities::Only))?,
             pause: Arc::default(),
         })
     }
@@ -54,10 +51,7 @@ impl Transport {
 
     async fn send(self, request: Request<BodyWrapper<Bytes>>) -> anyhow::Result<Response<Bytes>> {
         let url = request.uri().clone();
-        ensure!(
-            url.scheme_str() == Some("https"),
-            "{url} is not an https:// URL"
-        );
+        ensure!(url.scheme_str() == Some("https"), "{url} is not an https:// URL");
         let response = self.client.send(request).await?;
         if let Some(pause) = pause_in(&response) {
             *self.pause.lock() = Some(Instant::now() + pause);
@@ -109,16 +103,11 @@ mod tests {
     #[test]
     fn only_a_refusal_says_for_how_long_to_stay_away() {
         let pause = |status: u16, after: &str| {
-            let response = Response::builder()
-                .status(status)
-                .header(RETRY_AFTER, after);
+            let response = Response::builder().status(status).header(RETRY_AFTER, after);
             pause_in(&response.body(Bytes::new()).unwrap())
         };
         assert_eq!(pause(429, "120"), Some(Duration::from_secs(120)));
-        assert_eq!(
-            pause(503, "999999999"),
-            Some(Duration::from_secs(PAUSE_MAX_S))
-        );
+        assert_eq!(pause(503, "999999999"), Some(Duration::from_secs(PAUSE_MAX_S)));
         assert_eq!(pause(200, "3"), None);
         assert_eq!(pause(429, "soon"), None);
     }

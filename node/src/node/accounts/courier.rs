@@ -40,11 +40,8 @@ impl Courier for NodeCourier {
     }
 
     fn send(&self, receiver: Receiver, letter: Letter) -> BoxFuture<'_, Result<(), String>> {
-        let contact = Contact {
-            way: of_api(receiver.way),
-            to: receiver.to,
-            secret: receiver.secret,
-        };
+        let contact =
+            Contact { way: of_api(receiver.way), to: receiver.to, secret: receiver.secret };
         let link = letter.link.as_deref();
         let message = Message::new(letter.id, letter.kind, &letter.title, &letter.text, link);
         let message = message.with_pool_name(letter.pool_name);

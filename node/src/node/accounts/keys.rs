@@ -55,9 +55,6 @@ impl KeyFit {
                 lacking.join(", ")
             )
         });
-        Ok(Self {
-            may_send: trouble.is_none() || lacking.len() < used.len(),
-            trouble,
-        })
+        Ok(Self { may_send: trouble.is_none() || lacking.len() < used.len(), trouble })
     }
 }

@@ -82,18 +82,14 @@ impl Host for Notifier {
             if !coin.params.id.is_default() {
                 // Leaves out what concerns the nodes, which is reported for the default coin.
                 let own = std::mem::take(&mut status.findings);
-                judge_coins(
-                    &mut status,
-                    vec![(Coin::default(), Vec::new()), (coin, own)],
-                );
+                judge_coins(&mut status, vec![(Coin::default(), Vec::new()), (coin, own)]);
             }
             Some(status.findings.into_iter().map(alarm).collect())
         })
     }
 
     fn share_interval_ms(&self, coin: CoinId) -> u64 {
-        self.control(coin)
-            .map_or(0, |control| control.share_interval_ms())
+        self.control(coin).map_or(0, |control| control.share_interval_ms())
     }
 
     fn transaction_url(&self, coin: &Coin, hash: &str) -> Option<String> {

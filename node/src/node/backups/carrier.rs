@@ -43,11 +43,7 @@ pub(super) struct Load {
 
 enum Destination {
     Command(Vec<String>),
-    Remote {
-        config: Arc<Config>,
-        identity: Identity,
-        keep: usize,
-    },
+    Remote { config: Arc<Config>, identity: Identity, keep: usize },
 }
 
 /// Brings the newest backup elsewhere.
@@ -144,11 +140,7 @@ impl Carrier {
             Err(error) => {
                 self.failures.inc();
                 let error = chain_of(&error);
-                tracing::error!(
-                    name = load.name,
-                    error,
-                    "cannot copy the backup off the host"
-                );
+                tracing::error!(name = load.name, error, "cannot copy the backup off the host");
                 false
             }
         }
@@ -159,11 +151,7 @@ impl Destination {
     async fn receive(&self, load: &Load) -> anyhow::Result<()> {
         let (config, identity, keep) = match self {
             Self::Command(command) => return run_command(command, load).await,
-            Self::Remote {
-                config,
-                identity,
-                keep,
-            } => (config.clone(), *identity, *keep),
+            Self::Remote { config, identity, keep } => (config.clone(), *identity, *keep),
         };
         // Opened for each attempt, so that a missing or rotated secret needs no restart.
         let storage = tokio::task::spawn_blocking(move || config.open_backup_remote()).await??;
@@ -183,11 +171,8 @@ async fn run_command(command: &[String], load: &Load) -> anyhow::Result<()> {
     let mut words = command.iter().map(|word| filled(word, load));
     let program = words.next().context("backup.copy_command is empty")?;
     let shown = program.display();
-    let output = Command::new(&program)
-        .args(words)
-        .stdin(Stdio::null())
-        .kill_on_drop(true)
-        .output();
+    let output =
+        Command::new(&program).args(words).stdin(Stdio::null()).kill_on_drop(true).output();
     let output = tokio::time::timeout(COPY_TIMEOUT, output)
         .await
         .with_context(|| format!("{shown} timed out after 1 hour"))?

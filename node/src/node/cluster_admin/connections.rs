@@ -39,9 +39,7 @@ impl ClusterAdmin {
         let mut responses = vec![(own_id, Some(own_connections(coin, &request)))];
         let peers = CoinPeers::new(self.raft.clone(), coin.id);
         let others = peers.other_members();
-        let asked = others
-            .iter()
-            .map(|id| connections_of(&peers, *id, &request));
+        let asked = others.iter().map(|id| connections_of(&peers, *id, &request));
         let received = join_all(asked).await;
         responses.extend(others.iter().copied().zip(received));
         responses.sort_by_key(|(node_id, _)| *node_id);
@@ -53,11 +51,7 @@ impl ClusterAdmin {
                 continue;
             };
             for row in response.rows {
-                let source = WorkerSource {
-                    node_id,
-                    ip: row.ip,
-                    connections: row.connections,
-                };
+                let source = WorkerSource { node_id, ip: row.ip, connections: row.connections };
                 all.by_worker.entry(row.worker).or_default().push(source);
             }
         }
@@ -81,9 +75,7 @@ async fn connections_of(
     node_id: u64,
     request: &ConnectionsRequest,
 ) -> Option<ConnectionsResponse> {
-    let request = NodeRequest {
-        request: Some(Request::Connections(request.clone())),
-    };
+    let request = NodeRequest { request: Some(Request::Connections(request.clone())) };
     let request = Bytes::from(request.encode_to_vec());
     let response = peers.ask(node_id, request, REPORT_TIMEOUT).await.ok()?;
     match NodeResponse::decode(response).ok()?.response? {

@@ -71,17 +71,9 @@ fn add_report(node: &mut ClusterNode, report: NodeReport) {
     node.revision = report.revision;
     node.serving = report.serving;
     node.database_bytes = Some(report.database_bytes);
-    node.daemon_height = report
-        .daemons
-        .iter()
-        .filter_map(|daemon| daemon.height)
-        .max();
+    node.daemon_height = report.daemons.iter().filter_map(|daemon| daemon.height).max();
     node.connections = Some(report.connections);
-    node.shares_per_second = Some(format!(
-        "{}.{:03}",
-        thousandths / 1_000,
-        thousandths % 1_000
-    ));
+    node.shares_per_second = Some(format!("{}.{:03}", thousandths / 1_000, thousandths % 1_000));
     node.hashrate = Some(Decimal::from(report.work_per_second_hashes));
     node.payout_status = Some(report.payout_status).filter(|status| !status.is_empty());
     node.api = Some(report.api_address).filter(|address| !address.is_empty());

@@ -149,9 +149,7 @@ fn judge_coin(cluster: &mut ClusterStatus, coin: &NodeCoin, unconfigured: &[u64]
     let is_served = cluster.nodes.iter().any(|node| node.serving);
     set_serving(&mut cluster.nodes, is_served);
     // A ledger that cannot be read is a finding of its own.
-    let paused = read(&*coin.cluster, |state| {
-        LedgerView::new(state).payouts_paused()
-    });
+    let paused = read(&*coin.cluster, |state| LedgerView::new(state).payouts_paused());
     judge(cluster, paused.ok().flatten().as_deref(), now_ms());
     set_serving(&mut cluster.nodes, false);
 }

@@ -40,11 +40,7 @@ fn extract(body: &[u8], source: &PriceSource, oldest_ms: u64) -> Result<u64, Str
     if let Some(pointer) = &source.time_pointer {
         let time = text_at(root, pointer).and_then(|text| text.parse::<u64>().ok());
         let time = time.ok_or_else(|| format!("no Unix time at `{pointer}`"))?;
-        let time_ms = if time < SECONDS_MAX {
-            time * 1_000
-        } else {
-            time
-        };
+        let time_ms = if time < SECONDS_MAX { time * 1_000 } else { time };
         if time_ms < oldest_ms {
             return Err("outdated price".into());
         }
@@ -67,9 +63,7 @@ fn text_at<'a>(root: &'a RawValue, pointer: &str) -> Option<&'a str> {
             items.get(token.parse::<usize>().ok()?).copied()?
         } else {
             let fields: BTreeMap<String, &RawValue> = serde_json::from_str(json).ok()?;
-            fields
-                .get(&token.replace("~1", "/").replace("~0", "~"))
-                .copied()?
+            fields.get(&token.replace("~1", "/").replace("~0", "~")).copied()?
         };
     }
     Some(value.get().trim_matches('"').trim())
@@ -94,28 +88,13 @@ mod tests {
     fn numbers_and_strings_are_found_by_pointer_and_keep_every_digit() {
         for (body, pointer, nano) in [
             (r#"{"xelis": {"usd": 5.1e-05}}"#, "/xelis/usd", 51_000),
-            (
-                r#"{"code":0,"data":[{"last":"0.0512"}]}"#,
-                "/data/0/last",
-                51_200_000,
-            ),
-            (
-                r#"{"XEL/USDT": 123456789.123456789}"#,
-                "/XEL~1USDT",
-                123_456_789_123_456_789,
-            ),
+            (r#"{"code":0,"data":[{"last":"0.0512"}]}"#, "/data/0/last", 51_200_000),
+            (r#"{"XEL/USDT": 123456789.123456789}"#, "/XEL~1USDT", 123_456_789_123_456_789),
             (" 2\n", "", 2_000_000_000),
         ] {
             assert_eq!(price(body, pointer, None), Ok(nano), "{body}");
         }
-        for body in [
-            "<html>",
-            "{}",
-            "[1]",
-            r#"{"p":null}"#,
-            r#"{"p":0}"#,
-            r#"{"p":-1}"#,
-        ] {
+        for body in ["<html>", "{}", "[1]", r#"{"p":null}"#, r#"{"p":0}"#, r#"{"p":-1}"#] {
             assert!(price(body, "/p", None).is_err(), "{body}");
         }
     }

@@ -42,10 +42,7 @@ async fn sources() -> String {
         .route("/dated", get(|| async { r#"{"p":0.02,"t":99999999999}"# }))
         .route("/moving", get(|| async { moving() }))
         .route("/html", get(|| async { "<html>" }))
-        .route(
-            "/error",
-            get(|| async { (StatusCode::TOO_MANY_REQUESTS, r#"{"p":0.05}"#) }),
-        )
+        .route("/error", get(|| async { (StatusCode::TOO_MANY_REQUESTS, r#"{"p":0.05}"#) }))
         .route("/slow", get(std::future::pending::<String>))
         .route("/oversized", get(oversized));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -62,11 +59,8 @@ fn moving() -> String {
 
 fn cluster(version: u32) -> Arc<MemoryCluster> {
     let cluster = Arc::new(MemoryCluster::new());
-    let finalize = Body::FinalizeVersion(FinalizeVersion {
-        version,
-        reason: "test".into(),
-        term: 1,
-    });
+    let finalize =
+        Body::FinalizeVersion(FinalizeVersion { version, reason: "test".into(), term: 1 });
     for body in [change_settings(sample_settings()), finalize] {
         cluster.propose_now(compose("test", 1, body)).unwrap();
     }
@@ -163,19 +157,11 @@ async fn one_working_source_gives_no_price_and_every_failure_is_named() {
     let dead = TcpSocket::new_v4().unwrap();
     dead.bind("127.0.0.1:0".parse().unwrap()).unwrap();
     let paths = ["a", "html", "error", "oversized"];
-    let mut urls = paths
-        .map(|path| format!("{base}/{path}?key=secret"))
-        .to_vec();
+    let mut urls = paths.map(|path| format!("{base}/{path}?key=secret")).to_vec();
     urls.push(format!("http://{}/", dead.local_addr().unwrap()));
     let mut feed = feed(&cluster, urls);
     let fault = fault(&mut feed, PRICE_FAULT).await.unwrap();
-    for cause in [
-        "0.05;",
-        "invalid JSON",
-        "429",
-        "oversized",
-        "cannot connect",
-    ] {
+    for cause in ["0.05;", "invalid JSON", "429", "oversized", "cannot connect"] {
         assert!(fault.contains(cause), "{fault}");
     }
     assert!(!fault.contains("secret"), "{fault}");
@@ -197,11 +183,7 @@ async fn a_source_that_never_responds_times_out() {
 async fn only_the_leader_of_a_finalized_cluster_reports() {
     let base = sources().await;
     let follower = cluster(COMMAND_VERSION);
-    follower.set_leadership(Leadership {
-        node_id: 1,
-        term: 2,
-        leader_id: Some(2),
-    });
+    follower.set_leadership(Leadership { node_id: 1, term: 2, leader_id: Some(2) });
     for cluster in [follower, cluster(PRICE_VERSION - 1)] {
         let proposals = cluster.proposal_count();
         let mut feed = feed(&cluster, ["a", "b"].map(|path| format!("{base}/{path}")));
@@ -277,10 +259,7 @@ async fn an_offered_gateway_needs_a_price_in_its_currency_also_without_a_feed() 
     let mut feed = PriceFeed::new(None, cluster.clone(), clock.clone()).unwrap();
     feed.grace = Duration::ZERO;
     assert_eq!(feed.step().await, []);
-    let settings = Settings {
-        gateway: Some(sample_gateway().into()),
-        ..sample_settings()
-    };
+    let settings = Settings { gateway: Some(sample_gateway().into()), ..sample_settings() };
     apply(&cluster, &clock, change_settings(settings));
     let missing = fault(&mut feed, PRICE_FAULT).await.unwrap();
     assert!(missing.contains("the gateways buy nothing"), "{missing}");

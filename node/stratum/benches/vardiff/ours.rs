@@ -15,15 +15,8 @@ pub(crate) struct Ours {
 impl Ours {
     pub(crate) fn new(target_s: f64, difficulty: f64) -> Self {
         let start = Instant::now();
-        let aim = Aim {
-            interval_ms: (target_s * 1_000.0) as u64,
-            minimum: 1,
-            maximum: u64::MAX,
-        };
-        Self {
-            vardiff: Vardiff::new(aim, difficulty as u64, false, start),
-            start,
-        }
+        let aim = Aim { interval_ms: (target_s * 1_000.0) as u64, minimum: 1, maximum: u64::MAX };
+        Self { vardiff: Vardiff::new(aim, difficulty as u64, false, start), start }
     }
 
     fn at(&self, now_s: f64) -> Instant {

@@ -103,10 +103,7 @@ impl<R: Rule> Worker<R> {
     /// Goes on to the next event, but not beyond `end_s`.
     pub(crate) fn step(&mut self, end_s: f64) {
         let share_s = self.now_s + self.missing * self.difficulty / self.hashes_per_s;
-        let event_s = share_s
-            .min(self.next_job_s)
-            .min(self.next_look_s)
-            .min(end_s);
+        let event_s = share_s.min(self.next_job_s).min(self.next_look_s).min(end_s);
         if event_s >= share_s {
             self.missing = self.random.exponential();
             self.shares += 1;

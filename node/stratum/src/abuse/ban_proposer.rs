@@ -123,16 +123,11 @@ fn read(
 }
 
 fn changed_index(proposer: &Proposer) -> Result<u64, ReadError> {
-    cluster::read(&*proposer.cluster, |state| {
-        LedgerView::new(state).bans_changed_index()
-    })
+    cluster::read(&*proposer.cluster, |state| LedgerView::new(state).bans_changed_index())
 }
 
 fn tell(error: &ReadError) {
-    tracing::error!(
-        error = error as &dyn std::error::Error,
-        "cannot read bans from the ledger"
-    );
+    tracing::error!(error = error as &dyn std::error::Error, "cannot read bans from the ledger");
 }
 
 impl Bans {

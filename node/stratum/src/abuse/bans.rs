@@ -72,11 +72,7 @@ impl Bans {
             metrics,
             queue: sender,
         });
-        let ban_proposer = BanProposer {
-            bans: bans.clone(),
-            proposer,
-            queue,
-        };
+        let ban_proposer = BanProposer { bans: bans.clone(), proposer, queue };
         (bans, ban_proposer)
     }
 
@@ -130,14 +126,12 @@ impl Bans {
         if let Some(reputation) = client.reputation.get() {
             reputation.note_accepted(difficulty);
         }
-        self.blocked_addresses
-            .good_arrived(client.visitor.remote.ip(), &client.presence);
+        self.blocked_addresses.good_arrived(client.visitor.remote.ip(), &client.presence);
     }
 
     /// A connection is gone.
     pub(crate) fn note_left(&self, client: &Client) {
-        self.blocked_addresses
-            .good_left(client.visitor.remote.ip(), &client.presence);
+        self.blocked_addresses.good_left(client.visitor.remote.ip(), &client.presence);
     }
 
     /// Counts a bad share; what the miner is told besides when it was one too many.
@@ -228,10 +222,7 @@ impl Bans {
 
     /// A connection that never got authorized ended for `reason`.
     pub(crate) fn note_garbage(&self, ip: IpAddr, reason: &'static str) {
-        if matches!(
-            reason,
-            "malformed" | "oversized" | "binary" | "chatty" | "tls"
-        ) {
+        if matches!(reason, "malformed" | "oversized" | "binary" | "chatty" | "tls") {
             let is_refused = self.blocked_addresses.garbage(ip);
             self.tell_of_address(is_refused, ip);
         }
@@ -239,10 +230,7 @@ impl Bans {
 
     fn tell_of_address(&self, is_refused: bool, ip: IpAddr) {
         if is_refused {
-            let reason = self
-                .blocked_addresses
-                .blocked(ip)
-                .map(|refused| refused.reason);
+            let reason = self.blocked_addresses.blocked(ip).map(|refused| refused.reason);
             tracing::warn!(%ip, reason, "IP address temporarily blocked");
             self.metrics.abuse.bans_made.of(ADDRESS).inc();
         }

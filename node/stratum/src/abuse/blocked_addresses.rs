@@ -55,11 +55,7 @@ pub(crate) struct BlockedAddress {
 
 impl BlockedAddresses {
     pub(crate) fn new(config: BanConfig) -> Self {
-        Self {
-            config,
-            table: Mutex::default(),
-            good: Mutex::default(),
-        }
+        Self { config, table: Mutex::default(), good: Mutex::default() }
     }
 
     /// Notes that a worker was banned for what came from this address; returns whether the
@@ -124,9 +120,7 @@ impl BlockedAddresses {
     pub(crate) fn all_blocked(&self) -> Vec<(IpAddr, BlockedAddress)> {
         let now = Instant::now();
         let table = self.table.lock();
-        let refused = table
-            .iter()
-            .filter_map(|(ip, record)| Some((*ip, record.refused?)));
+        let refused = table.iter().filter_map(|(ip, record)| Some((*ip, record.refused?)));
         refused.filter(|(_, refused)| now < refused.until).collect()
     }
 
@@ -240,10 +234,7 @@ mod tests {
         assert_eq!(addresses.blocked(farm), None);
         assert!(addresses.worker_banned(farm, "xet:b", "2"));
         assert_eq!(addresses.blocked(farm).unwrap().reason, OF_WORKERS);
-        assert!(
-            !addresses.worker_banned(farm, "xet:c", "2"),
-            "it is refused"
-        );
+        assert!(!addresses.worker_banned(farm, "xet:c", "2"), "it is refused");
         assert_eq!(addresses.blocked(ip("203.0.113.8")), None);
         assert_eq!(addresses.all_blocked().len(), 1);
 
@@ -251,10 +242,7 @@ mod tests {
         assert_eq!(addresses.blocked(farm), None);
         addresses.forget();
         assert!(addresses.table.lock().is_empty());
-        assert!(
-            !addresses.worker_banned(farm, "xet:a", "1"),
-            "it begins anew"
-        );
+        assert!(!addresses.worker_banned(farm, "xet:a", "1"), "it begins anew");
     }
 
     #[tokio::test(start_paused = true)]
@@ -288,10 +276,7 @@ mod tests {
         for _ in 0..3 {
             assert!(!addresses.garbage(host), "the first three are forgotten");
         }
-        assert!(
-            addresses.garbage(ip("2001:db8:0:1:ffff::9")),
-            "the same /64"
-        );
+        assert!(addresses.garbage(ip("2001:db8:0:1:ffff::9")), "the same /64");
         assert!(addresses.blocked(host).is_some());
         assert_eq!(addresses.blocked(ip("2001:db8:0:2::1")), None);
         assert!(addresses.lift(host) && !addresses.lift(host));

@@ -198,11 +198,7 @@ impl ConnectionLimits {
         open.next += 1;
         let ticket = Ticket::new(open.next, self.clone());
         open.connections.enter(ticket.clone());
-        Ok(Place {
-            limits: self.clone(),
-            ticket,
-            ip: None,
-        })
+        Ok(Place { limits: self.clone(), ticket, ip: None })
     }
 
     /// Whether somebody from this address may come.
@@ -213,10 +209,7 @@ impl ConnectionLimits {
         }
         if let Some(BlockedAddress { until, reason }) = self.blocked_addresses.blocked(ip) {
             let left = until.saturating_duration_since(Instant::now());
-            return Err(Refused::Banned {
-                reason,
-                left_s: left.as_secs().saturating_add(1),
-            });
+            return Err(Refused::Banned { reason, left_s: left.as_secs().saturating_add(1) });
         }
         let of_ip = open.by_ip.get(&ip).copied().unwrap_or_default();
         let of_network = open.by_network.get(&network).copied().unwrap_or_default();

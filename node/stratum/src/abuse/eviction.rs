@@ -66,11 +66,7 @@ pub(crate) struct Ticket {
 
 impl Ticket {
     pub(crate) fn new(number: u64, limits: Arc<ConnectionLimits>) -> Arc<Self> {
-        Arc::new(Self {
-            number,
-            limits,
-            dismissal: Dismissal::default(),
-        })
+        Arc::new(Self { number, limits, dismissal: Dismissal::default() })
     }
 
     /// The connection has said whom it works for; `false` when it is a new worker and the last
@@ -119,10 +115,7 @@ impl ConnectionsByRank {
 
     /// A connection is gone.
     pub(crate) fn leave(&mut self, number: u64) {
-        let had_place = self
-            .by_rank
-            .iter_mut()
-            .any(|rank| rank.remove(&number).is_some());
+        let had_place = self.by_rank.iter_mut().any(|rank| rank.remove(&number).is_some());
         if !had_place {
             self.leaving = self.leaving.saturating_sub(1);
         }

@@ -18,10 +18,7 @@ pub(crate) fn look_up(
 ) -> Result<Option<Banned>, StateError> {
     let address = BanTarget::Address(reputation.address.to_string());
     let own = view.worker_ban(&reputation.address, &reputation.worker, now_ms)?;
-    let broad = [
-        view.broad_ban(&address, now_ms)?,
-        view.network_ban(reputation.source, now_ms)?,
-    ];
+    let broad = [view.broad_ban(&address, now_ms)?, view.network_ban(reputation.source, now_ms)?];
     Ok(longest(own.as_ref(), broad.iter().flatten()))
 }
 

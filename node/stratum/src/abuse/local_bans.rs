@@ -57,18 +57,14 @@ impl Bans {
                 until_ms: banned.until_ms,
             })
         });
-        let addresses = self
-            .blocked_addresses
-            .all_blocked()
-            .into_iter()
-            .map(|(ip, refused)| {
-                let left = refused.until.saturating_duration_since(now).as_millis();
-                LocalBan {
-                    who: LocalBanOf::Ip(ip),
-                    reason: refused.reason.to_owned(),
-                    until_ms: now_ms.saturating_add(u64::try_from(left).unwrap_or(u64::MAX)),
-                }
-            });
+        let addresses = self.blocked_addresses.all_blocked().into_iter().map(|(ip, refused)| {
+            let left = refused.until.saturating_duration_since(now).as_millis();
+            LocalBan {
+                who: LocalBanOf::Ip(ip),
+                reason: refused.reason.to_owned(),
+                until_ms: now_ms.saturating_add(u64::try_from(left).unwrap_or(u64::MAX)),
+            }
+        });
         workers.chain(addresses).collect()
     }
 

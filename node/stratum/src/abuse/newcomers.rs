@@ -80,10 +80,7 @@ pub(crate) struct Newcomers {
 impl Newcomers {
     /// `remembered` is kept at the number of workers.
     pub(crate) fn new(remembered: IntGauge) -> Self {
-        Self {
-            table: Mutex::default(),
-            remembered,
-        }
+        Self { table: Mutex::default(), remembered }
     }
 
     /// Notes a refused share.
@@ -255,11 +252,7 @@ mod tests {
     }
 
     fn entry<'a>(host: u32, address: &'a str, worker: &'a str) -> Entry<'a> {
-        Entry {
-            source: IpAddr::from(host.to_be_bytes()),
-            address,
-            worker,
-        }
+        Entry { source: IpAddr::from(host.to_be_bytes()), address, worker }
     }
 
     #[test]
@@ -282,10 +275,7 @@ mod tests {
         assert_eq!(found, [wanted]);
 
         let taken = newcomers.take(entry(1, "xet:a", "rig"));
-        assert_eq!(
-            taken,
-            BTreeMap::from([(reason, 1), (RejectReason::Stale, 1)])
-        );
+        assert_eq!(taken, BTreeMap::from([(reason, 1), (RejectReason::Stale, 1)]));
         assert!(newcomers.take(entry(1, "xet:a", "rig")).is_empty());
         assert_eq!(newcomers.remembered.get(), 2);
         newcomers.forget(30 + REMEMBERED_MS);

@@ -229,14 +229,8 @@ type Key = (Arc<str>, Arc<str>);
 impl Reputations {
     pub(crate) fn new(window: Duration) -> Self {
         let slots = u32::try_from(SLOTS).unwrap_or(1);
-        let clock = SlotClock {
-            started: Instant::now(),
-            slot: window / slots,
-        };
-        Self {
-            known: Mutex::default(),
-            clock,
-        }
+        let clock = SlotClock { started: Instant::now(), slot: window / slots };
+        Self { known: Mutex::default(), clock }
     }
 
     /// The reputation of what comes from an IP address as a worker, which all these connections
@@ -250,9 +244,7 @@ impl Reputations {
             return reputation.clone();
         }
         let is_whole = |banned: &Banned| banned.scope == Scope::Worker;
-        let ban = of_worker
-            .iter()
-            .find_map(|one| one.banned().filter(is_whole));
+        let ban = of_worker.iter().find_map(|one| one.banned().filter(is_whole));
         let reputation = Arc::new(Reputation {
             address: key.0.clone(),
             worker: key.1.clone(),
@@ -263,11 +255,7 @@ impl Reputations {
         });
         if known.count < REPUTATIONS_MAX {
             known.count += 1;
-            known
-                .by_worker
-                .entry(key)
-                .or_default()
-                .push(reputation.clone());
+            known.by_worker.entry(key).or_default().push(reputation.clone());
         }
         reputation
     }
@@ -325,20 +313,13 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn the_window_slides_and_is_shared_by_all_connections_of_a_worker() {
         let reputations = Reputations::new(WINDOW);
-        let counts = |accepted, work, bad| Counts {
-            accepted,
-            work,
-            bad,
-        };
+        let counts = |accepted, work, bad| Counts { accepted, work, bad };
         let first = reputations.of("xet:a", "rig", HOME);
         first.note_accepted(7);
         first.note_bad();
         let second = reputations.of("xet:a", "rig", HOME);
         assert_eq!(second.note_bad(), counts(1, 7, 2));
-        assert_eq!(
-            reputations.of("xet:a", "other", HOME).counts(),
-            Counts::default()
-        );
+        assert_eq!(reputations.of("xet:a", "other", HOME).counts(), Counts::default());
 
         tokio::time::advance(Duration::from_secs(540)).await;
         second.note_accepted(7);
@@ -358,10 +339,7 @@ mod tests {
         reputations.forget(0);
         assert_eq!(reputations.known.lock().count, 2);
         assert_eq!(reputations.of("xet:a", "bad", HOME).counts().bad, 1);
-        assert!(Arc::ptr_eq(
-            &reputations.of("xet:a", "present", HOME),
-            &present
-        ));
+        assert!(Arc::ptr_eq(&reputations.of("xet:a", "present", HOME), &present));
 
         tokio::time::advance(WINDOW).await;
         drop(present);
@@ -402,16 +380,11 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn what_another_address_sends_under_the_same_name_is_its_own() {
         let reputations = Reputations::new(WINDOW);
-        let (owner, other) = (
-            reputations.of("xet:a", "rig", HOME),
-            reputations.of("xet:a", "rig", ELSEWHERE),
-        );
+        let (owner, other) =
+            (reputations.of("xet:a", "rig", HOME), reputations.of("xet:a", "rig", ELSEWHERE));
         other.note_bad();
         assert!(owner.is_trusted() && !other.is_trusted());
-        other.ban(Banned {
-            scope: Scope::WorkerAtSource,
-            ..banned()
-        });
+        other.ban(Banned { scope: Scope::WorkerAtSource, ..banned() });
         assert!(owner.banned().is_none());
         let third = IpAddr::from([203, 0, 113, 3]);
         assert!(reputations.of("xet:a", "rig", third).banned().is_none());

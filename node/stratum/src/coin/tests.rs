@@ -79,15 +79,10 @@ async fn two_servers_of_one_process_credit_their_own_coins() {
         assert_eq!(miner.share(work).await, "ok");
     }
     for (handle, shares) in [(default, 1), (second, 2)] {
-        let worker = cluster::read(&*handle, |state| {
-            LedgerView::new(state).worker("4Abc", "rig")
-        });
+        let worker = cluster::read(&*handle, |state| LedgerView::new(state).worker("4Abc", "rig"));
         assert_eq!(worker.unwrap().unwrap().shares, shares);
     }
-    assert_eq!(
-        (first_server.accepted().0, second_server.accepted().0),
-        (1, 2)
-    );
+    assert_eq!((first_server.accepted().0, second_server.accepted().0), (1, 2));
     second_server.shutdown().await;
     let submissions = &context.shared.metrics.block_submissions;
     assert_eq!(submissions.of("accepted").get(), 1);
@@ -113,10 +108,7 @@ async fn only_invalid_work_counts_against_a_miner_and_an_unavailable_hasher_does
 
 #[tokio::test]
 async fn a_change_of_difficulty_sends_a_job_without_a_new_template() {
-    let config = StratumConfig {
-        target_share_interval_ms: 3_600_000,
-        ..config()
-    };
+    let config = StratumConfig { target_share_interval_ms: 3_600_000, ..config() };
     let (server, _) = server_over(ledger(), config).await;
     let mut miner = Miner::log_in(&server).await;
     for work in GOOD..GOOD + 20 {

@@ -205,10 +205,9 @@ impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin + Send> Dialect<C> for Lines<C, 
                 return next;
             }
             Err(Unread::TooLong) => ("the line is too long", "oversized"),
-            Err(Unread::Binary) => (
-                "the line is not text; is the miner using TLS on a non-TLS port?",
-                "binary",
-            ),
+            Err(Unread::Binary) => {
+                ("the line is not text; is the miner using TLS on a non-TLS port?", "binary")
+            }
             Err(Unread::Ended) => return Next::Close("client"),
         };
         self.last_word(message);
@@ -282,10 +281,7 @@ mod tests {
     #[test]
     fn text_of_any_code_page_is_read_and_what_is_none_is_not() {
         assert_eq!(text_of("Гараж".as_bytes()), Ok("Гараж".to_owned()));
-        let [garage, attic] = [
-            &b"{\"\xc3\xe0\xf0\xe0\xe6\"}"[..],
-            b"{\"\xd7\xe5\xf0\xe4\xe0\"} ",
-        ];
+        let [garage, attic] = [&b"{\"\xc3\xe0\xf0\xe0\xe6\"}"[..], b"{\"\xd7\xe5\xf0\xe4\xe0\"} "];
         assert_ne!(text_of(garage).unwrap(), text_of(attic).unwrap());
         assert!(text_of(b"shake~{\"work\":\"\xff\"}").is_ok());
         assert_eq!(text_of(b"\x16\x03\x01\xff"), Err(Unread::Binary));

@@ -175,10 +175,7 @@ mod tests {
     use super::*;
 
     const GAP: Duration = Duration::from_millis(100);
-    const PACING: LinePacing = LinePacing {
-        gap: GAP,
-        read_bytes: None,
-    };
+    const PACING: LinePacing = LinePacing { gap: GAP, read_bytes: None };
 
     fn lines(text: &str) -> BytesMut {
         BytesMut::from(text)
@@ -188,11 +185,7 @@ mod tests {
     fn written(paced: &mut PacedLines) -> Vec<String> {
         let mut written = Vec::new();
         while let Some(due) = paced.due() {
-            assert_eq!(
-                paced.next(due - Duration::from_millis(1)),
-                None,
-                "too early"
-            );
+            assert_eq!(paced.next(due - Duration::from_millis(1)), None, "too early");
             let line = paced.next(due).unwrap();
             written.push(String::from_utf8(line.to_vec()).unwrap());
         }
@@ -221,10 +214,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_read_of_the_miners_size_ends_where_a_line_does() {
-        let pacing = LinePacing {
-            read_bytes: Some(16),
-            ..PACING
-        };
+        let pacing = LinePacing { read_bytes: Some(16), ..PACING };
         let mut paced = PacedLines::new(pacing, Instant::now());
         paced.others(lines("yes\n"));
         paced.job(5, lines("difficulty 5\njob 1\n"));

@@ -31,10 +31,7 @@ impl Refusal {
 
     /// Code 24: the miner has to change its login.
     pub fn unauthorized(message: impl Into<String>) -> Self {
-        Self {
-            code: 24,
-            ..Self::other(message)
-        }
+        Self { code: 24, ..Self::other(message) }
     }
 
     /// Sets the kind.
@@ -44,10 +41,7 @@ impl Refusal {
 
     /// Makes it the last word on its connection.
     pub fn and_close(self, reason: &'static str) -> Self {
-        Self {
-            closes: Some(reason),
-            ..self
-        }
+        Self { closes: Some(reason), ..self }
     }
 
     /// Whether it is the miner who would have to change something.
@@ -67,11 +61,7 @@ impl Refusal {
             | RejectReason::Overloaded
             | RejectReason::NoQuorum => 20,
         };
-        Self {
-            code,
-            reason: Some(reason),
-            ..Self::other(message)
-        }
+        Self { code, reason: Some(reason), ..Self::other(message) }
     }
 }
 

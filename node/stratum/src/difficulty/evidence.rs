@@ -91,11 +91,7 @@ impl Evidence {
 
     /// A share came, of the given part of the difficulty in force.
     pub(crate) fn share(&mut self, weight: f64) {
-        self.groups.push(Group {
-            count: 1,
-            weight,
-            exposure: std::mem::take(&mut self.waiting),
-        });
+        self.groups.push(Group { count: 1, weight, exposure: std::mem::take(&mut self.waiting) });
         self.merge();
         while self.count() > SHARES_MAX {
             self.groups.remove(0);
@@ -131,11 +127,8 @@ impl Evidence {
     fn merge(&mut self) {
         let (mut end, mut count) = (self.groups.len(), 1);
         loop {
-            let same = self.groups[..end]
-                .iter()
-                .rev()
-                .take_while(|group| group.count == count)
-                .count();
+            let same =
+                self.groups[..end].iter().rev().take_while(|group| group.count == count).count();
             if same <= GROUPS_OF_A_SIZE {
                 return;
             }
@@ -151,17 +144,8 @@ impl Evidence {
 
 fn finding(shares: f64, expected: f64, older: usize) -> Finding {
     let expected = expected.max(EXPECTED_MIN);
-    let surprise = if shares > 0.0 {
-        shares * (shares / expected).ln()
-    } else {
-        0.0
-    };
-    Finding {
-        shares,
-        expected,
-        strength: surprise - shares + expected,
-        older,
-    }
+    let surprise = if shares > 0.0 { shares * (shares / expected).ln() } else { 0.0 };
+    Finding { shares, expected, strength: surprise - shares + expected, older }
 }
 
 #[cfg(test)]

@@ -67,11 +67,7 @@ pub(crate) struct Regulator {
 
 impl Regulator {
     pub(crate) fn new(threads: usize, longest: Duration) -> Self {
-        Self {
-            threads: threads as f64,
-            longest_s: longest.as_secs_f64(),
-            ..Self::default()
-        }
+        Self { threads: threads as f64, longest_s: longest.as_secs_f64(), ..Self::default() }
     }
 
     /// Notes hashes and the time that they took by the clock, which includes waiting for a core.

@@ -166,9 +166,7 @@ impl Vardiff {
     pub(crate) fn demand(&mut self, now: Instant) -> Option<Demand> {
         let shares = std::mem::take(&mut self.new_shares);
         let is_idle = now - self.last_share > self.intervals(IDLE_INTERVALS);
-        let job_difficulty = self
-            .job_difficulty
-            .filter(|_| !is_idle && !self.is_load_test())?;
+        let job_difficulty = self.job_difficulty.filter(|_| !is_idle && !self.is_load_test())?;
         let speed = self.difficulty as f64 / self.interval_s();
         Some(Demand {
             wanted_per_s: speed / self.difficulty() as f64,
@@ -222,11 +220,7 @@ impl Vardiff {
     /// When the worker will have been silent for long enough to look at it (again).
     pub fn next_look(&self, now: Instant) -> Instant {
         let silent = self.last_share + self.intervals(SILENT_INTERVALS);
-        if silent > now {
-            silent
-        } else {
-            now + self.intervals(LOOK_INTERVALS)
-        }
+        if silent > now { silent } else { now + self.intervals(LOOK_INTERVALS) }
     }
 
     fn intervals(&self, count: f64) -> Duration {
@@ -248,9 +242,7 @@ impl Vardiff {
 
     /// How strong evidence against the present difficulty has to be.
     fn strength_needed(&self) -> f64 {
-        let settled = (FALSE_ALARM_S / self.interval_s())
-            .ln()
-            .max(STRENGTH_AT_START);
+        let settled = (FALSE_ALARM_S / self.interval_s()).ln().max(STRENGTH_AT_START);
         let share = (f64::from(self.evidence.count()) / SHARES_TO_SETTLE).min(1.0);
         STRENGTH_AT_START + (settled - STRENGTH_AT_START) * share
     }
@@ -259,9 +251,7 @@ impl Vardiff {
         if !self.is_applied {
             return;
         }
-        let finding = self
-            .evidence
-            .strongest(self.interval_s() / self.difficulty as f64);
+        let finding = self.evidence.strongest(self.interval_s() / self.difficulty as f64);
         let is_rise_early =
             finding.is_too_many() && finding.expected < RISE_INTERVALS && !finding.is_everything();
         if finding.strength <= self.strength_needed() || is_rise_early {

@@ -46,12 +46,8 @@ impl Grant {
     /// Lets the miner, who has no account yet, work for it.
     pub fn take_effect(self, client: &Client, protocol: Protocol) {
         let _ = client.protocol.set(protocol);
-        client
-            .is_known
-            .store(self.stored_difficulty.is_some(), Ordering::Relaxed);
-        client
-            .reported_difficulty
-            .store(self.stored_difficulty.unwrap_or(0), Ordering::Relaxed);
+        client.is_known.store(self.stored_difficulty.is_some(), Ordering::Relaxed);
+        client.reported_difficulty.store(self.stored_difficulty.unwrap_or(0), Ordering::Relaxed);
         *client.vardiff.lock() = Some(self.vardiff);
         tracing::debug!(
             connection = client.id, remote = %client.visitor.remote,
@@ -99,16 +95,15 @@ impl Authorizer {
         visitor: &Visitor,
     ) -> Result<Grant, Refusal> {
         let (login, address) = self.read(user, worker, password, visitor)?;
-        self.grant(&login, &address, visitor)
-            .inspect_err(|refusal| {
-                let entry = Entry {
-                    source: source_of(visitor.remote.ip()),
-                    address: &address,
-                    worker: &login.worker,
-                };
-                let now_ms = self.bans.now_ms();
-                self.newcomers.note_login(entry, refusal, now_ms);
-            })
+        self.grant(&login, &address, visitor).inspect_err(|refusal| {
+            let entry = Entry {
+                source: source_of(visitor.remote.ip()),
+                address: &address,
+                worker: &login.worker,
+            };
+            let now_ms = self.bans.now_ms();
+            self.newcomers.note_login(entry, refusal, now_ms);
+        })
     }
 
     fn grant(&self, login: &Login, address: &str, visitor: &Visitor) -> Result<Grant, Refusal> {
@@ -175,9 +170,7 @@ impl Authorizer {
             return other_terms("scheme");
         }
         if login.fixed_difficulty.is_some() {
-            let wanted = self
-                .start(&login, None, &client.visitor.port_options)
-                .difficulty();
+            let wanted = self.start(&login, None, &client.visitor.port_options).difficulty();
             let vardiff = client.vardiff.lock();
             let is_present =
                 |vardiff: &Vardiff| vardiff.is_fixed() && vardiff.difficulty() == wanted;
@@ -227,13 +220,9 @@ impl Authorizer {
         let mut login = username::parse(user, worker, password)
             .map_err(|(kind, problem)| Refusal::unauthorized(problem).of_kind(kind))?;
         login.starting_difficulty = login.starting_difficulty.or(difficulty);
-        let address = self
-            .payees
-            .canonical_payee(&login.address)
-            .map_err(|error| {
-                Refusal::unauthorized(format!("invalid address: {error}"))
-                    .of_kind(RefusalKind::Address)
-            })?;
+        let address = self.payees.canonical_payee(&login.address).map_err(|error| {
+            Refusal::unauthorized(format!("invalid address: {error}")).of_kind(RefusalKind::Address)
+        })?;
         Ok((login, address))
     }
 
@@ -268,24 +257,14 @@ impl Authorizer {
             })?;
         let settings =
             settings.ok_or_else(|| unavailable("the pool is not set up yet, try again later"))?;
-        if let Err(problem) = self
-            .payees
-            .check_payee(address, &settings.pool_address, version)
-        {
+        if let Err(problem) = self.payees.check_payee(address, &settings.pool_address, version) {
             return Err(Refusal::unauthorized(problem).of_kind(RefusalKind::Address));
         }
         let pass = self.gatekeeper.admit(login, &gate, tokens_index)?;
         if let Some(refusal) = self.bans.refusal(&reputation, ban) {
             return Err(refusal);
         }
-        Ok(Known {
-            settings,
-            worker,
-            former,
-            referral,
-            pass,
-            reputation,
-        })
+        Ok(Known { settings, worker, former, referral, pass, reputation })
     }
 
     fn start(
@@ -301,12 +280,7 @@ impl Authorizer {
             .or(login.starting_difficulty)
             .or(port_options.starting_difficulty)
             .unwrap_or(self.starting_difficulty);
-        Vardiff::new(
-            self.aim,
-            difficulty,
-            login.fixed_difficulty.is_some(),
-            Instant::now(),
-        )
+        Vardiff::new(self.aim, difficulty, login.fixed_difficulty.is_some(), Instant::now())
     }
 }
 
@@ -356,14 +330,8 @@ mod tests {
             ..Settings::default()
         };
         assert_eq!(choose_scheme(None, &settings), Ok(Scheme::Unspecified));
-        assert_eq!(
-            choose_scheme(Some(Scheme::Pplns), &settings),
-            Ok(Scheme::Pplns)
-        );
+        assert_eq!(choose_scheme(Some(Scheme::Pplns), &settings), Ok(Scheme::Pplns));
         let error = choose_scheme(Some(Scheme::Solo), &settings).unwrap_err();
-        assert!(
-            error.code == 24 && error.message.contains("solo"),
-            "{error:?}"
-        );
+        assert!(error.code == 24 && error.message.contains("solo"), "{error:?}");
     }
 }

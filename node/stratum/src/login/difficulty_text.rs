@@ -5,10 +5,8 @@ const EXPONENT_MAX: usize = 19;
 
 /// The whole part of the number; `None` when it is none, or beyond all bounds.
 pub fn read(text: &str) -> Option<u64> {
-    let text: String = text
-        .chars()
-        .filter(|c| !c.is_whitespace() && !"_'\u{2019}".contains(*c))
-        .collect();
+    let text: String =
+        text.chars().filter(|c| !c.is_whitespace() && !"_'\u{2019}".contains(*c)).collect();
     let end = text.find(|c: char| !c.is_ascii_digit() && c != ',' && c != '.');
     let (number, unit) = text.split_at(end.unwrap_or(text.len()));
     let exponent = exponent_of(unit)?;

@@ -49,12 +49,7 @@ pub(crate) fn code_of_option(option: &str) -> Option<String> {
     let (key, value) = option.split_once('=')?;
     let letters = value.chars().filter(char::is_ascii_alphanumeric);
     let is_referral = key.trim().eq_ignore_ascii_case("ref");
-    is_referral.then(|| {
-        letters
-            .take(CHARS_MAX)
-            .collect::<String>()
-            .to_ascii_lowercase()
-    })
+    is_referral.then(|| letters.take(CHARS_MAX).collect::<String>().to_ascii_lowercase())
 }
 
 #[cfg(test)]
@@ -92,12 +87,7 @@ mod tests {
 
     #[test]
     fn a_malformed_code_does_not_reject_the_login() {
-        for password in [
-            "ref=",
-            "ref==",
-            "ref=\u{0}ä",
-            &format!("ref={}", "a".repeat(999)),
-        ] {
+        for password in ["ref=", "ref==", "ref=\u{0}ä", &format!("ref={}", "a".repeat(999))] {
             let login = parse("xel:abc", None, Some(password)).unwrap();
             assert!(login.referral_code.unwrap().len() <= CHARS_MAX);
         }
@@ -105,25 +95,12 @@ mod tests {
 
     /// A pool in which the address `old` has mined and receives the commissions of [`CODE`].
     fn pool(version: u32) -> MemoryState {
-        let incentives = Incentives {
-            referral_bps: 1_000,
-            ..Incentives::default()
-        };
-        let referrer = SetReferrer {
-            code: CODE.into(),
-            payee: "old".into(),
-        };
+        let incentives = Incentives { referral_bps: 1_000, ..Incentives::default() };
+        let referrer = SetReferrer { code: CODE.into(), payee: "old".into() };
         let log = [
             change_settings(sample_settings()),
-            Body::FinalizeVersion(FinalizeVersion {
-                version,
-                reason: "test".into(),
-                term: 1,
-            }),
-            change_settings(Settings {
-                incentives: Some(incentives.into()),
-                ..sample_settings()
-            }),
+            Body::FinalizeVersion(FinalizeVersion { version, reason: "test".into(), term: 1 }),
+            change_settings(Settings { incentives: Some(incentives.into()), ..sample_settings() }),
             credit_shares(1, vec![sample_share("old", 1, 100)]),
             register_user(1, "farm", "s"),
             follow_address("s", "old"),

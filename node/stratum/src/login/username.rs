@@ -57,11 +57,7 @@ pub fn parse(
 ) -> Result<Login, (RefusalKind, String)> {
     let (scheme, user) = split_scheme(user);
     let (address, behind) = split_user(user);
-    let mut login = Login {
-        address: address.to_owned(),
-        scheme,
-        ..Login::default()
-    };
+    let mut login = Login { address: address.to_owned(), scheme, ..Login::default() };
     if login.address.is_empty() {
         let problem = "the username must begin with your wallet address";
         return Err((RefusalKind::Address, problem.to_owned()));
@@ -77,9 +73,7 @@ pub fn parse(
         login.fixed_difficulty = difficulty.or(login.fixed_difficulty);
     }
     if let Some(password) = password {
-        login
-            .read_password(password)
-            .map_err(|problem| (RefusalKind::Scheme, problem))?;
+        login.read_password(password).map_err(|problem| (RefusalKind::Scheme, problem))?;
     }
     let worker = worker.unwrap_or_default();
     let former = Suffixes::read(behind, former_name).worker;
@@ -94,11 +88,7 @@ pub fn parse(
     }
     login.remember(&former_name(former.unwrap_or(worker)));
     // Names are shown to everybody.
-    if login
-        .worker
-        .split(['.', ':', '@'])
-        .any(|part| part.starts_with(TOKEN_PREFIX))
-    {
+    if login.worker.split(['.', ':', '@']).any(|part| part.starts_with(TOKEN_PREFIX)) {
         let problem = "a token cannot be used as a worker name: use it as the password";
         return Err((RefusalKind::Login, problem.to_owned()));
     }
@@ -184,11 +174,7 @@ impl Login {
     }
 
     fn remember(&mut self, former: &str) {
-        let former = if former.is_empty() {
-            DEFAULT_WORKER
-        } else {
-            former
-        };
+        let former = if former.is_empty() { DEFAULT_WORKER } else { former };
         if former != self.worker {
             self.former_worker = Some(former.to_owned());
         }
@@ -306,10 +292,7 @@ fn read_scheme(text: &str) -> Result<Scheme, String> {
 
 /// What can be repeated to a miner of what it wrote.
 fn shorten(text: &str) -> String {
-    text.chars()
-        .take(CHARS_MAX)
-        .filter(char::is_ascii_graphic)
-        .collect()
+    text.chars().take(CHARS_MAX).filter(char::is_ascii_graphic).collect()
 }
 
 #[cfg(test)]
@@ -361,10 +344,7 @@ mod tests {
         assert_eq!(login("xel:abc.a", Some("b"), None).1, "a");
         assert_eq!(login("xel:abc", Some("b"), None).1, "b");
         assert_eq!(login("xel:abc", Some(" "), None).1, "default");
-        assert_eq!(
-            login("xel:abc", Some(&"w".repeat(500)), None).1.len(),
-            CHARS_MAX
-        );
+        assert_eq!(login("xel:abc", Some(&"w".repeat(500)), None).1.len(), CHARS_MAX);
     }
 
     #[test]
@@ -422,10 +402,7 @@ mod tests {
             ("xel:abc.rig1/anna@mail.example", "x", ""),
         ] {
             let remarks = remarks(user, password).concat();
-            assert!(
-                remarks.contains(words) && !remarks.contains('@'),
-                "{remarks}"
-            );
+            assert!(remarks.contains(words) && !remarks.contains('@'), "{remarks}");
         }
     }
 
@@ -460,10 +437,7 @@ mod tests {
         }
         for (user, worker) in [("xel:abc.rpt_aB-_9", None), ("xel:abc", Some("rpt_aB-_9"))] {
             let (_, error) = parse(user, worker, Some("x")).unwrap_err();
-            assert!(
-                error.contains("password") && !error.contains("aB"),
-                "{error}"
-            );
+            assert!(error.contains("password") && !error.contains("aB"), "{error}");
         }
     }
 
@@ -492,18 +466,9 @@ mod tests {
 
     #[test]
     fn only_a_number_after_the_dot_is_a_difficulty() {
-        assert_eq!(
-            split_dot_difficulty("xel:abc.5000"),
-            ("xel:abc", Some(5000))
-        );
+        assert_eq!(split_dot_difficulty("xel:abc.5000"), ("xel:abc", Some(5000)));
         assert_eq!(split_dot_difficulty("xel:abc.0"), ("xel:abc", None));
-        for user in [
-            "xel:abc",
-            "xel:abc.",
-            "xel:abc.rig1",
-            "xel:abc.+5",
-            "xel:abc.1.2",
-        ] {
+        for user in ["xel:abc", "xel:abc.", "xel:abc.rig1", "xel:abc.+5", "xel:abc.1.2"] {
             assert_eq!(split_dot_difficulty(user), (user, None));
         }
     }

@@ -65,10 +65,7 @@ pub(crate) fn without_mail(text: &str) -> Cow<'_, str> {
     for sign in &SIGNS[1..] {
         rest = rest.replace(sign, SIGNS[0]);
     }
-    while let Some(mail) = rest
-        .match_indices('@')
-        .find_map(|(at, _)| mail_around(&rest, at))
-    {
+    while let Some(mail) = rest.match_indices('@').find_map(|(at, _)| mail_around(&rest, at)) {
         rest.replace_range(mail, "");
     }
     rest.into()
@@ -104,9 +101,7 @@ fn is_allowed(c: &char) -> bool {
 fn mark_of(name: &str) -> String {
     let hash = blake3::hash(name.as_bytes());
     let signs = hash.as_bytes().iter().take(MARK_CHARS);
-    signs
-        .map(|byte| char::from(MARK_ALPHABET[usize::from(byte % 32)]))
-        .collect()
+    signs.map(|byte| char::from(MARK_ALPHABET[usize::from(byte % 32)])).collect()
 }
 
 #[cfg(test)]
@@ -117,14 +112,7 @@ mod tests {
 
     #[test]
     fn names_that_can_be_shown_are_their_own() {
-        for name in [
-            "rig1",
-            "Rig.1-a_b:c",
-            "root@rig1",
-            "root@rig1.lan",
-            "5",
-            &"w".repeat(32),
-        ] {
+        for name in ["rig1", "Rig.1-a_b:c", "root@rig1", "root@rig1.lan", "5", &"w".repeat(32)] {
             assert_eq!(worker_name(name), name);
             assert_eq!(former_name(name), name);
         }
@@ -177,14 +165,9 @@ mod tests {
 
     #[test]
     fn a_mail_address_is_left_out_however_it_is_set_apart() {
-        for separator in [
-            "/", ".", ":", ",", ";", "|", "#", " ", "+", "\\", "&", "?", " / ",
-        ] {
-            for mail in [
-                "anna@mail.example",
-                "anna%40mail.example",
-                "anna\u{ff20}mail.co.example",
-            ] {
+        for separator in ["/", ".", ":", ",", ";", "|", "#", " ", "+", "\\", "&", "?", " / "] {
+            for mail in ["anna@mail.example", "anna%40mail.example", "anna\u{ff20}mail.co.example"]
+            {
                 let written = format!("rig1{separator}{mail}");
                 assert_eq!(worker_name(&written), "rig1", "{written}");
             }

@@ -59,9 +59,7 @@ impl Accept {
         };
         match admitted {
             Ok(place) => {
-                self.shared
-                    .connections
-                    .spawn(self.clone().receive(stream, remote, place));
+                self.shared.connections.spawn(self.clone().receive(stream, remote, place));
             }
             Err(refused) => {
                 self.shared.count_refused(remote, refused);
@@ -125,12 +123,7 @@ impl Accept {
             port_options: self.port.port_options.clone(),
             ticket: place.ticket().clone(),
         };
-        let arrival = Arrival {
-            stream: arrived.stream,
-            visitor,
-            place,
-            hello_until,
-        };
+        let arrival = Arrival { stream: arrived.stream, visitor, place, hello_until };
         // A new task, so that the memory of this one is not held for as long as the miner stays.
         let served = self.port.handler.clone().serve(arrival);
         self.shared.connections.spawn(served);

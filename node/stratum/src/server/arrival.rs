@@ -71,17 +71,11 @@ pub(crate) struct Unready {
 
 impl Unready {
     pub(crate) fn new(reason: &'static str, message: &str) -> Self {
-        Self {
-            reason,
-            message: Some(message.to_owned()),
-        }
+        Self { reason, message: Some(message.to_owned()) }
     }
 
     fn silent(reason: &'static str) -> Self {
-        Self {
-            reason,
-            message: None,
-        }
+        Self { reason, message: None }
     }
 }
 
@@ -95,10 +89,7 @@ pub(crate) struct Rejected {
 
 impl Rejected {
     fn silent(reason: &'static str) -> Self {
-        Self {
-            reason,
-            to_tell: None,
-        }
+        Self { reason, to_tell: None }
     }
 }
 
@@ -121,10 +112,7 @@ impl Port {
         let (remote, is_encrypted) = match looked {
             Ok(looked) => looked,
             Err(Unready { reason, message }) => {
-                return Err(Rejected {
-                    reason,
-                    to_tell: message.map(|message| (stream, message)),
-                });
+                return Err(Rejected { reason, to_tell: message.map(|message| (stream, message)) });
             }
         };
         let stream = match self.tls.as_ref().filter(|_| is_encrypted) {
@@ -140,11 +128,7 @@ impl Port {
                 Stream::Right(Box::new(accepted.map_err(failed)?))
             }
         };
-        Ok(Arrived {
-            stream,
-            remote,
-            is_encrypted,
-        })
+        Ok(Arrived { stream, remote, is_encrypted })
     }
 
     /// Whom the connection brings, and whether it begins with TLS.

@@ -184,11 +184,7 @@ impl Material {
             key: key.into(),
             source,
         })?;
-        Ok(Self {
-            certified: Arc::new(certified),
-            expires_at_ms,
-            stamp,
-        })
+        Ok(Self { certified: Arc::new(certified), expires_at_ms, stamp })
     }
 }
 
@@ -196,9 +192,7 @@ impl Material {
 fn read_chain(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
     let chain = chain.map_err(|error| error.to_string())?;
-    let begun = String::from_utf8_lossy(pem)
-        .matches("BEGIN CERTIFICATE-")
-        .count();
+    let begun = String::from_utf8_lossy(pem).matches("BEGIN CERTIFICATE-").count();
     match chain.len() {
         0 => Err("no PEM certificate block found".into()),
         read if read < begun => Err(format!(
@@ -217,7 +211,7 @@ fn expiry_of(certificate: &[u8]) -> Result<u64, String> {
 fn read_key(pem: &[u8]) -> Result<Arc<dyn SigningKey>, String> {
     if String::from_utf8_lossy(pem).contains("ENCRYPTED") {
         return Err(
-            "it is protected by a passphrase; remove the passphrase with `openssl pkey`".into(),
+            "it is protected by a passphrase; remove the passphrase with `openssl pkey`".into()
         );
     }
     let key = PrivateKeyDer::from_pem_slice(pem).map_err(|error| error.to_string())?;
@@ -227,10 +221,7 @@ fn read_key(pem: &[u8]) -> Result<Arc<dyn SigningKey>, String> {
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, CertificateError> {
-    fs::read(path).map_err(|source| CertificateError::Read {
-        path: path.into(),
-        source,
-    })
+    fs::read(path).map_err(|source| CertificateError::Read { path: path.into(), source })
 }
 
 fn stamp(certificate: &Path, key: &Path) -> Stamp {

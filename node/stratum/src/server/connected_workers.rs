@@ -20,15 +20,10 @@ impl ConnectedWorkers {
     pub(crate) fn enter(self: &Arc<Self>, client: &Arc<Client>) -> Listed {
         if let Some(account) = client.account.get() {
             let mut connected_workers = self.0.lock();
-            let of_address = connected_workers
-                .entry(account.address.clone())
-                .or_default();
+            let of_address = connected_workers.entry(account.address.clone()).or_default();
             of_address.insert(client.id, client.clone());
         }
-        Listed {
-            connected_workers: self.clone(),
-            client: client.clone(),
-        }
+        Listed { connected_workers: self.clone(), client: client.clone() }
     }
 
     /// The connections of a miner, in order of connecting.

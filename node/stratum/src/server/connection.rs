@@ -274,9 +274,8 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         if now >= self.next_vardiff {
             let mut vardiff = self.client.vardiff.lock();
             let has_changed = vardiff.as_mut().is_some_and(|vardiff| vardiff.tick(now));
-            self.next_vardiff = vardiff
-                .as_ref()
-                .map_or(now + self.times.ping, |vardiff| vardiff.next_look(now));
+            self.next_vardiff =
+                vardiff.as_ref().map_or(now + self.times.ping, |vardiff| vardiff.next_look(now));
             drop(vardiff);
             if has_changed {
                 self.context.shared.reports.note_difficulty(&self.client);

@@ -24,9 +24,7 @@ pub struct MinersExit {
 impl StratumServer {
     /// The way out for miners.
     pub fn exit(&self) -> MinersExit {
-        MinersExit {
-            shared: self.shared.clone(),
-        }
+        MinersExit { shared: self.shared.clone() }
     }
 }
 
@@ -80,9 +78,7 @@ impl MinersExit {
 }
 
 fn dismiss(client: &Client) {
-    client
-        .dismissal()
-        .dismiss(DRAINED_REASON, DRAINED.to_owned());
+    client.dismissal().dismiss(DRAINED_REASON, DRAINED.to_owned());
 }
 
 /// How many of `all` must have been told to go after some time.

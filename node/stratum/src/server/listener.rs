@@ -81,9 +81,7 @@ impl Listener {
 
     pub(crate) fn is_proxy(&self, ip: IpAddr) -> bool {
         let ip = ip.to_canonical();
-        self.proxied_from
-            .iter()
-            .any(|network| network.contains(&ip))
+        self.proxied_from.iter().any(|network| network.contains(&ip))
     }
 
     pub(crate) fn port_options(&self) -> PortOptions {

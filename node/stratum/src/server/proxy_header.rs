@@ -140,20 +140,11 @@ mod tests {
     #[test]
     fn a_header_is_known_by_its_first_bytes_or_its_first_line() {
         let header = b"\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c";
-        let mut lines = header
-            .split(|byte| *byte == b'\n')
-            .map(<[u8]>::trim_ascii_end);
+        let mut lines = header.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii_end);
         let first = lines.find(|line| !line.is_empty()).unwrap();
         assert!(is_header(header) && is_header(first));
         assert!(is_header(b"PROXY TCP4 203.0.113.7 127.0.0.1 4444 5077"));
-        for none in [
-            &b""[..],
-            b"{\"id\":1}",
-            b"shake~{}",
-            b"PROXYING",
-            b"\0\0",
-            b"GET /",
-        ] {
+        for none in [&b""[..], b"{\"id\":1}", b"shake~{}", b"PROXYING", b"\0\0", b"GET /"] {
             assert!(!is_header(none), "{none:?}");
         }
     }

@@ -36,21 +36,11 @@ impl<C: Coin> Context<C> {
         arrival: Arrival,
         open: fn(Arc<Client>, &Self) -> Box<dyn LineSession<C>>,
     ) {
-        let Arrival {
-            stream,
-            visitor,
-            place,
-            hello_until,
-        } = arrival;
+        let Arrival { stream, visitor, place, hello_until } = arrival;
         let context = self.clone();
         let lines = move |client: &Arc<Client>| {
             let session = open(client.clone(), &context);
-            Lines::new(
-                stream,
-                client.clone(),
-                session,
-                context.shared.line_bytes_max,
-            )
+            Lines::new(stream, client.clone(), session, context.shared.line_bytes_max)
         };
         self.serve(visitor, place, hello_until, lines).await;
     }
@@ -146,9 +136,7 @@ mod tests {
     async fn a_connection_whose_task_panics_leaves_nothing_behind() {
         let (_server, context) = testing::server().await;
         let (visitor, place) = context.admit(([127, 0, 0, 1], 1).into(), false).unwrap();
-        let served = context
-            .clone()
-            .serve(visitor, place, Instant::now(), |_| Broken);
+        let served = context.clone().serve(visitor, place, Instant::now(), |_| Broken);
         assert!(tokio::spawn(served).await.unwrap_err().is_panic());
         let metrics = &context.shared.metrics;
         assert_eq!((metrics.workers.get(), metrics.connections.get()), (0, 0));

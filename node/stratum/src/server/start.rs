@@ -98,9 +98,7 @@ impl StratumServer {
         let shared = context.shared.clone();
         let (connections, drain) = (shared.connections.clone(), shared.drain.clone());
         for ((listener, address), port) in listeners.into_iter().zip(ports) {
-            let Listener {
-                speaks, encryption, ..
-            } = port.listener;
+            let Listener { speaks, encryption, .. } = port.listener;
             tracing::info!(%address, ?speaks, ?encryption, "listening for miners");
             let accept = Accept::new(shared.clone(), port);
             connections.spawn(accept.run(listener));
@@ -147,9 +145,7 @@ fn open_ports<C: Coin>(
     let tls = tls.map(|certificate| certificate.server_config());
     let tls = tls.transpose().map_err(StratumError::Tls)?;
     let port = |listener: &Listener| {
-        let Listener {
-            address, speaks, ..
-        } = listener;
+        let Listener { address, speaks, .. } = listener;
         let handler = C::handler(context, *speaks).ok_or_else(|| StratumError::InvalidConfig {
             setting: "listeners",
             problem: format!("of {address}: this coin does not support {}", speaks.name()),
@@ -174,11 +170,7 @@ fn build<C: Coin>(
 ) -> Result<(Arc<Context<C>>, Batcher, BanProposer), StratumError> {
     let node_id = parts.identity.node_id;
     let metrics = Metrics::register(&parts.registry)?;
-    let proposer = Proposer {
-        cluster: parts.cluster.clone(),
-        clock: parts.clock.clone(),
-        node_id,
-    };
+    let proposer = Proposer { cluster: parts.cluster.clone(), clock: parts.clock.clone(), node_id };
 
     let blocked = Arc::new(BlockedAddresses::new(config.bans));
     let limits = ConnectionLimits::new(config, blocked.clone(), metrics.abuse.shed.clone());
@@ -221,12 +213,7 @@ fn build<C: Coin>(
         requests_before_authorization_max: config.requests_before_authorization_max,
         shares_in_flight_max: config.shares_in_flight_per_connection,
     });
-    let context = Arc::new(Context {
-        shared,
-        coin,
-        verifier,
-        validator,
-    });
+    let context = Arc::new(Context { shared, coin, verifier, validator });
     Ok((context, batcher, ban_proposer))
 }
 

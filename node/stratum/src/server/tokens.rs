@@ -54,10 +54,7 @@ pub(super) async fn watch(shared: Arc<Shared>, drain: CancellationToken) {
 
 fn changed_index(shared: &Shared) -> Option<u64> {
     let cluster = &*shared.cluster;
-    cluster::read(cluster, |state| {
-        LedgerView::new(state).tokens_changed_index()
-    })
-    .ok()
+    cluster::read(cluster, |state| LedgerView::new(state).tokens_changed_index()).ok()
 }
 
 /// Looks at every connection once; tokens were last changed at `index` or later.

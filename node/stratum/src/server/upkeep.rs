@@ -38,9 +38,7 @@ pub(super) async fn follow_certificate(certificate: Arc<ServerCertificate>, metr
         loop {
             interval.tick().await;
             let expires_s = certificate.expires_at_ms() / 1_000;
-            metrics
-                .certificate_expires
-                .set(i64::try_from(expires_s).unwrap_or(i64::MAX));
+            metrics.certificate_expires.set(i64::try_from(expires_s).unwrap_or(i64::MAX));
         }
     };
     tokio::join!(follow, tell);

@@ -51,9 +51,7 @@ impl Answers {
             client.visitor.ticket.note_work();
         }
         let arrived_at_ms = share.received_at_ms;
-        client
-            .last_share_at_ms
-            .fetch_max(arrived_at_ms, Ordering::Relaxed);
+        client.last_share_at_ms.fetch_max(arrived_at_ms, Ordering::Relaxed);
         if !client.is_known.swap(true, Ordering::Relaxed) {
             self.reports.adopt(client);
         }
@@ -122,10 +120,9 @@ impl Answers {
         let refusal = self.refusal_without_fault(client, reason, message);
         match self.bans.note_bad(client, reason) {
             None => refusal,
-            Some(sentence) => Refusal {
-                message: format!("{}; {sentence}", refusal.message),
-                ..refusal
-            },
+            Some(sentence) => {
+                Refusal { message: format!("{}; {sentence}", refusal.message), ..refusal }
+            }
         }
     }
 
@@ -140,8 +137,7 @@ impl Answers {
         let rejected = 1 + client.rejected.fetch_add(1, Ordering::Relaxed);
         *client.rejects.lock().entry(reason).or_default() += 1;
         let now_ms = self.bans.now_ms();
-        self.reports
-            .count_reject(client, reason, &refusal.message, now_ms);
+        self.reports.count_reject(client, reason, &refusal.message, now_ms);
         self.metrics.shares.of(reject_reason_name(reason)).inc();
         // A connection that sends nothing but rubbish must not flood the log with it.
         let is_flood = rejected > LOGGED_REJECTS.max(client.accepted.load(Ordering::Relaxed));

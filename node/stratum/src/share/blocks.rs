@@ -57,10 +57,7 @@ impl FoundBlocks {
             "block found"
         );
         let blocks = self.clone();
-        self.tasks.spawn_on(
-            async move { blocks.record(share, hash).await },
-            &self.runtime,
-        );
+        self.tasks.spawn_on(async move { blocks.record(share, hash).await }, &self.runtime);
     }
 
     /// The share is answered when the record is stored or the time for waiting is over; the
@@ -113,8 +110,7 @@ impl FoundBlocks {
         tracing::error!(block = %hash, rejection, "the ledger rejected a found block");
         if let Some(share) = share {
             let message = format!("the pool's ledger rejected the block: {rejection}");
-            self.answers
-                .refuse(share, RejectReason::RejectUnspecified, message);
+            self.answers.refuse(share, RejectReason::RejectUnspecified, message);
         }
     }
 }

@@ -67,14 +67,8 @@ impl Batcher {
         epoch: u64,
     ) -> (mpsc::Sender<Share>, Self) {
         let (sender, queue) = mpsc::channel(limits.queue_max);
-        let batcher = Self {
-            limits,
-            proposer,
-            answers,
-            epoch,
-            queue,
-            proposals: TaskTracker::new(),
-        };
+        let batcher =
+            Self { limits, proposer, answers, epoch, queue, proposals: TaskTracker::new() };
         (sender, batcher)
     }
 
@@ -139,11 +133,7 @@ impl Batcher {
 
     fn propose(&self, sequence: u64, shares: Vec<Share>, slot: OwnedSemaphorePermit) {
         let batch = Batch {
-            id: BatchId {
-                node_id: self.proposer.node_id,
-                epoch: self.epoch,
-                sequence,
-            },
+            id: BatchId { node_id: self.proposer.node_id, epoch: self.epoch, sequence },
             reports: self.answers.reports.take(BATCH_REPORTS_MAX),
             shares,
         };
@@ -166,11 +156,7 @@ struct Batch {
 impl Batch {
     async fn run(self, proposer: &Proposer, answers: &Answers, wait: Duration) {
         let shares: Vec<_> = self.shares.iter().filter_map(Share::command).collect();
-        debug_assert_eq!(
-            shares.len(),
-            self.shares.len(),
-            "only authorized miners have shares"
-        );
+        debug_assert_eq!(shares.len(), self.shares.len(), "only authorized miners have shares");
         answers.metrics.batch_shares.observe(shares.len() as f64);
         let command = proposer.command(Body::CreditShares(CreditShares {
             batch: Some(self.id),
@@ -181,10 +167,7 @@ impl Batch {
         let started = Instant::now();
         let deadline = oldest.unwrap_or(started) + wait;
         let result = proposer.propose(&command, Some(deadline)).await;
-        answers
-            .metrics
-            .commit_time
-            .observe(started.elapsed().as_secs_f64());
+        answers.metrics.commit_time.observe(started.elapsed().as_secs_f64());
         match result {
             Ok(outcome) => self.decided(outcome, answers),
             Err(undecided) => self.undecided(undecided, answers),
@@ -213,9 +196,7 @@ impl Batch {
                 count("rejected");
                 tracing::error!(batch = ?self.id, %rejection, "the ledger rejected a batch of \
                     shares");
-                self.shares
-                    .into_iter()
-                    .for_each(|share| refuse_booked(answers, share, &rejection));
+                self.shares.into_iter().for_each(|share| refuse_booked(answers, share, &rejection));
             }
             other => {
                 // No outcome of another command can come back for this one.

@@ -81,10 +81,7 @@ impl<T> FairQueue<T> {
             }
         }
         *self.by_source.entry(lane.source).or_default() += 1;
-        let queued = Queued {
-            source: lane.source,
-            item,
-        };
+        let queued = Queued { source: lane.source, item };
         let (tier, group) = self.place_of(lane);
         tier.push(group, lane.connection, queued);
         displaced.map_or(Pushed::Queued, Pushed::Displaced)
@@ -161,11 +158,7 @@ struct Lanes<T> {
 
 impl<T> Tier<T> {
     fn new() -> Self {
-        Self {
-            groups: HashMap::new(),
-            turns: VecDeque::new(),
-            items: 0,
-        }
+        Self { groups: HashMap::new(), turns: VecDeque::new(), items: 0 }
     }
 
     fn push(&mut self, group: Group, connection: u64, queued: Queued<T>) {
@@ -197,9 +190,7 @@ impl<T> Tier<T> {
 
     fn pop_newest_of_longest(&mut self) -> Option<Queued<T>> {
         let group = self.longest()?;
-        self.pop_newest(group, |lanes| {
-            lanes.longest().map(|(connection, _)| connection)
-        })
+        self.pop_newest(group, |lanes| lanes.longest().map(|(connection, _)| connection))
     }
 
     /// Takes from whoever has at least two more than this lane, so that it has more also after the
@@ -236,11 +227,7 @@ impl<T> Tier<T> {
 
 impl<T> Lanes<T> {
     fn new() -> Self {
-        Self {
-            lanes: HashMap::new(),
-            turns: VecDeque::new(),
-            items: 0,
-        }
+        Self { lanes: HashMap::new(), turns: VecDeque::new(), items: 0 }
     }
 
     fn push(&mut self, connection: u64, queued: Queued<T>) {
@@ -296,11 +283,7 @@ mod tests {
     }
 
     fn trusted(connection: u64) -> Lane {
-        Lane {
-            is_trusted: true,
-            is_proven: true,
-            ..stranger(connection, 200)
-        }
+        Lane { is_trusted: true, is_proven: true, ..stranger(connection, 200) }
     }
 
     fn all<T>(queue: &mut FairQueue<T>) -> Vec<T> {
@@ -342,10 +325,7 @@ mod tests {
     #[test]
     fn names_of_known_workers_are_worth_one_turn_for_each_address_until_they_work() {
         let mut queue = FairQueue::new(1_000, 1_000);
-        let named = |connection, host| Lane {
-            is_trusted: true,
-            ..stranger(connection, host)
-        };
+        let named = |connection, host| Lane { is_trusted: true, ..stranger(connection, host) };
         for connection in 0..100 {
             queue.push(named(connection, 1), 'e');
         }
@@ -405,10 +385,7 @@ mod tests {
             queue.push(stranger(1, 1), (1, item));
         }
         queue.push(stranger(2, 2), (2, 0));
-        assert_eq!(
-            queue.push(stranger(3, 1), (3, 0)),
-            Pushed::Displaced((1, 2))
-        );
+        assert_eq!(queue.push(stranger(3, 1), (3, 0)), Pushed::Displaced((1, 2)));
         assert_eq!(queue.push(stranger(3, 1), (3, 1)), Pushed::Full((3, 1)));
         assert_eq!(all(&mut queue), [(1, 0), (2, 0), (3, 0), (1, 1)]);
     }

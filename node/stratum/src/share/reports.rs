@@ -36,10 +36,7 @@ struct Pending {
 
 impl Reports {
     pub(crate) fn new(newcomers: Arc<Newcomers>) -> Self {
-        Self {
-            newcomers,
-            pending: Mutex::default(),
-        }
+        Self { newcomers, pending: Mutex::default() }
     }
 
     /// Counts a refused share; `words` is what its miner is told.
@@ -124,9 +121,7 @@ impl Reports {
     pub(crate) fn put_back(&self, reports: Vec<WorkerReport>) {
         let mut pending = self.pending.lock();
         for report in reports {
-            let worker = pending
-                .entry((report.miner.into(), report.worker.into()))
-                .or_default();
+            let worker = pending.entry((report.miner.into(), report.worker.into())).or_default();
             if worker.difficulty == 0 {
                 worker.difficulty = report.difficulty;
             }
@@ -165,11 +160,7 @@ mod tests {
             referral_code: None,
         };
         client.account.set(account).unwrap();
-        let aim = Aim {
-            interval_ms: 5_000,
-            minimum: 1,
-            maximum: 1_000,
-        };
+        let aim = Aim { interval_ms: 5_000, minimum: 1, maximum: 1_000 };
         *client.vardiff.lock() = Some(Vardiff::new(aim, 500, false, Instant::now()));
         client
     }

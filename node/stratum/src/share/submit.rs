@@ -59,12 +59,7 @@ impl<C: Coin> Context<C> {
     ) -> Result<(), Refusal> {
         let answers = &self.shared.answers;
         let refusal = |reason, message: String| Err(answers.refusal(client, reason, message));
-        let SubmittedShare {
-            id,
-            job,
-            work,
-            difficulty,
-        } = submitted;
+        let SubmittedShare { id, job, work, difficulty } = submitted;
         let key = ShareKey::new(job.number(), C::fingerprint(&work));
         {
             let mut seen_shares = client.seen_shares.lock();
@@ -293,10 +288,7 @@ mod tests {
         assert!(!seen.credit(key(1, 7)));
         assert!(seen.credit(key(2, 7)));
         seen.refuse(key(2, 8), RejectReason::LowDifficulty);
-        assert_eq!(
-            seen.find(key(2, 8)),
-            Some(ShareResult::Refused(RejectReason::LowDifficulty))
-        );
+        assert_eq!(seen.find(key(2, 8)), Some(ShareResult::Refused(RejectReason::LowDifficulty)));
         seen.doubt(key(1, 7));
         assert_eq!(seen.find(key(1, 7)), Some(ShareResult::Uncertain));
         seen.forget(key(2, 7));
@@ -346,10 +338,7 @@ mod tests {
         assert_eq!(seen.credited, CREDITED_MAX);
         seen.forget_jobs_before(2);
         assert!(seen.has_room());
-        assert!(
-            !seen.credit(key(1, 0)),
-            "a share of a forgotten job may be a duplicate"
-        );
+        assert!(!seen.credit(key(1, 0)), "a share of a forgotten job may be a duplicate");
         assert_eq!((seen.credited, seen.refused, seen.by_job.len()), (0, 0, 0));
     }
 }

@@ -97,10 +97,7 @@ impl<T> Verifier<T> {
             metrics,
             load,
         });
-        let verifier = Self {
-            shared,
-            threads: Mutex::new(Vec::new()),
-        };
+        let verifier = Self { shared, threads: Mutex::new(Vec::new()) };
         for number in 0..threads {
             let shared = verifier.shared.clone();
             let thread = std::thread::Builder::new()
@@ -154,9 +151,7 @@ impl<T> Shared<T> {
     fn run(&self) {
         let mut verify = (self.verify)();
         while let Some((task, queued)) = self.next() {
-            self.metrics
-                .verification_wait
-                .observe(queued.elapsed().as_secs_f64());
+            self.metrics.verification_wait.observe(queued.elapsed().as_secs_f64());
             if catch_unwind(AssertUnwindSafe(|| verify(task))).is_err() {
                 // A share must never take a verifier with it; dropping it has it answered.
                 tracing::error!("a verifier panicked on a share; the share was dropped");
@@ -223,8 +218,7 @@ impl<C: Mining> Validator<C> {
             if let Some(share) = self.remember(share) {
                 let submissions = self.answers.metrics.block_submissions.clone();
                 let count = Box::new(move |result: &'static str| submissions.of(result).inc());
-                self.blocks
-                    .found(share, self.coin.block(&job, &work, count));
+                self.blocks.found(share, self.coin.block(&job, &work, count));
             }
             return;
         }
@@ -269,8 +263,7 @@ impl<C: Mining> Validator<C> {
         refused.of(bound).inc();
         share.seen_shares().let_go(share.key);
         share.client.note_unverified(share.difficulty);
-        self.answers
-            .refuse(share, RejectReason::Overloaded, message);
+        self.answers.refuse(share, RejectReason::Overloaded, message);
     }
 
     /// Refuses a share for what is no fault of its own, so that it may be sent again.
@@ -287,8 +280,7 @@ impl<C: Mining> Validator<C> {
         share.waiting_since = Instant::now();
         let is_new = share.seen_shares().credit(share.key);
         if !is_new {
-            self.answers
-                .refuse(share, RejectReason::Duplicate, DUPLICATE);
+            self.answers.refuse(share, RejectReason::Duplicate, DUPLICATE);
             return None;
         }
         if let Some(vardiff) = &mut *share.client.vardiff.lock() {
@@ -337,10 +329,7 @@ mod tests {
             })
         });
         let metrics = testing::metrics();
-        let bounds = Bounds {
-            queue_max: 10,
-            per_source_max: 10,
-        };
+        let bounds = Bounds { queue_max: 10, per_source_max: 10 };
         let verifier = Verifier::start(1, bounds, metrics, Arc::default(), verify).unwrap();
         for connection in 0..4 {
             let lane = Lane {

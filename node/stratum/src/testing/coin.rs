@@ -145,12 +145,9 @@ impl Handler for Port {
     }
     fn serve(self: Arc<Self>, arrival: Arrival) -> BoxFuture<'static, ()> {
         let context = self.0.clone();
-        Box::pin(context.serve_lines(arrival, |client, _| {
-            Box::new(Session {
-                client,
-                difficulty: 0,
-            })
-        }))
+        Box::pin(
+            context.serve_lines(arrival, |client, _| Box::new(Session { client, difficulty: 0 })),
+        )
     }
 }
 

@@ -261,10 +261,7 @@ pub enum AddressError {
     #[error("an integrated address cannot be used here")]
     Integrated,
     /// An integrated address with more data than the pool stores.
-    #[error(
-        "the integrated address contains more than {} bytes of data",
-        data::BYTES_MAX
-    )]
+    #[error("the integrated address contains more than {} bytes of data", data::BYTES_MAX)]
     DataTooLong,
     /// An integrated address whose data is malformed, or could not be reconciled.
     #[error("the integrated address contains invalid or unsupported data")]
@@ -320,11 +317,7 @@ impl<'de> Deserialize<'de> for Address {
     /// The network follows from the prefix; where it matters the caller checks [`Address::is_on`].
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
-        let network = if text.starts_with("xet:") {
-            Network::Testnet
-        } else {
-            Network::Mainnet
-        };
+        let network = if text.starts_with("xet:") { Network::Testnet } else { Network::Mainnet };
         Self::parse(&text, network).map_err(de::Error::custom)
     }
 }

@@ -140,10 +140,7 @@ fn judge_block(
         Ok(SubmitBlockAnswer::Refused { .. }) => 5,
         Err(_) => 6,
     };
-    replies
-        .into_iter()
-        .min_by_key(rank)
-        .map(|reply| reply.answer)
+    replies.into_iter().min_by_key(rank).map(|reply| reply.answer)
 }
 
 /// The trusted are believed before others: a daemon that lags or hangs must not hide what a good one
@@ -169,10 +166,7 @@ fn judge_transaction(
         let is_believed = reply.is_trusted && by_answer != FAILED;
         (!is_believed, by_answer)
     };
-    replies
-        .into_iter()
-        .min_by_key(rank)
-        .map(|reply| reply.answer)
+    replies.into_iter().min_by_key(rank).map(|reply| reply.answer)
 }
 
 #[cfg(test)]
@@ -180,11 +174,7 @@ mod tests {
     use super::*;
 
     fn lost() -> ChainError {
-        ChainError::TimedOut {
-            endpoint: "daemon a".into(),
-            method: "submit",
-            timeout_ms: 1,
-        }
+        ChainError::TimedOut { endpoint: "daemon a".into(), method: "submit", timeout_ms: 1 }
     }
 
     fn denied() -> ChainError {
@@ -208,24 +198,15 @@ mod tests {
 
     fn replies<A>(replies: Vec<(bool, Result<A, ChainError>)>) -> Vec<Reply<A>> {
         let replies = replies.into_iter();
-        replies
-            .map(|(is_trusted, answer)| Reply { is_trusted, answer })
-            .collect()
+        replies.map(|(is_trusted, answer)| Reply { is_trusted, answer }).collect()
     }
 
     #[test]
     fn a_block_accepted_anywhere_is_accepted_and_an_open_outcome_is_never_a_refusal() {
         use SubmitBlockAnswer::{Accepted, AlreadyInChain, Refused};
-        let refused = || Refused {
-            kind: "KIND".into(),
-            message: "text".into(),
-        };
+        let refused = || Refused { kind: "KIND".into(), message: "text".into() };
         let judge = |given| judge_block(replies(given)).expect("there are replies");
-        let all = judge(vec![
-            (true, Ok(refused())),
-            (false, Ok(Accepted)),
-            (true, Err(lost())),
-        ]);
+        let all = judge(vec![(true, Ok(refused())), (false, Ok(Accepted)), (true, Err(lost()))]);
         assert_eq!(all.ok(), Some(Accepted));
         let stored = judge(vec![(true, Err(lost())), (true, Ok(AlreadyInChain))]);
         assert_eq!(stored.ok(), Some(AlreadyInChain));
@@ -233,17 +214,11 @@ mod tests {
         assert!(open.is_err_and(|error| error.is_ambiguous()));
         let clear = judge(vec![(true, Err(denied())), (true, Ok(refused()))]);
         assert_eq!(clear.ok(), Some(refused()));
-        let last = || Refused {
-            kind: "INVALID_DIFFICULTY".into(),
-            message: String::new(),
-        };
+        let last = || Refused { kind: "INVALID_DIFFICULTY".into(), message: String::new() };
         let lagging = judge(vec![(true, Ok(last())), (true, Ok(refused()))]);
         assert_eq!(lagging.ok(), Some(refused()), "it may be taken later");
         let failing = judge(vec![(true, Ok(last())), (true, Err(broken()))]);
-        assert!(
-            failing.is_err(),
-            "so may one that a daemon failed to look at"
-        );
+        assert!(failing.is_err(), "so may one that a daemon failed to look at");
         let certain = judge(vec![(true, Err(denied())), (true, Ok(last()))]);
         assert_eq!(certain.ok(), Some(last()));
         assert!(judge_block(Vec::new()).is_none());
@@ -252,14 +227,8 @@ mod tests {
     #[test]
     fn a_transaction_is_judged_by_the_trusted_with_the_most_patience() {
         use SubmitTransactionAnswer::{Accepted, Refused, TryLater};
-        let refused = || Refused {
-            kind: "KIND".into(),
-            message: "text".into(),
-        };
-        let try_later = || TryLater {
-            kind: "KIND".into(),
-            message: "text".into(),
-        };
+        let refused = || Refused { kind: "KIND".into(), message: "text".into() };
+        let try_later = || TryLater { kind: "KIND".into(), message: "text".into() };
         let judge = |given| judge_transaction(replies(given)).expect("there are replies");
         let lagging = judge(vec![(true, Ok(refused())), (false, Ok(Accepted))]);
         assert_eq!(lagging.ok(), Some(refused()));

@@ -63,10 +63,7 @@ impl DaemonClient {
     }
 
     async fn read_info(&self) -> Result<ChainInfo, ChainError> {
-        let info = self
-            .rpc
-            .read("get_info", Value::Null, InfoAnswer::read)
-            .await?;
+        let info = self.rpc.read("get_info", Value::Null, InfoAnswer::read).await?;
         if info.network != self.network {
             return Err(ChainError::WrongNetwork {
                 endpoint: self.rpc.endpoint().to_owned(),
@@ -91,11 +88,7 @@ impl DaemonClient {
     }
 
     async fn read_sync_status(&self) -> Result<SyncStatus, ChainError> {
-        match self
-            .rpc
-            .read("p2p_status", Value::Null, P2pAnswer::read)
-            .await
-        {
+        match self.rpc.read("p2p_status", Value::Null, P2pAnswer::read).await {
             // It has no parameters that could be wrong: the daemon has no peers to speak of.
             Err(error) if refusal::is_judgement(&error) => Ok(SyncStatus {
                 our_topoheight: self.rpc.call("get_topoheight", Value::Null).await?,
@@ -110,10 +103,7 @@ impl DaemonClient {
         let params = json!({"address": pool.as_str()});
         let read = |answer: TemplateAnswer| answer.read(pool);
         let template = self.rpc.read("get_block_template", params, read).await?;
-        Ok(Template {
-            miner_reward_atomic: self.reward_atomic().await,
-            ..template
-        })
+        Ok(Template { miner_reward_atomic: self.reward_atomic().await, ..template })
     }
 
     async fn send_block(&self, header: &BlockHeader) -> Result<SubmitBlockAnswer, ChainError> {
@@ -148,13 +138,9 @@ impl DaemonClient {
                 return Err(format!("{count} blocks from {first} to {last}"));
             }
             let placed = asked.zip(blocks);
-            placed
-                .map(|(topoheight, block)| block.read_at(topoheight))
-                .collect()
+            placed.map(|(topoheight, block)| block.read_at(topoheight)).collect()
         };
-        self.rpc
-            .read("get_blocks_range_by_topoheight", params, read)
-            .await
+        self.rpc.read("get_blocks_range_by_topoheight", params, read).await
     }
 
     /// The account's newest entry; None when it never had one.
@@ -184,10 +170,7 @@ impl DaemonClient {
             };
             let params = json!({"address": account.as_str(), "topoheight": previous});
             let read = |older: NonceAnswer| older.read(Some(previous));
-            entry = self
-                .rpc
-                .read("get_nonce_at_topoheight", params, read)
-                .await?;
+            entry = self.rpc.read("get_nonce_at_topoheight", params, read).await?;
         }
         Err(ChainError::UnexpectedAnswer {
             endpoint: self.rpc.endpoint().to_owned(),
@@ -199,11 +182,7 @@ impl DaemonClient {
 
     async fn send_transaction(&self, tx: &[u8]) -> Result<SubmitTransactionAnswer, ChainError> {
         let params = json!({"data": hex::encode(tx)});
-        match self
-            .rpc
-            .read("submit_transaction", params, expect_true)
-            .await
-        {
+        match self.rpc.read("submit_transaction", params, expect_true).await {
             Ok(()) => Ok(SubmitTransactionAnswer::Accepted),
             Err(error) if refusal::is_judgement(&error) => {
                 let (kind, message) = refusal::words(&error);
@@ -219,11 +198,7 @@ impl DaemonClient {
 
 /// Both submit methods answer `true` or an error.
 fn expect_true(answer: Value) -> Result<(), String> {
-    if answer == json!(true) {
-        Ok(())
-    } else {
-        Err("expected true".to_owned())
-    }
+    if answer == json!(true) { Ok(()) } else { Err("expected true".to_owned()) }
 }
 
 impl ChainReader for DaemonClient {
@@ -267,12 +242,7 @@ impl PayoutDaemon for DaemonClient {
     }
 
     fn nonce<'a>(&'a self, account: &'a Address) -> BoxFuture<'a, Result<u64, ChainError>> {
-        Box::pin(async {
-            Ok(self
-                .read_nonce(account)
-                .await?
-                .map_or(0, |entry| entry.nonce))
-        })
+        Box::pin(async { Ok(self.read_nonce(account).await?.map_or(0, |entry| entry.nonce)) })
     }
 
     fn stable_nonce<'a>(&'a self, account: &'a Address) -> BoxFuture<'a, Result<u64, ChainError>> {

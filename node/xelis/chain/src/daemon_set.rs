@@ -75,12 +75,7 @@ impl DaemonSet {
             health_tasks.spawn(watch);
         }
         let sources = Mutex::new(VecDeque::with_capacity(SOURCES_MAX));
-        Arc::new(Self {
-            daemons,
-            board,
-            sources,
-            _health_tasks: health_tasks,
-        })
+        Arc::new(Self { daemons, board, sources, _health_tasks: health_tasks })
     }
 
     /// The daemons in configured order, as last seen.
@@ -90,11 +85,7 @@ impl DaemonSet {
 
     /// The daemons that are healthy now, in configured order, for decisions that want more than one opinion.
     pub fn healthy_daemons(&self) -> Vec<Arc<dyn Daemon>> {
-        self.board
-            .healthy()
-            .into_iter()
-            .map(|index| self.daemons[index].clone())
-            .collect()
+        self.board.healthy().into_iter().map(|index| self.daemons[index].clone()).collect()
     }
 
     /// Asks the healthy daemons one after the other until one answers; tells which one did.
@@ -119,10 +110,7 @@ impl DaemonSet {
     async fn read_template(&self, pool: &Address) -> Result<Template, ChainError> {
         let (index, template) = self.read(|daemon| daemon.template(pool)).await?;
         let mut sources = self.sources.lock();
-        if !sources
-            .iter()
-            .any(|(work_hash, _)| *work_hash == template.work_hash)
-        {
+        if !sources.iter().any(|(work_hash, _)| *work_hash == template.work_hash) {
             if sources.len() == SOURCES_MAX {
                 sources.pop_front();
             }
@@ -249,8 +237,7 @@ impl PayoutDaemon for DaemonSet {
 
     fn missing_opinions(&self) -> Vec<(String, String)> {
         let all = self.health().into_iter();
-        all.filter_map(|daemon| Some((daemon.name, daemon.problem?)))
-            .collect()
+        all.filter_map(|daemon| Some((daemon.name, daemon.problem?))).collect()
     }
 }
 

@@ -35,9 +35,6 @@ mod tests {
         assert_eq!(bound, created - created * 5 / 100);
         assert!(miner < bound && bound < created);
         assert_eq!(miner_reward_max_atomic(1), bound);
-        assert_eq!(
-            miner_reward_max_atomic(u64::MAX),
-            miner_reward_max_atomic(15_000)
-        );
+        assert_eq!(miner_reward_max_atomic(u64::MAX), miner_reward_max_atomic(15_000));
     }
 }

@@ -220,10 +220,8 @@ fn list_problems(problems: &[(String, String)]) -> String {
     if problems.is_empty() {
         return "none is configured".to_owned();
     }
-    let lines: Vec<String> = problems
-        .iter()
-        .map(|(name, problem)| format!("{name}: {problem}"))
-        .collect();
+    let lines: Vec<String> =
+        problems.iter().map(|(name, problem)| format!("{name}: {problem}")).collect();
     lines.join("; ")
 }
 
@@ -241,10 +239,7 @@ mod tests {
                 is_ambiguous,
             };
             assert_eq!(error.is_ambiguous(), is_ambiguous);
-            assert_eq!(
-                error.with_causes(),
-                "node 2 returned no response to submit_block: busy"
-            );
+            assert_eq!(error.with_causes(), "node 2 returned no response to submit_block: busy");
         }
     }
 }

@@ -109,19 +109,14 @@ async fn connect(
             let host = endpoint.url.host_str().unwrap_or_default();
             let name = ServerName::try_from(host.trim_matches(['[', ']']).to_owned());
             let tls = TlsConnector::from(endpoint.tls().map_err(std::io::Error::other)?);
-            Box::new(
-                tls.connect(name.map_err(std::io::Error::other)?, tcp)
-                    .await?,
-            )
+            Box::new(tls.connect(name.map_err(std::io::Error::other)?, tcp).await?)
         }
         false => Box::new(tcp),
     };
     let config = WebSocketConfig::default()
         .max_message_size(Some(MESSAGE_SIZE_MAX))
         .max_frame_size(Some(MESSAGE_SIZE_MAX));
-    Ok(client_async_with_config(request, wire, Some(config))
-        .await?
-        .0)
+    Ok(client_async_with_config(request, wire, Some(config)).await?.0)
 }
 
 async fn listen(
@@ -162,9 +157,7 @@ async fn listen(
 fn is_event(text: &str) -> bool {
     let message: Result<Value, _> = serde_json::from_str(text);
     message.is_ok_and(|message| {
-        message["result"]["event"]
-            .as_str()
-            .is_some_and(|event| EVENTS.contains(&event))
+        message["result"]["event"].as_str().is_some_and(|event| EVENTS.contains(&event))
     })
 }
 
@@ -186,14 +179,7 @@ mod tests {
             hints += usize::from(expected);
         }
         assert!(hints > 10);
-        for text in [
-            "",
-            "{}",
-            "[]",
-            "null",
-            "{\"result\":{\"event\":7}}",
-            "{\"result\":true}",
-        ] {
+        for text in ["", "{}", "[]", "null", "{\"result\":{\"event\":7}}", "{\"result\":true}"] {
             assert!(!is_event(text), "{text}");
         }
         Ok(())

@@ -36,9 +36,7 @@ impl FromStr for Hash {
         let mut bytes = [0; 32];
         match hex::decode_to_slice(text, &mut bytes) {
             Ok(()) => Ok(Self(bytes)),
-            Err(_) => Err(CodecError::InvalidHash {
-                chars: text.chars().count(),
-            }),
+            Err(_) => Err(CodecError::InvalidHash { chars: text.chars().count() }),
         }
     }
 }
@@ -73,12 +71,9 @@ mod tests {
     #[test]
     fn anything_but_64_hex_digits_is_refused() {
         let long = "0".repeat(65);
-        for text in [
-            "",
-            "af",
-            &long,
-            "zz7625cbafc8199409ca1d785d8024d192c1d9243d3318c2727179d0eda31b37",
-        ] {
+        for text in
+            ["", "af", &long, "zz7625cbafc8199409ca1d785d8024d192c1d9243d3318c2727179d0eda31b37"]
+        {
             assert!(text.parse::<Hash>().is_err(), "{text}");
         }
     }

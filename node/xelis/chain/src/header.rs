@@ -43,10 +43,7 @@ impl BlockHeader {
         let extra_nonce = reader.take("extra nonce")?;
         let tips_count = usize::from(u8::from_be_bytes(reader.take("number of tips")?));
         if tips_count > TIPS_MAX {
-            return Err(CodecError::TooManyTips {
-                count: tips_count,
-                max: TIPS_MAX,
-            });
+            return Err(CodecError::TooManyTips { count: tips_count, max: TIPS_MAX });
         }
         let tips = reader.hashes("tips", tips_count)?;
         if let Some(tip) = first_repeated(&tips) {
@@ -138,10 +135,7 @@ impl BlockHeader {
 }
 
 fn first_repeated(tips: &[Hash]) -> Option<Hash> {
-    tips.iter()
-        .enumerate()
-        .find(|(index, tip)| tips[..*index].contains(tip))
-        .map(|(_, tip)| *tip)
+    tips.iter().enumerate().find(|(index, tip)| tips[..*index].contains(tip)).map(|(_, tip)| *tip)
 }
 
 fn extend_hashes(bytes: &mut Vec<u8>, hashes: &[Hash]) {

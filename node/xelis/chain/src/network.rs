@@ -64,19 +64,11 @@ mod tests {
 
     #[test]
     fn names_round_trip_and_others_are_refused() -> anyhow::Result<()> {
-        for network in [
-            Network::Mainnet,
-            Network::Testnet,
-            Network::Stagenet,
-            Network::Devnet,
-        ] {
+        for network in [Network::Mainnet, Network::Testnet, Network::Stagenet, Network::Devnet] {
             assert_eq!(network.to_string().parse::<Network>()?, network);
             assert_eq!(serde_json::to_string(&network)?, format!("\"{network}\""));
         }
-        assert_eq!(
-            "Mainnet".parse::<Network>(),
-            Err(UnknownNetwork("Mainnet".to_owned()))
-        );
+        assert_eq!("Mainnet".parse::<Network>(), Err(UnknownNetwork("Mainnet".to_owned())));
         Ok(())
     }
 }

@@ -87,13 +87,7 @@ impl RpcClient {
             .pool_timer(TokioTimer::new())
             .pool_idle_timeout(IDLE_TIMEOUT)
             .build(HttpsConnector::from((tcp, tls)));
-        Ok(Self {
-            http,
-            target,
-            endpoint,
-            timeout,
-            next_id: AtomicU64::new(1),
-        })
+        Ok(Self { http, target, endpoint, timeout, next_id: AtomicU64::new(1) })
     }
 
     pub(crate) fn endpoint(&self) -> &str {
@@ -187,16 +181,10 @@ impl RpcClient {
         method: &'static str,
         body: &Value,
     ) -> Result<(StatusCode, Vec<u8>), ChainError> {
-        let unsent = |source| ChainError::Unreachable {
-            endpoint: self.endpoint.clone(),
-            method,
-            source,
-        };
-        let lost = |source| ChainError::ConnectionLost {
-            endpoint: self.endpoint.clone(),
-            method,
-            source,
-        };
+        let unsent =
+            |source| ChainError::Unreachable { endpoint: self.endpoint.clone(), method, source };
+        let lost =
+            |source| ChainError::ConnectionLost { endpoint: self.endpoint.clone(), method, source };
         let mut request = Request::post(self.target.url.as_str());
         request = request.header(CONTENT_TYPE, "application/json");
         if let Some(authorization) = &self.target.authorization {

@@ -156,24 +156,15 @@ mod tests {
     fn another_text_key_or_byte_is_refused() {
         let (address, signature) = recorded();
         for text in ["Raftpool", "raftpool ", ""] {
-            assert_eq!(
-                verify_text(&address, text, &signature),
-                Err(SignatureError::Wrong)
-            );
+            assert_eq!(verify_text(&address, text, &signature), Err(SignatureError::Wrong));
         }
         let other = SigningKey::from_uniform_bytes(&[7; 64]).public_key();
         let other = Address::from_key(other, Network::Testnet).unwrap();
-        assert_eq!(
-            verify_text(&other, TEXT, &signature),
-            Err(SignatureError::Wrong)
-        );
+        assert_eq!(verify_text(&other, TEXT, &signature), Err(SignatureError::Wrong));
         for byte in 0..SIGNATURE_BYTES {
             let mut changed = signature;
             changed[byte] ^= 1;
-            assert!(
-                verify_text(&address, TEXT, &changed).is_err(),
-                "byte {byte}"
-            );
+            assert!(verify_text(&address, TEXT, &changed).is_err(), "byte {byte}");
         }
         let no_scalars = [0xff; SIGNATURE_BYTES];
         let refused = Err(SignatureError::Malformed);
@@ -188,10 +179,7 @@ mod tests {
         let signature = key.sign_text(&text).unwrap();
         assert_eq!(verify_text(&address, &text, &signature), Ok(()));
         let longer = text + "x";
-        assert_eq!(
-            key.sign_text(&longer),
-            Err(SignatureError::TextTooLong(256))
-        );
+        assert_eq!(key.sign_text(&longer), Err(SignatureError::TextTooLong(256)));
         let refused = Err(SignatureError::TextTooLong(256));
         assert_eq!(verify_text(&address, &longer, &signature), refused);
     }

@@ -67,13 +67,7 @@ async fn follow(
             }
         }
     }
-    let mut feed = Feed {
-        daemons,
-        pool,
-        newest: newest.clone(),
-        lower: 0,
-        is_failing: false,
-    };
+    let mut feed = Feed { daemons, pool, newest: newest.clone(), lower: 0, is_failing: false };
     tokio::select! {
         () = newest.closed() => {}
         () = feed.run(&hints, poll) => {}
@@ -116,10 +110,7 @@ impl Feed {
         match self.daemons.template(&self.pool).await {
             Ok(template) => {
                 if std::mem::take(&mut self.is_failing) {
-                    info!(
-                        height = template.height,
-                        "block templates are available again"
-                    );
+                    info!(height = template.height, "block templates are available again");
                 }
                 self.offer(template, is_due)
             }

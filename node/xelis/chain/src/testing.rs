@@ -41,10 +41,7 @@ pub(crate) fn pool() -> Address {
 
 /// A fixed seed, which `PROPTEST_RNG_SEED` overrides.
 pub(crate) fn proptest_config() -> Config {
-    Config {
-        rng_seed: RngSeed::Fixed(7),
-        ..Config::default()
-    }
+    Config { rng_seed: RngSeed::Fixed(7), ..Config::default() }
 }
 
 /// Fails unless the text, mostly that of an error, has this part.
@@ -66,9 +63,7 @@ pub(crate) async fn eventually(what: &str, condition: impl Fn() -> bool) {
 
 /// Bounds a future, so that a test fails instead of hanging.
 pub(crate) async fn soon<T>(what: &str, future: impl Future<Output = T>) -> T {
-    time::timeout(DEADLINE, future)
-        .await
-        .unwrap_or_else(|_| panic!("took too long: {what}"))
+    time::timeout(DEADLINE, future).await.unwrap_or_else(|_| panic!("took too long: {what}"))
 }
 
 /// How a fake endpoint answers.
@@ -115,18 +110,12 @@ impl FakeEndpoint {
             requests: Mutex::default(),
             authorizations: Mutex::default(),
         });
-        let router = Router::new()
-            .route("/json_rpc", post(handle))
-            .with_state(shared.clone());
+        let router = Router::new().route("/json_rpc", post(handle)).with_state(shared.clone());
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let url = format!("http://{}", listener.local_addr().expect("bound"));
         let mut server = JoinSet::new();
         server.spawn(async move { axum::serve(listener, router).await.expect("serves") });
-        Self {
-            url,
-            shared,
-            _server: server,
-        }
+        Self { url, shared, _server: server }
     }
 
     /// Answers with these exchanges in their order; any other method is an error.
@@ -169,9 +158,8 @@ async fn handle(
     body: Bytes,
 ) -> (StatusCode, Body) {
     let request: Value = serde_json::from_slice(&body).expect("our requests are JSON");
-    let authorization = headers
-        .get("authorization")
-        .map(|value| value.to_str().expect("text").to_owned());
+    let authorization =
+        headers.get("authorization").map(|value| value.to_str().expect("text").to_owned());
     shared.authorizations.lock().push(authorization);
     shared.requests.lock().push(request.clone());
     let (status, body) = match (shared.answer)(&request) {
@@ -212,10 +200,7 @@ impl Exchange {
     }
 
     pub(crate) fn param(&self, name: &str) -> String {
-        self.request["params"][name]
-            .as_str()
-            .unwrap_or_default()
-            .to_owned()
+        self.request["params"][name].as_str().unwrap_or_default().to_owned()
     }
 
     pub(crate) fn reply(&self) -> Reply {
@@ -227,11 +212,7 @@ impl Exchange {
 
     /// An exchange that was not recorded.
     pub(crate) fn made_up(method: &str, reply: Value) -> Self {
-        Self {
-            request: json!({"method": method}),
-            response: reply,
-            ..Self::default()
-        }
+        Self { request: json!({"method": method}), response: reply, ..Self::default() }
     }
 }
 
@@ -245,8 +226,7 @@ pub(crate) fn recorded() -> Vec<Exchange> {
 }
 
 pub(crate) fn exchanges_in(file: &str) -> impl Iterator<Item = Exchange> {
-    file.lines()
-        .map(|line| serde_json::from_str(line).expect("a recorded exchange"))
+    file.lines().map(|line| serde_json::from_str(line).expect("a recorded exchange"))
 }
 
 /// All recorded calls of a method.
@@ -337,11 +317,7 @@ impl DaemonState {
     fn template(&self, request: &Value) -> Reply {
         let text = request["params"]["address"].as_str().unwrap_or_default();
         let Ok(address) = Address::parse(text, self.network) else {
-            return Reply::error(
-                -32602,
-                "INVALID_PARAMS",
-                "Invalid params: Invalid network state",
-            );
+            return Reply::error(-32602, "INVALID_PARAMS", "Invalid params: Invalid network state");
         };
         let header = BlockHeader {
             version: 6,

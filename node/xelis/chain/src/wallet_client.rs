@@ -43,10 +43,8 @@ impl WalletClient {
         network: Network,
         timeout: Duration,
     ) -> Result<Self, ChainError> {
-        let credentials = Credentials {
-            username: username.to_owned(),
-            password: password.to_owned(),
-        };
+        let credentials =
+            Credentials { username: username.to_owned(), password: password.to_owned() };
         Ok(Self {
             rpc: RpcClient::new("wallet", url, Some(credentials), timeout)?,
             network,
@@ -68,16 +66,10 @@ impl WalletClient {
     }
 
     async fn connect_to_any(&self) -> Result<(), ChainError> {
-        let mut outcome = Err(ChainError::NoHealthyDaemon {
-            problems: Vec::new(),
-        });
+        let mut outcome = Err(ChainError::NoHealthyDaemon { problems: Vec::new() });
         for url in &self.daemon_urls {
             let params = json!({"daemon_address": url, "auto_reconnect": true});
-            outcome = self
-                .rpc
-                .call::<bool>("set_online_mode", params)
-                .await
-                .map(drop);
+            outcome = self.rpc.call::<bool>("set_online_mode", params).await.map(drop);
             // It rejects the call when it has come online meanwhile.
             if self.is_online().await? {
                 return Ok(());
@@ -106,11 +98,7 @@ impl WalletClient {
 
     async fn clear_cache(&self) -> Result<(), ChainError> {
         let read = |done: bool| {
-            if done {
-                Ok(())
-            } else {
-                Err("the cache was not cleared".to_owned())
-            }
+            if done { Ok(()) } else { Err("the cache was not cleared".to_owned()) }
         };
         self.rpc.read("clear_tx_cache", Value::Null, read).await
     }
@@ -193,10 +181,7 @@ impl WalletClient {
         }
         match first_difference(transfers, &answer.data.transfers, self.network) {
             None => Ok(()),
-            Some(problem) => Err(ChainError::BuiltWrongTransfers {
-                endpoint: endpoint(),
-                problem,
-            }),
+            Some(problem) => Err(ChainError::BuiltWrongTransfers { endpoint: endpoint(), problem }),
         }
     }
 }
@@ -220,26 +205,17 @@ fn first_difference(
     network: Network,
 ) -> Option<String> {
     if asked.len() != built.len() {
-        return Some(format!(
-            "{} transfers instead of {}",
-            built.len(),
-            asked.len()
-        ));
+        return Some(format!("{} transfers instead of {}", built.len(), asked.len()));
     }
     let pairs = asked.iter().zip(built).enumerate();
     for (index, (asked, built)) in pairs {
         let receiver = Address::parse(&built.destination, network).ok();
         if receiver.as_ref().map(Address::public_key) != Some(asked.destination.public_key()) {
             let found = crate::rpc::excerpt(&built.destination);
-            return Some(format!(
-                "transfer {index} goes to {found}, not {}",
-                asked.destination
-            ));
+            return Some(format!("transfer {index} goes to {found}, not {}", asked.destination));
         }
         if asked.destination.is_integrated() && built.extra_data.is_null() {
-            return Some(format!(
-                "transfer {index} is missing the data of its integrated address"
-            ));
+            return Some(format!("transfer {index} is missing the data of its integrated address"));
         }
         if built.asset != NATIVE_ASSET {
             return Some(format!("transfer {index} uses asset {}", built.asset));

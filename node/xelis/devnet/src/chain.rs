@@ -237,9 +237,7 @@ impl Chain {
     /// Height of the best block.
     #[must_use]
     pub fn height(&self) -> u64 {
-        self.order
-            .last()
-            .map_or(0, |placed| self.height_of(&placed.hash))
+        self.order.last().map_or(0, |placed| self.height_of(&placed.hash))
     }
 
     /// Place of the best block in the order.
@@ -265,9 +263,7 @@ impl Chain {
     /// Hash of the best block.
     #[must_use]
     pub fn top_hash(&self) -> Hash {
-        self.order
-            .last()
-            .map_or(Hash([0; 32]), |placed| placed.hash)
+        self.order.last().map_or(Hash([0; 32]), |placed| placed.hash)
     }
 
     /// All coins that exist at the top.
@@ -371,8 +367,7 @@ impl Chain {
     }
 
     fn cumulative_of(&self, hash: &Hash) -> u128 {
-        self.block(hash)
-            .map_or(0, |block| block.cumulative_difficulty)
+        self.block(hash).map_or(0, |block| block.cumulative_difficulty)
     }
 
     fn sort_best_first(&self, hashes: &mut [Hash]) {
@@ -388,10 +383,7 @@ impl Chain {
         let hash = header.block_hash();
         self.by_height.entry(header.height).or_default().push(hash);
         for transaction in &header.transactions {
-            self.blocks_of_transaction
-                .entry(*transaction)
-                .or_default()
-                .push(hash);
+            self.blocks_of_transaction.entry(*transaction).or_default().push(hash);
         }
         let fee_per_kib_atomic = self.base_fee_on(&header.tips);
         let average_bytes = self.average_bytes_after(&header);

@@ -374,11 +374,7 @@ impl Control {
             supply_atomic: chain.supply_atomic(),
             base_fee_atomic: chain.next_base_fee_atomic(),
             executed: chain.executed_transactions(),
-            mempool: chain
-                .mempool()
-                .iter()
-                .map(|waiting| waiting.transaction.hash)
-                .collect(),
+            mempool: chain.mempool().iter().map(|waiting| waiting.transaction.hash).collect(),
             accounts: self.accounts(chain),
             daemons,
             faults,
@@ -387,15 +383,12 @@ impl Control {
 
     fn accounts(&self, chain: &Chain) -> Vec<AccountState> {
         let stable = chain.stable_topoheight();
-        let accounts = chain
-            .accounts()
-            .iter()
-            .map(|(key, nonce, balance_atomic)| AccountState {
-                address: self.text(&key),
-                nonce,
-                balance_atomic,
-                stable_balance_atomic: chain.accounts().balance_at(&key, stable),
-            });
+        let accounts = chain.accounts().iter().map(|(key, nonce, balance_atomic)| AccountState {
+            address: self.text(&key),
+            nonce,
+            balance_atomic,
+            stable_balance_atomic: chain.accounts().balance_at(&key, stable),
+        });
         accounts.collect()
     }
 
@@ -413,10 +406,7 @@ impl Control {
         };
         Address::parse(text, self.network.config.network)
             .map(|address| *address.public_key())
-            .map_err(|source| ControlError::Address {
-                text: text.to_owned(),
-                source,
-            })
+            .map_err(|source| ControlError::Address { text: text.to_owned(), source })
     }
 
     fn daemon(&self, index: usize) -> Result<&Hosted<Daemon>, ControlError> {

@@ -110,10 +110,11 @@ impl Devnet {
         let (daemons, wallets) = host(&config, &shared, &faults).await?;
         let network = Arc::new(Network {
             foreign_miner: wallet_key(&format!("foreign miner {}", config.seed)),
-            auto_mining: watch::Sender::new(config.auto_mine_every_ms.map(|every_ms| AutoMining {
-                every_ms,
-                ahead_ms: config.auto_mine_ahead_ms,
-            })),
+            auto_mining: watch::Sender::new(
+                config
+                    .auto_mine_every_ms
+                    .map(|every_ms| AutoMining { every_ms, ahead_ms: config.auto_mine_ahead_ms }),
+            ),
             config,
             shared,
             changed,
@@ -124,10 +125,8 @@ impl Devnet {
             saving: Mutex::default(),
         });
         let control = Control::new(Arc::clone(&network));
-        let address = SocketAddr::new(
-            network.config.listen.host,
-            network.config.listen.control_port,
-        );
+        let address =
+            SocketAddr::new(network.config.listen.host, network.config.listen.control_port);
         let control_server = listen(address, control::router(control)).await?;
         let state_error = Arc::new(Mutex::new(None));
         let mut tasks = vec![tokio::spawn(auto_mine(Arc::clone(&network)))];
@@ -138,12 +137,7 @@ impl Devnet {
                 Arc::clone(&state_error),
             )));
         }
-        Ok(Self {
-            network,
-            control_server,
-            tasks,
-            state_error,
-        })
+        Ok(Self { network, control_server, tasks, state_error })
     }
 
     /// The control interface.
@@ -161,11 +155,7 @@ impl Devnet {
     /// HTTP addresses of all daemons.
     #[must_use]
     pub fn daemon_urls(&self) -> Vec<String> {
-        self.network
-            .daemons
-            .iter()
-            .map(|daemon| url("http", daemon.address))
-            .collect()
+        self.network.daemons.iter().map(|daemon| url("http", daemon.address)).collect()
     }
 
     /// WebSocket address of the first daemon, without a path.
@@ -177,11 +167,7 @@ impl Devnet {
     /// WebSocket addresses of all daemons.
     #[must_use]
     pub fn daemon_ws_urls(&self) -> Vec<String> {
-        self.network
-            .daemons
-            .iter()
-            .map(|daemon| url("ws", daemon.address))
-            .collect()
+        self.network.daemons.iter().map(|daemon| url("ws", daemon.address)).collect()
     }
 
     /// HTTP address of the first wallet, without a path.
@@ -301,9 +287,7 @@ async fn host(
     let mut wallets = Vec::new();
     for index in 0..config.wallets {
         let daemon = Arc::clone(&daemons[index % daemons.len()].service);
-        let all = daemons
-            .iter()
-            .map(|each| (each.address, Arc::clone(&each.service)));
+        let all = daemons.iter().map(|each| (each.address, Arc::clone(&each.service)));
         let interface = interface(Endpoint::Wallet, index);
         let service = Wallet::new(interface, config, daemon, all.collect());
         let address = nth_address(config, config.listen.wallet_port, index);
@@ -313,18 +297,12 @@ async fn host(
 }
 
 fn nth_address(config: &DevnetConfig, first_port: u16, index: usize) -> SocketAddr {
-    let port = if first_port == 0 {
-        0
-    } else {
-        first_port.saturating_add(index as u16)
-    };
+    let port = if first_port == 0 { 0 } else { first_port.saturating_add(index as u16) };
     SocketAddr::new(config.listen.host, port)
 }
 
 async fn listen(address: SocketAddr, router: Router) -> Result<Server, DevnetError> {
-    Server::start(address, router)
-        .await
-        .map_err(|source| DevnetError::Listen { address, source })
+    Server::start(address, router).await.map_err(|source| DevnetError::Listen { address, source })
 }
 
 /// Binds an address without listening, so that connections to it are refused.

@@ -14,11 +14,8 @@ const OTHER_TEXT: &str = "Declined";
 
 /// Kinds of the chain and the wallet that keep their names in other words: those that say that what
 /// was asked for is so already.
-const PROMISED_KINDS: [&str; 3] = [
-    "ALREADY_IN_CHAIN",
-    "TX_ALREADY_IN_BLOCKCHAIN",
-    "TX_ALREADY_IN_MEMPOOL",
-];
+const PROMISED_KINDS: [&str; 3] =
+    ["ALREADY_IN_CHAIN", "TX_ALREADY_IN_BLOCKCHAIN", "TX_ALREADY_IN_MEMPOOL"];
 
 /// How daemons and wallets word their answers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -78,19 +75,11 @@ impl Dialect {
         if self != Self::OtherWords {
             return error;
         }
-        tracing::debug!(
-            kind = error.kind,
-            text = error.message,
-            "error reworded for the dialect"
-        );
+        tracing::debug!(kind = error.kind, text = error.message, "error reworded for the dialect");
         let is_kept = error.code != DOMAIN || PROMISED_KINDS.contains(&error.kind.as_str());
         RpcError {
             code: error.code,
-            kind: if is_kept {
-                error.kind
-            } else {
-                UNSPECIFIED.to_owned()
-            },
+            kind: if is_kept { error.kind } else { UNSPECIFIED.to_owned() },
             message: OTHER_TEXT.to_owned(),
         }
     }
@@ -107,9 +96,7 @@ impl FromStr for Dialect {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let wanted = text.trim().to_lowercase();
-        let found = Self::ALL
-            .into_iter()
-            .find(|dialect| dialect.as_str() == wanted);
+        let found = Self::ALL.into_iter().find(|dialect| dialect.as_str() == wanted);
         found.ok_or_else(|| UnknownDialect(text.to_owned()))
     }
 }

@@ -32,21 +32,13 @@ pub fn reward(supply_atomic: u64, height: u64) -> Reward {
         / 1_000
         / SECONDS_PER_EMISSION_STEP;
     let dev_atomic = total_atomic * dev_fee_percent(height) / 100;
-    Reward {
-        total_atomic,
-        dev_atomic,
-        miner_atomic: total_atomic - dev_atomic,
-    }
+    Reward { total_atomic, dev_atomic, miner_atomic: total_atomic - dev_atomic }
 }
 
 /// The developers' share at a height, in percent.
 #[must_use]
 pub fn dev_fee_percent(height: u64) -> u64 {
-    if height < DEV_FEE_CHANGE_HEIGHT {
-        DEV_FEE_EARLY_PERCENT
-    } else {
-        DEV_FEE_LATE_PERCENT
-    }
+    if height < DEV_FEE_CHANGE_HEIGHT { DEV_FEE_EARLY_PERCENT } else { DEV_FEE_LATE_PERCENT }
 }
 
 #[cfg(test)]
@@ -61,10 +53,7 @@ mod tests {
         assert_eq!(genesis.miner_atomic, 43_869_018);
         // Height 8 of the recorded chain: the supply after it is 438690134.
         let eighth = reward(438_690_134 - 48_743_343, 8);
-        assert_eq!(
-            (eighth.total_atomic, eighth.miner_atomic),
-            (48_743_343, 43_869_009)
-        );
+        assert_eq!((eighth.total_atomic, eighth.miner_atomic), (48_743_343, 43_869_009));
     }
 
     #[test]

@@ -44,21 +44,14 @@ impl Server {
         let listener = TcpListener::bind(address).await?;
         let address = listener.local_addr()?;
         let connections = CancellationToken::new();
-        let listener = BreakableListener {
-            listener,
-            connections: connections.clone(),
-        };
+        let listener = BreakableListener { listener, connections: connections.clone() };
         let service = router.into_make_service_with_connect_info::<Connection>();
         let task = tokio::spawn(async move {
             if let Err(error) = axum::serve(listener, service).await {
                 tracing::error!(%error, "simulated server stopped");
             }
         });
-        Ok(Self {
-            address,
-            connections,
-            task,
-        })
+        Ok(Self { address, connections, task })
     }
 
     pub(crate) fn address(&self) -> SocketAddr {
@@ -94,14 +87,7 @@ impl Listener for BreakableListener {
         let (stream, address) = Listener::accept(&mut self.listener).await;
         let token = self.connections.child_token();
         let broken = Box::pin(token.clone().cancelled_owned());
-        (
-            BreakableStream {
-                stream,
-                broken,
-                connection: Connection(token),
-            },
-            address,
-        )
+        (BreakableStream { stream, broken, connection: Connection(token) }, address)
     }
 
     fn local_addr(&self) -> io::Result<Self::Addr> {

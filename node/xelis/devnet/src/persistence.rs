@@ -75,56 +75,30 @@ pub(crate) fn load(path: &Path, rules: Rules, seed: u64) -> Result<(Chain, u64),
             return Ok((Chain::new(rules, seed), 1));
         }
         Err(source) => {
-            return Err(StateFileError::Io {
-                action: "read",
-                path: owned(),
-                source,
-            });
+            return Err(StateFileError::Io { action: "read", path: owned(), source });
         }
     };
-    let damaged = |source| StateFileError::Damaged {
-        path: owned(),
-        source,
-    };
+    let damaged = |source| StateFileError::Damaged { path: owned(), source };
     let raw: serde_json::Value = serde_json::from_slice(&text).map_err(damaged)?;
-    if let Some(found) = raw["format"]
-        .as_u64()
-        .and_then(|found| u32::try_from(found).ok())
+    if let Some(found) = raw["format"].as_u64().and_then(|found| u32::try_from(found).ok())
         && found != FORMAT
     {
-        return Err(StateFileError::Format {
-            path: owned(),
-            found,
-        });
+        return Err(StateFileError::Format { path: owned(), found });
     }
     let state: StateFile = serde_json::from_value(raw).map_err(damaged)?;
     let starts = state.starts + 1;
     // Any odd constant spreads consecutive starts over the whole range of seeds.
     let seed = seed ^ starts.wrapping_mul(0x9e37_79b9_7f4a_7c15);
-    let chain =
-        Chain::restore(rules, seed, &state.chain).map_err(|source| StateFileError::Unusable {
-            path: owned(),
-            source,
-        })?;
+    let chain = Chain::restore(rules, seed, &state.chain)
+        .map_err(|source| StateFileError::Unusable { path: owned(), source })?;
     Ok((chain, starts))
 }
 
 /// Replaces the file.
 pub(crate) fn save(path: &Path, starts: u64, chain: SavedChain) -> Result<(), StateFileError> {
-    let failed = |action, source| StateFileError::Io {
-        action,
-        path: path.to_owned(),
-        source,
-    };
-    let text = serde_json::to_vec(&StateFile {
-        format: FORMAT,
-        starts,
-        chain,
-    })
-    .map_err(|source| StateFileError::Damaged {
-        path: path.to_owned(),
-        source,
-    })?;
+    let failed = |action, source| StateFileError::Io { action, path: path.to_owned(), source };
+    let text = serde_json::to_vec(&StateFile { format: FORMAT, starts, chain })
+        .map_err(|source| StateFileError::Damaged { path: path.to_owned(), source })?;
     let mut name = path.as_os_str().to_owned();
     name.push(".new");
     let temporary = PathBuf::from(name);

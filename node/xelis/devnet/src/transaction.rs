@@ -41,11 +41,7 @@ impl Payment {
     /// A payment to a plain address.
     #[must_use]
     pub fn plain(destination: [u8; 32], amount_atomic: u64) -> Self {
-        Self {
-            destination,
-            amount_atomic,
-            data: Vec::new(),
-        }
+        Self { destination, amount_atomic, data: Vec::new() }
     }
 
     /// The bytes that its data adds to a transaction.
@@ -137,9 +133,9 @@ impl Draft {
     /// What the sender spends when the chain takes so much fee.
     #[must_use]
     pub fn with_fee_atomic(&self, fee_atomic: u64) -> u64 {
-        self.payments.iter().fold(fee_atomic, |sum, payment| {
-            sum.saturating_add(payment.amount_atomic)
-        })
+        self.payments
+            .iter()
+            .fold(fee_atomic, |sum, payment| sum.saturating_add(payment.amount_atomic))
     }
 }
 
@@ -179,11 +175,7 @@ impl Transaction {
         push_random(&mut bytes, SIGNATURE_BYTES / 2, random);
         let checksum = signature_checksum(&bytes);
         bytes.extend_from_slice(&checksum);
-        Self {
-            hash: Hash(*blake3::hash(&bytes).as_bytes()),
-            draft,
-            bytes,
-        }
+        Self { hash: Hash(*blake3::hash(&bytes).as_bytes()), draft, bytes }
     }
 
     /// Reads a transaction; says nothing about its signature.
@@ -222,11 +214,7 @@ impl Transaction {
             reference_hash,
             reference_topoheight,
         };
-        Ok(Self {
-            hash: Hash(*blake3::hash(bytes).as_bytes()),
-            draft,
-            bytes: bytes.to_vec(),
-        })
+        Ok(Self { hash: Hash(*blake3::hash(bytes).as_bytes()), draft, bytes: bytes.to_vec() })
     }
 
     /// Whether no byte was changed since the transaction was built.
@@ -346,17 +334,11 @@ fn decode_payment(reader: &mut Reader<'_>) -> Result<Payment, DecodeError> {
         }
         _ => return Err(DecodeError::Value),
     };
-    let mut rest = Reader {
-        bytes: reader.take(TRANSFER_BYTES - TRANSFER_HEAD_BYTES)?,
-    };
+    let mut rest = Reader { bytes: reader.take(TRANSFER_BYTES - TRANSFER_HEAD_BYTES)? };
     if rest.array()? != COMMITMENT_MARK {
         return Err(DecodeError::Value);
     }
-    Ok(Payment {
-        destination,
-        amount_atomic: rest.u64()?,
-        data,
-    })
+    Ok(Payment { destination, amount_atomic: rest.u64()?, data })
 }
 
 fn push_random(bytes: &mut Vec<u8>, count: usize, random: &mut dyn RngCore) {
@@ -377,10 +359,7 @@ struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     fn take(&mut self, count: usize) -> Result<&'a [u8], DecodeError> {
-        let (head, tail) = self
-            .bytes
-            .split_at_checked(count)
-            .ok_or(DecodeError::Size)?;
+        let (head, tail) = self.bytes.split_at_checked(count).ok_or(DecodeError::Size)?;
         self.bytes = tail;
         Ok(head)
     }

@@ -126,9 +126,7 @@ impl Wallet {
     /// Hosts have many names, so a daemon is known by its port.
     fn set_online_mode(&self, params: &OnlineParams) -> Result<Value, RpcError> {
         if self.is_online() {
-            return Err(RpcError::unspecified(
-                "Wallet is already connected to a daemon",
-            ));
+            return Err(RpcError::unspecified("Wallet is already connected to a daemon"));
         }
         let wanted = params.daemon_address.trim_end_matches('/');
         let found = self.daemons.iter().find(|(address, daemon)| {
@@ -144,10 +142,7 @@ impl Wallet {
 
     fn rescan(&self, params: &RescanParams) -> Result<Value, RpcError> {
         if !self.is_online() {
-            return Err(RpcError::named(
-                "NOT_ONLINE_MODE",
-                "Wallet is not in online mode",
-            ));
+            return Err(RpcError::named("NOT_ONLINE_MODE", "Wallet is not in online mode"));
         }
         if params.until_topoheight > Some(self.with_chain(|chain| chain.topoheight())) {
             return Err(RpcError::named(
@@ -185,10 +180,8 @@ impl Wallet {
     }
 
     fn next_nonce(&self, chain: &Chain) -> u64 {
-        self.believed(chain).map_or_else(
-            || chain.accounts().next_nonce(&self.key),
-            |cache| cache.next_nonce,
-        )
+        self.believed(chain)
+            .map_or_else(|| chain.accounts().next_nonce(&self.key), |cache| cache.next_nonce)
     }
 
     /// Signs a text; other kinds of data, which the official wallet signs as well, are refused.
@@ -202,10 +195,9 @@ impl Wallet {
     fn balance(&self, params: &BalanceParams) -> Result<Value, RpcError> {
         match params.asset.as_deref() {
             None | Some(NATIVE_ASSET) => Ok(json!(self.stored().1)),
-            Some(asset) => Err(RpcError::named(
-                "BALANCE_NOT_FOUND",
-                format!("No balance for asset {asset}"),
-            )),
+            Some(asset) => {
+                Err(RpcError::named("BALANCE_NOT_FOUND", format!("No balance for asset {asset}")))
+            }
         }
     }
 }
@@ -226,9 +218,9 @@ impl Service for Wallet {
             "get_address" => Ok(json!(address_text(&self.key, self.network))),
             "is_online" => params.none().map(|()| json!(self.is_online())),
             "set_online_mode" => self.set_online_mode(&params.read()?),
-            "get_topoheight" => params
-                .none()
-                .map(|()| json!(self.with_chain(|chain| chain.topoheight()))),
+            "get_topoheight" => {
+                params.none().map(|()| json!(self.with_chain(|chain| chain.topoheight())))
+            }
             // What was only built does not show here, although the next build counts it.
             "get_nonce" => params.none().map(|()| json!(self.stored().0)),
             "rescan" => self.rescan(&params.read_or_default()?),

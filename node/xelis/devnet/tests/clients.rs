@@ -14,14 +14,7 @@ fn daemon(url: &str) -> Arc<dyn Daemon> {
 }
 
 fn wallet(devnet: &Devnet) -> WalletClient {
-    WalletClient::new(
-        &devnet.wallet_url(),
-        "wallet",
-        "wallet",
-        Network::Devnet,
-        DEADLINE,
-    )
-    .unwrap()
+    WalletClient::new(&devnet.wallet_url(), "wallet", "wallet", Network::Devnet, DEADLINE).unwrap()
 }
 
 fn address(text: &str) -> Address {
@@ -42,18 +35,8 @@ async fn clients_follow_a_block_and_a_payout() {
     let answer = daemon.submit_block(&template.header).await.unwrap();
     assert_eq!(answer, SubmitBlockAnswer::AlreadyInChain);
     let hash = template.header.block_hash();
-    let reward = daemon
-        .block(hash)
-        .await
-        .unwrap()
-        .unwrap()
-        .ordered
-        .unwrap()
-        .miner_reward_atomic;
-    assert_eq!(
-        daemon.block(raftpool_chain::Hash([1; 32])).await.unwrap(),
-        None
-    );
+    let reward = daemon.block(hash).await.unwrap().unwrap().ordered.unwrap().miner_reward_atomic;
+    assert_eq!(daemon.block(raftpool_chain::Hash([1; 32])).await.unwrap(), None);
 
     control.produce_blocks(30, None).unwrap();
     let info = daemon.info().await.unwrap();
@@ -62,10 +45,8 @@ async fn clients_follow_a_block_and_a_payout() {
     assert!(wallet.is_online().await.unwrap());
     assert_eq!(wallet.topoheight().await.unwrap(), info.topoheight);
 
-    let transfers = vec![Transfer {
-        destination: address(&control.address_of("a")),
-        amount_atomic: 1_000,
-    }];
+    let transfers =
+        vec![Transfer { destination: address(&control.address_of("a")), amount_atomic: 1_000 }];
     let fee_atomic = wallet.estimate_fee_atomic(&transfers).await.unwrap();
     wallet.clear_transaction_cache().await.unwrap();
     let built = wallet.build(&transfers, 0, fee_atomic).await.unwrap();
@@ -76,10 +57,7 @@ async fn clients_follow_a_block_and_a_payout() {
     assert_eq!(daemon.execution(built.hash).await.unwrap(), None);
     let executing = control.produce_blocks(1, None).unwrap()[0];
     let execution = daemon.execution(built.hash).await.unwrap().unwrap();
-    assert_eq!(
-        (execution.block_hash, execution.topoheight),
-        (executing, 32)
-    );
+    assert_eq!((execution.block_hash, execution.topoheight), (executing, 32));
     let answer = daemon.submit_transaction(&built.bytes).await.unwrap();
     assert_eq!(answer, SubmitTransactionAnswer::AlreadyExecuted);
     assert_eq!(daemon.nonce(&pool).await.unwrap(), 1);
@@ -115,10 +93,8 @@ async fn lost_answer_is_ambiguous_for_the_client() {
     let devnet = start(config(1)).await;
     let control = devnet.control();
     fund(&devnet, 40);
-    let transfers = vec![Transfer {
-        destination: address(&control.address_of("a")),
-        amount_atomic: 1_000,
-    }];
+    let transfers =
+        vec![Transfer { destination: address(&control.address_of("a")), amount_atomic: 1_000 }];
     let wallet = wallet(&devnet);
     let fee_atomic = wallet.estimate_fee_atomic(&transfers).await.unwrap();
     let built = wallet.build(&transfers, 0, fee_atomic).await.unwrap();
@@ -143,15 +119,9 @@ async fn templates_are_followed_over_a_failing_daemon() {
     let poll = Duration::from_millis(200);
     let mut feed = TemplateFeed::start(set, devnet.daemon_ws_urls(), pool, poll);
     let mut wait_for = async |height: u64| {
-        let arrived = feed.wait_for(|newest| {
-            newest
-                .as_ref()
-                .is_some_and(|template| template.height == height)
-        });
-        tokio::time::timeout(DEADLINE, arrived)
-            .await
-            .expect("no template came")
-            .unwrap();
+        let arrived = feed
+            .wait_for(|newest| newest.as_ref().is_some_and(|template| template.height == height));
+        tokio::time::timeout(DEADLINE, arrived).await.expect("no template came").unwrap();
     };
     wait_for(1).await;
     control.produce_blocks(4, None).unwrap();
@@ -170,18 +140,12 @@ async fn ordered_blocks_of_a_range_are_those_that_each_is_by_itself() {
     let blocks = daemon.ordered_blocks(0, 19).await.unwrap();
     for (topoheight, block) in (0..).zip(&blocks) {
         assert_eq!(block.ordered.unwrap().topoheight, topoheight);
-        assert_eq!(
-            daemon.block(block.hash).await.unwrap().as_ref(),
-            Some(block)
-        );
+        assert_eq!(daemon.block(block.hash).await.unwrap().as_ref(), Some(block));
     }
     assert_eq!(blocks.len(), 20);
     assert_eq!(daemon.ordered_blocks(30, 30).await.unwrap().len(), 1);
     for (first, last) in [(0, 20), (20, 31), (31, 31)] {
-        assert!(
-            daemon.ordered_blocks(first, last).await.is_err(),
-            "{first} to {last}"
-        );
+        assert!(daemon.ordered_blocks(first, last).await.is_err(), "{first} to {last}");
     }
     let info = daemon.info().await.unwrap();
     assert_eq!(info.pruned_topoheight, None);

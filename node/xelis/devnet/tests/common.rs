@@ -62,10 +62,8 @@ pub async fn post(
     login: Option<(&str, &str)>,
     body: String,
 ) -> reqwest::Result<(u16, String)> {
-    let mut request = reqwest::Client::new()
-        .post(format!("{url}/json_rpc"))
-        .body(body)
-        .timeout(DEADLINE);
+    let mut request =
+        reqwest::Client::new().post(format!("{url}/json_rpc")).body(body).timeout(DEADLINE);
     if let Some((username, password)) = login {
         request = request.basic_auth(username, Some(password));
     }
@@ -99,10 +97,7 @@ pub async fn get(url: &str, method: &str) -> Value {
 /// The error kind of a call that must fail.
 pub async fn refusal(url: &str, method: &str, params: Value) -> String {
     let answer = call(url, method, params).await;
-    answer["error"]["kind"]
-        .as_str()
-        .unwrap_or_else(|| panic!("{method}: {answer}"))
-        .to_owned()
+    answer["error"]["kind"].as_str().unwrap_or_else(|| panic!("{method}: {answer}")).to_owned()
 }
 
 /// The answer to a control call that must succeed.
@@ -214,8 +209,6 @@ impl Socket {
                 }
             }
         };
-        tokio::time::timeout(DEADLINE, next)
-            .await
-            .expect("no message came")
+        tokio::time::timeout(DEADLINE, next).await.expect("no message came")
     }
 }

@@ -46,12 +46,8 @@ async fn history_skips_what_is_there_and_not_what_is_wanted() {
         }
         let list = ask(&devnet.wallet_url(), "list_transactions", params).await;
         let entries = list.as_array().unwrap().iter();
-        let spend = |entry: &Value| {
-            (
-                entry["outgoing"]["nonce"].clone(),
-                entry["topoheight"].clone(),
-            )
-        };
+        let spend =
+            |entry: &Value| (entry["outgoing"]["nonce"].clone(), entry["topoheight"].clone());
         entries.map(spend).collect::<Vec<_>>()
     };
     let all = spends(json!({})).await;
@@ -99,10 +95,7 @@ async fn template_may_be_older_than_the_block_it_stands_on() {
         refusal(&daemon, "submit_block", submission(&asked)).await,
         "TIMESTAMP_IS_LESS_THAN_PARENT"
     );
-    assert_eq!(
-        ask(&daemon, "submit_block", submission(&announced)).await,
-        true
-    );
+    assert_eq!(ask(&daemon, "submit_block", submission(&announced)).await, true);
     let too_far = json!({ "ahead_ms": 60_000 });
     let reason = "is greater than current time";
     assert_control_refused(&devnet, "produce_blocks", too_far, reason).await;
@@ -257,20 +250,14 @@ async fn dialects_differ_in_words_and_not_in_numbers() {
     control(&devnet, "dialect", json!({ "dialect": "other-words" })).await;
     let other = answers(&devnet, &sent).await;
     for ((plain, later), other) in plain.iter().zip(&later).zip(&other) {
-        assert_eq!(
-            (&plain["code"], &plain["code"]),
-            (&later["code"], &other["code"])
-        );
+        assert_eq!((&plain["code"], &plain["code"]), (&later["code"], &other["code"]));
         assert_ne!(plain["message"], other["message"]);
         assert_eq!(other["message"], "Declined");
     }
     assert_eq!(other[0]["kind"], "UNSPECIFIED");
     assert_eq!(other[1]["kind"], "TX_ALREADY_IN_MEMPOOL");
     assert_eq!(other[2]["kind"], "INVALID_PARAMS");
-    assert_eq!(
-        devnet.control().state().daemons[0].dialect,
-        Dialect::OtherWords
-    );
+    assert_eq!(devnet.control().state().daemons[0].dialect, Dialect::OtherWords);
     let unknown = json!({ "dialect": "1.2" });
     assert_control_refused(&devnet, "dialect", unknown, "other-words").await;
 }
@@ -283,10 +270,7 @@ async fn block_that_a_slower_daemon_refuses_is_taken_when_it_has_caught_up() {
     devnet.control().produce_blocks(1, None).unwrap();
     let found = submission(&template(&devnet).await);
     let url = &devnet.daemon_urls()[1];
-    assert_eq!(
-        refusal(url, "submit_block", found.clone()).await,
-        "INVALID_TIPS_NOT_FOUND"
-    );
+    assert_eq!(refusal(url, "submit_block", found.clone()).await, "INVALID_TIPS_NOT_FOUND");
     let caught_up = json!({ "daemon": 1, "synced": true });
     control(&devnet, "sync", caught_up).await;
     // A failure inside the daemon looks like a judgement, and is over the next time.

@@ -8,10 +8,7 @@ use raftpool_devnet::{Devnet, Endpoint, Fault, FaultKind};
 use serde_json::{Value, json};
 
 fn names(value: &Value) -> BTreeSet<String> {
-    value
-        .as_object()
-        .map(|fields| fields.keys().cloned().collect())
-        .unwrap_or_default()
+    value.as_object().map(|fields| fields.keys().cloned().collect()).unwrap_or_default()
 }
 
 #[tokio::test]
@@ -27,10 +24,7 @@ async fn subscriptions_are_answered_as_recorded() {
             socket.send(line["msg"].to_string()).await;
         } else if line["dir"] == "server->client" {
             let answer = socket.next().await.unwrap();
-            answers.insert(
-                answer["id"].as_u64().unwrap(),
-                (answer, line["msg"].clone()),
-            );
+            answers.insert(answer["id"].as_u64().unwrap(), (answer, line["msg"].clone()));
         }
     }
     assert_eq!(answers.len(), 13);
@@ -146,10 +140,7 @@ async fn refused_getwork_goes_as_recorded() {
     let params = json!({ "miner_work": "zz" });
     let mut socket = socket.unwrap();
     socket.send(params.to_string()).await;
-    assert_eq!(
-        socket.next().await.unwrap()["block_rejected"],
-        "Invalid hex"
-    );
+    assert_eq!(socket.next().await.unwrap()["block_rejected"], "Invalid hex");
 }
 
 /// Puts our work, cut to the same length, where a recorded one stands.
@@ -174,16 +165,11 @@ async fn getwork_miner_finds_a_block_and_gets_the_next_job() {
     let url = format!("{}/getwork/{pool}/rig1", devnet.daemon_ws_url());
     let mut socket = Socket::connect(&url).await;
     let job = socket.next().await.unwrap()["new_job"].clone();
-    assert_eq!(
-        (&job["height"], &job["algorithm"]),
-        (&json!(1), &json!("xel/v3"))
-    );
+    assert_eq!((&job["height"], &job["algorithm"]), (&json!(1), &json!("xel/v3")));
     let bytes = hex::decode(job["miner_work"].as_str().unwrap()).unwrap();
     let work = MinerWork::from_bytes(&bytes.try_into().unwrap());
     let work = solve(work, &job, true);
-    socket
-        .send(json!({ "miner_work": hex::encode(work.to_bytes()) }).to_string())
-        .await;
+    socket.send(json!({ "miner_work": hex::encode(work.to_bytes()) }).to_string()).await;
     assert_eq!(socket.next().await.unwrap(), "block_accepted");
     assert_eq!(socket.next().await.unwrap()["new_job"]["height"], 2);
     assert_eq!(devnet.control().state().top_hash, work.block_hash());
@@ -229,9 +215,7 @@ async fn state_is_written_while_running() {
             tokio::task::yield_now().await;
         }
     };
-    tokio::time::timeout(DEADLINE, is_written)
-        .await
-        .expect("the state file was not written");
+    tokio::time::timeout(DEADLINE, is_written).await.expect("the state file was not written");
 }
 
 #[tokio::test]
@@ -244,28 +228,14 @@ async fn bad_state_files_are_named() {
     let good = std::fs::read_to_string(&path).unwrap();
     let cases = [
         (good[..good.len() / 2].to_owned(), "is corrupt"),
-        (
-            good.replacen("\"format\":1", "\"format\":2", 1),
-            "has format 2",
-        ),
+        (good.replacen("\"format\":1", "\"format\":2", 1), "has format 2"),
         (good.replacen("devnet", "mainnet", 1), "cannot be used"),
         ("[]".to_owned(), "is corrupt"),
     ];
     for (content, wanted) in cases {
         std::fs::write(&path, &content).unwrap();
-        let error = Devnet::start(settings.clone())
-            .await
-            .err()
-            .unwrap()
-            .to_string();
-        assert!(
-            error.contains("devnet.json") && error.contains(wanted),
-            "{error}"
-        );
-        assert_eq!(
-            std::fs::read_to_string(&path).unwrap(),
-            content,
-            "the file must be left alone"
-        );
+        let error = Devnet::start(settings.clone()).await.err().unwrap().to_string();
+        assert!(error.contains("devnet.json") && error.contains(wanted), "{error}");
+        assert_eq!(std::fs::read_to_string(&path).unwrap(), content, "the file must be left alone");
     }
 }

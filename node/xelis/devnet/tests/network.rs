@@ -17,10 +17,7 @@ async fn mine(url: &str, address: &str) -> Hash {
     let header = header.with_work(&solve(header.miner_work(), &answer, true));
     let params = submission(&header);
     assert_eq!(ask(url, "submit_block", params.clone()).await, true);
-    assert_eq!(
-        refusal(url, "submit_block", params).await,
-        "ALREADY_IN_CHAIN"
-    );
+    assert_eq!(refusal(url, "submit_block", params).await, "ALREADY_IN_CHAIN");
     header.block_hash()
 }
 
@@ -32,42 +29,22 @@ async fn block(url: &str, hash: Hash) -> Value {
 async fn block_is_mined_matures_and_pays_out() {
     let devnet = start(config(4)).await;
     let (daemon, wallet) = (devnet.daemon_url(), devnet.wallet_url());
-    let pool = get(&wallet, "get_address")
-        .await
-        .as_str()
-        .unwrap()
-        .to_owned();
+    let pool = get(&wallet, "get_address").await.as_str().unwrap().to_owned();
     let hash = mine(&daemon, &pool).await;
     let found = block(&daemon, hash).await;
-    assert_eq!(
-        (&found["block_type"], &found["miner"]),
-        (&json!("Normal"), &json!(pool))
-    );
+    assert_eq!((&found["block_type"], &found["miner"]), (&json!("Normal"), &json!(pool)));
 
     devnet.control().produce_blocks(30, None).unwrap();
     assert_eq!(block(&daemon, hash).await["block_type"], "Sync");
-    let stable = get(&daemon, "get_stable_topoheight")
-        .await
-        .as_u64()
-        .unwrap();
+    let stable = get(&daemon, "get_stable_topoheight").await.as_u64().unwrap();
     assert!(block(&daemon, hash).await["topoheight"].as_u64().unwrap() <= stable);
     let income = found["miner_reward"].as_u64().unwrap();
     assert_eq!(get(&wallet, "get_balance").await, income);
 
-    let payees = [
-        devnet.control().address_of("a"),
-        devnet.control().address_of("b"),
-    ];
-    let payments = [
-        (payees[0].as_str(), 1_000_000),
-        (payees[1].as_str(), 2_000_000),
-    ];
-    let estimate = ask(
-        &wallet,
-        "estimate_fees",
-        json!({ "transfers": transfers(&payments) }),
-    )
-    .await;
+    let payees = [devnet.control().address_of("a"), devnet.control().address_of("b")];
+    let payments = [(payees[0].as_str(), 1_000_000), (payees[1].as_str(), 2_000_000)];
+    let estimate =
+        ask(&wallet, "estimate_fees", json!({ "transfers": transfers(&payments) })).await;
     let built = ask(&wallet, "build_transaction", build_params(&payments, 0)).await;
     assert_eq!((&built["fee"], &built["size"]), (&estimate, &json!(1_865)));
     let bytes = hex::decode(built["tx_as_hex"].as_str().unwrap()).unwrap();
@@ -76,28 +53,17 @@ async fn block_is_mined_matures_and_pays_out() {
 
     let data = json!({ "data": built["tx_as_hex"] });
     assert_eq!(ask(&daemon, "submit_transaction", data.clone()).await, true);
-    assert_eq!(
-        refusal(&daemon, "submit_transaction", data.clone()).await,
-        "TX_ALREADY_IN_MEMPOOL"
-    );
+    assert_eq!(refusal(&daemon, "submit_transaction", data.clone()).await, "TX_ALREADY_IN_MEMPOOL");
     let executing = mine(&daemon, &pool).await;
-    assert_eq!(
-        refusal(&daemon, "submit_transaction", data).await,
-        "TX_ALREADY_IN_BLOCKCHAIN"
-    );
+    assert_eq!(refusal(&daemon, "submit_transaction", data).await, "TX_ALREADY_IN_BLOCKCHAIN");
     let executor = ask(&daemon, "get_transaction_executor", json!({ "hash": tx })).await;
     assert_eq!(executor["block_hash"], executing.to_string());
     assert_eq!(block(&daemon, executing).await["total_fees"], estimate);
 
     let state = devnet.control().state();
     assert_eq!(state.executed.len(), 1);
-    assert_eq!(
-        state.executed[0].payments[1],
-        (payees[1].clone(), 2_000_000)
-    );
-    let over_http = reqwest::get(format!("{}/control/state", devnet.control_url()))
-        .await
-        .unwrap();
+    assert_eq!(state.executed[0].payments[1], (payees[1].clone(), 2_000_000));
+    let over_http = reqwest::get(format!("{}/control/state", devnet.control_url())).await.unwrap();
     assert_eq!(over_http.json::<NetworkState>().await.unwrap(), state);
     devnet.shutdown().await.unwrap();
 }
@@ -116,10 +82,7 @@ async fn block_below_the_target_is_refused() {
         let params = json!({
             "block_template": answer["template"], "miner_work": hex::encode(work.to_bytes()),
         });
-        assert_eq!(
-            refusal(&url, "submit_block", params).await,
-            "INVALID_DIFFICULTY"
-        );
+        assert_eq!(refusal(&url, "submit_block", params).await, "INVALID_DIFFICULTY");
         devnet.control().set_difficulty(2);
         mine(&url, &devnet.control().foreign_address()).await;
     }
@@ -144,25 +107,15 @@ async fn wallet_remembers_what_it_built_until_cleared() {
     let balance = own.unwrap().stable_balance_atomic;
     let half = [(payee.as_str(), balance * 2 / 3)];
     let first = ask(&wallet, "build_transaction", build_params(&half, 0)).await;
-    assert_eq!(
-        refusal(&wallet, "build_transaction", build_params(&half, 0)).await,
-        "PROOF"
-    );
+    assert_eq!(refusal(&wallet, "build_transaction", build_params(&half, 0)).await, "PROOF");
     assert_eq!(get(&wallet, "clear_tx_cache").await, true);
     let second = ask(&wallet, "build_transaction", build_params(&half, 0)).await;
     assert_ne!(first["hash"], second["hash"]);
     devnet.control().stop_wallet(0).await.unwrap();
-    assert!(
-        post(&wallet, None, request("get_address", Value::Null))
-            .await
-            .is_err()
-    );
+    assert!(post(&wallet, None, request("get_address", Value::Null)).await.is_err());
     devnet.control().start_wallet(0).await.unwrap();
     ask(&wallet, "build_transaction", build_params(&half, 0)).await;
-    assert!(
-        devnet.control().state().mempool.is_empty(),
-        "nothing may be sent by building"
-    );
+    assert!(devnet.control().state().mempool.is_empty(), "nothing may be sent by building");
 }
 
 #[tokio::test]
@@ -170,13 +123,7 @@ async fn wallet_refuses_without_credentials_and_goes_offline() {
     let devnet = start(config(1)).await;
     let body = request("get_address", Value::Null);
     for login in [None, Some(("wallet", "wrong"))] {
-        assert_eq!(
-            post(&devnet.wallet_url(), login, body.clone())
-                .await
-                .unwrap()
-                .0,
-            401
-        );
+        assert_eq!(post(&devnet.wallet_url(), login, body.clone()).await.unwrap().0, 401);
     }
     assert_eq!(get(&devnet.wallet_url(), "is_online").await, true);
     control(&devnet, "wallet_online", json!({ "online": false })).await;
@@ -197,12 +144,7 @@ async fn wallet_lists_what_each_nonce_paid() {
     let pending = get(&wallet, "get_pending_transactions").await;
     assert_eq!(pending[0]["hash"], built["hash"]);
     devnet.control().produce_blocks(1, None).unwrap();
-    let list = ask(
-        &wallet,
-        "list_transactions",
-        json!({ "accept_coinbase": false }),
-    )
-    .await;
+    let list = ask(&wallet, "list_transactions", json!({ "accept_coinbase": false })).await;
     assert_eq!(list.as_array().unwrap().len(), 1);
     assert_eq!(list[0]["outgoing"]["nonce"], 0);
     assert_eq!(list[0]["outgoing"]["transfers"][0]["destination"], payee);
@@ -224,10 +166,7 @@ async fn foreign_spend_uses_up_the_nonce() {
     let state = devnet.control().state();
     assert_eq!(state.executed.len(), 1);
     assert_eq!(json!(state.executed[0].hash), spent["hash"]);
-    assert_eq!(
-        refusal(&devnet.daemon_url(), "submit_transaction", data).await,
-        "INVALID_NONCE"
-    );
+    assert_eq!(refusal(&devnet.daemon_url(), "submit_transaction", data).await, "INVALID_NONCE");
 }
 
 #[tokio::test]
@@ -238,11 +177,8 @@ async fn faults_strike_as_ordered() {
     let built = build(&devnet, 0).await;
     let body = request("submit_transaction", json!({ "data": built["tx_as_hex"] }));
     let send = || post(&daemon, None, body.clone());
-    let order = |kind| {
-        devnet
-            .control()
-            .fault(Fault::once(Endpoint::Daemon, "submit_transaction", kind))
-    };
+    let order =
+        |kind| devnet.control().fault(Fault::once(Endpoint::Daemon, "submit_transaction", kind));
 
     order(FaultKind::AnswerLostBeforeDoing);
     assert!(send().await.is_err());
@@ -255,10 +191,7 @@ async fn faults_strike_as_ordered() {
     control(&devnet, "fault", refuse).await;
     let (_, text) = send().await.unwrap();
     assert!(text.contains("MEMPOOL_MEMORY_LIMIT"), "{text}");
-    assert!(
-        devnet.control().state().mempool.is_empty(),
-        "none of these may be carried out"
-    );
+    assert!(devnet.control().state().mempool.is_empty(), "none of these may be carried out");
 
     order(FaultKind::AnswerLostAfterDoing);
     assert!(send().await.is_err());
@@ -314,10 +247,7 @@ async fn daemons_share_a_chain_until_one_is_cut_off() {
     let own = mine(&urls[1], &devnet.control().foreign_address()).await;
     assert_eq!((height(0).await, height(1).await), (json!(8), json!(4)));
     let status = get(&urls[1], "p2p_status").await;
-    assert_eq!(
-        (&status["our_topoheight"], &status["best_topoheight"]),
-        (&json!(4), &json!(8))
-    );
+    assert_eq!((&status["our_topoheight"], &status["best_topoheight"]), (&json!(4), &json!(8)));
     assert_eq!(
         refusal(&urls[0], "get_block_by_hash", json!({ "hash": own })).await,
         "INVALID_PARAMS"
@@ -329,11 +259,7 @@ async fn daemons_share_a_chain_until_one_is_cut_off() {
     assert_eq!(height(0).await, height(1).await);
 
     control(&devnet, "daemon", json!({ "daemon": 0, "running": false })).await;
-    assert!(
-        post(&urls[0], None, request("get_height", Value::Null))
-            .await
-            .is_err()
-    );
+    assert!(post(&urls[0], None, request("get_height", Value::Null)).await.is_err());
     assert_eq!(height(1).await, json!(9));
     control(&devnet, "daemon", json!({ "daemon": 0, "running": true })).await;
     assert_eq!(height(0).await, json!(9));
@@ -345,12 +271,7 @@ async fn control_calls_that_make_no_sense_are_refused() {
     let refused = |call, params, reason| assert_control_refused(&devnet, call, params, reason);
     refused("rewind", json!({ "count": 5 }), "cannot rewind 5 blocks").await;
     let stranger = json!({ "miner": "xel:bad" });
-    refused(
-        "produce_blocks",
-        stranger,
-        "not a valid address on this network",
-    )
-    .await;
+    refused("produce_blocks", stranger, "not a valid address on this network").await;
     refused("nonsense", json!({}), "nonsense").await;
     let fourth = json!({ "daemon": 3, "on": true });
     refused("daemon", fourth, "daemon 3 does not exist").await;
@@ -363,16 +284,8 @@ async fn auto_mining_moves_the_chain() {
     config.auto_mine_every_ms = Some(5);
     let devnet = start(config).await;
     let mut socket = events(&devnet, &["stable_height_changed"]).await;
-    assert_eq!(
-        socket.next().await.unwrap()["result"]["new_stable_height"],
-        1
-    );
-    control(
-        &devnet,
-        "auto_mine",
-        json!({ "every_ms": null, "difficulty": 77 }),
-    )
-    .await;
+    assert_eq!(socket.next().await.unwrap()["result"]["new_stable_height"], 1);
+    control(&devnet, "auto_mine", json!({ "every_ms": null, "difficulty": 77 })).await;
     let info = get(&devnet.daemon_url(), "get_info").await;
     assert_eq!(info["difficulty"], "77");
 }

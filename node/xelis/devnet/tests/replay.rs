@@ -49,12 +49,7 @@ impl Replay {
         config.dialect = dialect;
         let devnet = start(config).await;
         let names = HashMap::from([(POOL.to_owned(), devnet.control().wallet_address())]);
-        Self {
-            devnet,
-            values,
-            names,
-            templates: Vec::new(),
-        }
+        Self { devnet, values, names, templates: Vec::new() }
     }
 
     /// Lets the pool mine until the chain is so long.
@@ -66,19 +61,12 @@ impl Replay {
 
     async fn play(&mut self, line: usize, recorded: &Value) {
         let request = &recorded["request"];
-        if NOT_SIMULATED
-            .iter()
-            .any(|method| request["method"] == *method)
-        {
+        if NOT_SIMULATED.iter().any(|method| request["method"] == *method) {
             return;
         }
         let context = format!("line {line} {} ({})", request["method"], recorded["note"]);
         let is_wallet = recorded["endpoint"] == "wallet";
-        let url = if is_wallet {
-            self.devnet.wallet_url()
-        } else {
-            self.devnet.daemon_url()
-        };
+        let url = if is_wallet { self.devnet.wallet_url() } else { self.devnet.daemon_url() };
         let login = (recorded["http_status"] == 200).then_some(("wallet", "wallet"));
         let body = match request["_raw"].as_str() {
             Some(raw) => raw.to_owned(),
@@ -103,17 +91,11 @@ impl Replay {
             Value::Object(fields) if fields.contains_key("_count") => {
                 let pattern = fields["_of"].as_array().unwrap();
                 let count = usize::try_from(fields["_count"].as_u64().unwrap()).unwrap();
-                pattern
-                    .iter()
-                    .cycle()
-                    .take(count)
-                    .map(|item| self.translate(item))
-                    .collect()
+                pattern.iter().cycle().take(count).map(|item| self.translate(item)).collect()
             }
-            Value::Object(fields) => fields
-                .iter()
-                .map(|(name, field)| (name.clone(), self.translate(field)))
-                .collect(),
+            Value::Object(fields) => {
+                fields.iter().map(|(name, field)| (name.clone(), self.translate(field))).collect()
+            }
             other => other.clone(),
         }
     }
@@ -128,9 +110,7 @@ impl Replay {
             bytes[last] ^= 1;
             return hex::encode(bytes);
         }
-        let changed = self
-            .translate_template(text)
-            .or_else(|| self.translate_work(text));
+        let changed = self.translate_template(text).or_else(|| self.translate_work(text));
         changed.unwrap_or_else(|| text.to_owned())
     }
 
@@ -232,10 +212,7 @@ impl Replay {
         if self.values != Values::Ignored
             && let Some(known) = self.names.get(expected)
         {
-            assert_eq!(
-                known, actual,
-                "{context} at {path}: stood for something else before"
-            );
+            assert_eq!(known, actual, "{context} at {path}: stood for something else before");
         } else if expected.len() >= 60 && expected != "0".repeat(64) && !path.ends_with("template")
         {
             self.names.insert(expected.to_owned(), actual.to_owned());
@@ -262,16 +239,7 @@ async fn daemon_answers_as_recorded() {
 #[tokio::test]
 async fn payouts_go_as_recorded() {
     // How long the recorded chain was at each line where it had grown.
-    let lengths = [
-        (1, 44),
-        (26, 45),
-        (34, 71),
-        (68, 72),
-        (74, 71),
-        (77, 72),
-        (78, 73),
-        (82, 101),
-    ];
+    let lengths = [(1, 44), (26, 45), (34, 71), (68, 72), (74, 71), (77, 72), (78, 73), (82, 101)];
     let later = [("amount zero", 102), ("ends", 128)];
     let mut replay = Replay::new(10_000, Values::Compared, Dialect::V1_23).await;
     for (index, line) in recorded("payout.jsonl").iter().enumerate() {
@@ -366,10 +334,6 @@ async fn what_came_after_the_release_answers_as_recorded() {
 
 /// Heights of the last template at or below a recorded height, recorded and here.
 fn nearest(templates: &[(BlockHeader, BlockHeader)], height: u64) -> (u64, u64) {
-    let below = templates
-        .iter()
-        .rev()
-        .find(|(recorded, _)| recorded.height <= height)
-        .unwrap();
+    let below = templates.iter().rev().find(|(recorded, _)| recorded.height <= height).unwrap();
     (below.0.height, below.1.height)
 }

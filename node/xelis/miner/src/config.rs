@@ -110,22 +110,14 @@ impl FromStr for PoolAddress {
 
     fn from_str(text: &str) -> Result<Self, MinerError> {
         let invalid = || MinerError::PoolAddress {
-            text: text
-                .chars()
-                .filter(|c| !c.is_control())
-                .take(QUOTE_MAX_CHARS)
-                .collect(),
+            text: text.chars().filter(|c| !c.is_control()).take(QUOTE_MAX_CHARS).collect(),
         };
         let rest = text.strip_prefix("stratum+tcp://").unwrap_or(text);
         let rest = rest.strip_suffix('/').unwrap_or(rest);
         let (host, port) = rest.rsplit_once(':').ok_or_else(invalid)?;
         // The number parser alone would also take a sign.
         let is_number = port.bytes().all(|byte| byte.is_ascii_digit());
-        let port = port
-            .parse()
-            .ok()
-            .filter(|port| is_number && *port > 0)
-            .ok_or_else(invalid)?;
+        let port = port.parse().ok().filter(|port| is_number && *port > 0).ok_or_else(invalid)?;
         let is_name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
         let in_brackets = || host.strip_prefix('[')?.strip_suffix(']');
         let host = match in_brackets() {
@@ -133,10 +125,7 @@ impl FromStr for PoolAddress {
             None if !host.is_empty() && host.chars().all(is_name) => host,
             _ => return Err(invalid()),
         };
-        Ok(Self {
-            host: host.to_owned(),
-            port,
-        })
+        Ok(Self { host: host.to_owned(), port })
     }
 }
 
@@ -223,11 +212,7 @@ mod tests {
         ] {
             assert!(text.parse::<PoolAddress>().is_err(), "`{text}` was taken");
         }
-        let error = "\u{1b}[31m"
-            .repeat(1000)
-            .parse::<PoolAddress>()
-            .unwrap_err()
-            .to_string();
+        let error = "\u{1b}[31m".repeat(1000).parse::<PoolAddress>().unwrap_err().to_string();
         assert!(error.len() < 200 && !error.contains('\u{1b}'), "{error}");
     }
 

@@ -64,10 +64,7 @@ pub(crate) enum Incoming {
     /// There is a newer job.
     Job(Arc<Job>),
     /// An answer to a share.
-    Answer {
-        id: u64,
-        result: Result<serde_json::Value, String>,
-    },
+    Answer { id: u64, result: Result<serde_json::Value, String> },
     /// The pool wants to know whether the miner lives.
     Ping { id: serde_json::Value },
     /// Something for people alone.
@@ -102,13 +99,11 @@ impl Connection {
         config: &MinerConfig,
     ) -> Result<Self, ConnectionError> {
         let timing = &config.timing;
-        let stream = timeout(
-            timing.connect_timeout,
-            TcpStream::connect((pool.host(), pool.port())),
-        )
-        .await
-        .map_err(|_| ConnectionError::ConnectTimeout(timing.connect_timeout))?
-        .map_err(ConnectionError::Connect)?;
+        let stream =
+            timeout(timing.connect_timeout, TcpStream::connect((pool.host(), pool.port())))
+                .await
+                .map_err(|_| ConnectionError::ConnectTimeout(timing.connect_timeout))?
+                .map_err(ConnectionError::Connect)?;
         stream.set_nodelay(true).map_err(ConnectionError::Connect)?;
         let (reader, writer) = stream.into_split();
         let mut connection = Self {
@@ -230,10 +225,7 @@ impl Connection {
             }
             Message::SetExtraNonce(change) => {
                 let key = self.identity.and_then(|identity| identity.pool_key);
-                self.identity = Some(Identity {
-                    pool_key: change.pool_key.or(key),
-                    ..change
-                });
+                self.identity = Some(Identity { pool_key: change.pool_key.or(key), ..change });
                 None
             }
             Message::Ping(id) => Some(Incoming::Ping { id }),

@@ -80,15 +80,8 @@ impl fmt::Display for MinerEvent {
             MinerEvent::Disconnected { pool, reason } => {
                 write!(formatter, "disconnected from {pool}: {reason}")
             }
-            MinerEvent::NewJob {
-                job_id,
-                algorithm,
-                difficulty,
-            } => {
-                write!(
-                    formatter,
-                    "job {job_id}: {algorithm}, difficulty {difficulty}"
-                )
+            MinerEvent::NewJob { job_id, algorithm, difficulty } => {
+                write!(formatter, "job {job_id}: {algorithm}, difficulty {difficulty}")
             }
             MinerEvent::ShareAccepted { latency_ms } => {
                 write!(formatter, "share accepted after {latency_ms} ms")

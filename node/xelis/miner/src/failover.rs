@@ -16,12 +16,7 @@ const GOOD_AFTER: Duration = Duration::from_secs(60);
 
 /// Mines until the miner shuts down.
 pub(crate) async fn mine(shared: &Shared, mut shares: mpsc::Receiver<FoundShare>) {
-    let mut failover = Failover {
-        shared,
-        pool_idx: 0,
-        failures: 0,
-        connections: 0,
-    };
+    let mut failover = Failover { shared, pool_idx: 0, failures: 0, connections: 0 };
     let mut reached = None;
     while !shared.cancel.is_cancelled() {
         let connection = match reached.take() {
@@ -80,9 +75,7 @@ impl Failover<'_> {
     ) -> Option<Connection> {
         let shared = self.shared;
         shared.counters.note_connected(&connection.pool);
-        shared.tell(MinerEvent::Connected {
-            pool: connection.pool.clone(),
-        });
+        shared.tell(MinerEvent::Connected { pool: connection.pool.clone() });
         let started = Instant::now();
         let better: Return<'_> = if self.pool_idx == 0 {
             Box::pin(std::future::pending())
@@ -112,10 +105,7 @@ impl Failover<'_> {
     fn fail(&mut self, error: &ConnectionError) {
         let reason = error.to_string();
         self.shared.counters.note_disconnected(Some(&reason));
-        self.shared.tell(MinerEvent::Disconnected {
-            pool: self.pool().clone(),
-            reason,
-        });
+        self.shared.tell(MinerEvent::Disconnected { pool: self.pool().clone(), reason });
         self.failures = self.failures.saturating_add(1);
         self.pool_idx = (self.pool_idx + 1) % self.shared.config.pools.len();
     }
@@ -128,11 +118,7 @@ impl Failover<'_> {
             return Duration::ZERO;
         }
         let doubled = timing.backoff_min.saturating_mul(1 << (rounds - 1).min(16));
-        spread(
-            doubled.min(timing.backoff_max),
-            self.shared.config.nonce_seed,
-            self.failures,
-        )
+        spread(doubled.min(timing.backoff_max), self.shared.config.nonce_seed, self.failures)
     }
 }
 
@@ -164,18 +150,8 @@ mod tests {
     fn pauses_differ_between_miners_and_stay_in_bounds() {
         let pause = Duration::from_secs(10);
         let pauses: Vec<Duration> = (0..1000).map(|seed| spread(pause, seed, 3)).collect();
-        assert!(
-            pauses
-                .iter()
-                .all(|spread| (pause / 2..=pause).contains(spread))
-        );
-        let early = pauses
-            .iter()
-            .filter(|spread| **spread < pause * 3 / 4)
-            .count();
-        assert!(
-            (300..700).contains(&early),
-            "{early} of 1000 are in the first half"
-        );
+        assert!(pauses.iter().all(|spread| (pause / 2..=pause).contains(spread)));
+        let early = pauses.iter().filter(|spread| **spread < pause * 3 / 4).count();
+        assert!((300..700).contains(&early), "{early} of 1000 are in the first half");
     }
 }

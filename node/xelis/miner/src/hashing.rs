@@ -35,9 +35,7 @@ impl HashingThread {
     /// # Errors
     /// When the system has no thread to give.
     pub(crate) fn spawn(self, thread_idx: usize) -> io::Result<JoinHandle<()>> {
-        thread::Builder::new()
-            .name(format!("miner-{thread_idx}"))
-            .spawn(move || self.run())
+        thread::Builder::new().name(format!("miner-{thread_idx}")).spawn(move || self.run())
     }
 
     fn run(self) {
@@ -66,10 +64,7 @@ impl HashingThread {
         if hash.is_ok_and(|hash| job.target.is_met_by(&hash)) {
             // A full queue means the pool answers slower than shares are found; hashing on is
             // worth more than waiting for it.
-            let share = FoundShare {
-                job: Arc::clone(job),
-                nonce,
-            };
+            let share = FoundShare { job: Arc::clone(job), nonce };
             if self.shares.try_send(share).is_err() {
                 self.counters.count_lost(1);
             }
@@ -101,9 +96,7 @@ mod tests {
 
     #[test]
     fn threads_start_far_apart() {
-        let starts: Vec<u64> = (0..4)
-            .map(|idx| first_nonce(u64::MAX - 5, idx, 4))
-            .collect();
+        let starts: Vec<u64> = (0..4).map(|idx| first_nonce(u64::MAX - 5, idx, 4)).collect();
         for pair in starts.windows(2) {
             assert_eq!(pair[1].wrapping_sub(pair[0]), u64::MAX / 4);
         }
@@ -147,10 +140,7 @@ mod tests {
             thread_cpu_time()
         });
         while counters.stats(Instant::now()).hashes < HASHES {
-            assert!(
-                started.elapsed() < Duration::from_secs(60),
-                "too few hashes"
-            );
+            assert!(started.elapsed() < Duration::from_secs(60), "too few hashes");
             thread::yield_now();
         }
         board.stop();

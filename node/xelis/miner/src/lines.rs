@@ -81,23 +81,14 @@ mod tests {
 
     #[test]
     fn lines_come_whole_however_they_are_cut() {
-        assert_eq!(
-            decode(&[b"a", b"b\r\n\nc\nrest"]),
-            [text("ab"), text(""), text("c")]
-        );
+        assert_eq!(decode(&[b"a", b"b\r\n\nc\nrest"]), [text("ab"), text(""), text("c")]);
     }
 
     #[test]
     fn long_lines_are_dropped_and_the_next_is_read() {
         let long = vec![b'x'; LINE_BYTES_MAX + 1];
-        assert_eq!(
-            decode(&[&long, &long, b"x\nnext\n"]),
-            [Line::TooLong, text("next")]
-        );
-        assert_eq!(
-            decode(&[&[&long[..], b"\nnext\n"].concat()]),
-            [Line::TooLong, text("next")]
-        );
+        assert_eq!(decode(&[&long, &long, b"x\nnext\n"]), [Line::TooLong, text("next")]);
+        assert_eq!(decode(&[&[&long[..], b"\nnext\n"].concat()]), [Line::TooLong, text("next")]);
         let longest = vec![b'x'; LINE_BYTES_MAX];
         assert!(matches!(&decode(&[&longest, b"\n"])[..], [Line::Text(_)]));
     }

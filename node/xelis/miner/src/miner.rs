@@ -55,12 +55,7 @@ impl Miner {
             let shared = Arc::clone(&shared);
             async move { failover::mine(&shared, receiver).await }
         });
-        Ok(Self {
-            shared,
-            connection,
-            threads,
-            first_events: Mutex::new(Some(first_events)),
-        })
+        Ok(Self { shared, connection, threads, first_events: Mutex::new(Some(first_events)) })
     }
 
     /// What it did so far.

@@ -131,10 +131,9 @@ fn parse_answer(message: &Value) -> Result<Message, String> {
         (Some(id), Some(error)) => Ok(Message::Answer(id, Err(error))),
         (Some(id), None) => Ok(Message::Answer(id, Ok(message["result"].clone()))),
         (None, Some(error)) => Ok(Message::Print(Severity::Error, error)),
-        (None, None) => Err(format!(
-            "neither a request nor a response: {}",
-            clean(&message.to_string())
-        )),
+        (None, None) => {
+            Err(format!("neither a request nor a response: {}", clean(&message.to_string())))
+        }
     }
 }
 
@@ -176,27 +175,15 @@ fn parse_notification(params: &Value) -> Result<Notification, String> {
         .ok_or_else(|| about("without a hexadecimal timestamp"))?;
     let work_hash =
         hex_array(&params[2]).ok_or_else(|| about("without a work hash of 64 digits"))?;
-    let algorithm = params[3]
-        .as_str()
-        .ok_or_else(|| about("without an algorithm"))?;
-    let algorithm = algorithm
-        .parse()
-        .map_err(|error| about(&format!("with an {error}")))?;
-    Ok(Notification {
-        job_id,
-        timestamp_ms,
-        work_hash,
-        algorithm,
-    })
+    let algorithm = params[3].as_str().ok_or_else(|| about("without an algorithm"))?;
+    let algorithm = algorithm.parse().map_err(|error| about(&format!("with an {error}")))?;
+    Ok(Notification { job_id, timestamp_ms, work_hash, algorithm })
 }
 
 fn parse_print(params: &Value) -> Message {
     let (level, text) = match &params[0] {
         Value::String(text) => (0, text.as_str()),
-        level => (
-            level.as_u64().unwrap_or(0),
-            params[1].as_str().unwrap_or_default(),
-        ),
+        level => (level.as_u64().unwrap_or(0), params[1].as_str().unwrap_or_default()),
     };
     let severity = match level {
         1 => Severity::Warning,
@@ -215,10 +202,7 @@ fn hex_array(value: &Value) -> Option<[u8; 32]> {
 
 /// The beginning of a pool's text without anything that could drive a terminal.
 pub(crate) fn clean(text: &str) -> String {
-    text.chars()
-        .filter(|c| !c.is_control())
-        .take(TEXT_MAX_CHARS)
-        .collect()
+    text.chars().filter(|c| !c.is_control()).take(TEXT_MAX_CHARS).collect()
 }
 
 #[cfg(test)]

@@ -80,9 +80,7 @@ impl<'a> Session<'a> {
     ) -> (End, bool) {
         let end = self.mine(shares, better).await.unwrap_or_else(End::Lost);
         self.shared.board.publish(None);
-        self.shared
-            .counters
-            .count_lost(self.unanswered.len() as u64);
+        self.shared.counters.count_lost(self.unanswered.len() as u64);
         (end, self.accepted > 0)
     }
 
@@ -173,9 +171,9 @@ impl<'a> Session<'a> {
 
     fn handle_answer(&mut self, id: u64, result: Result<Value, String>) {
         let Some(sent) = self.unanswered.remove(&id) else {
-            return self.shared.tell(MinerEvent::Ignored {
-                what: format!("a response to unknown request {id}"),
-            });
+            return self
+                .shared
+                .tell(MinerEvent::Ignored { what: format!("a response to unknown request {id}") });
         };
         let reason = match result {
             Ok(Value::Bool(true)) => {

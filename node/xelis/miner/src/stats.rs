@@ -120,11 +120,7 @@ impl Counters {
     pub(crate) fn count_rejected(&self, reason: &str) {
         let rejected = &mut self.book.lock().rejected;
         let is_new = !rejected.contains_key(reason);
-        let reason = if is_new && rejected.len() >= REASONS_MAX {
-            OTHER_REASONS
-        } else {
-            reason
-        };
+        let reason = if is_new && rejected.len() >= REASONS_MAX { OTHER_REASONS } else { reason };
         *rejected.entry(reason.to_owned()).or_default() += 1;
     }
 
@@ -158,10 +154,7 @@ impl Counters {
         let mut samples = self.samples.lock();
         samples.push_back((now, hashes));
         // One sample at or beyond the window stays, to measure from.
-        while samples
-            .get(1)
-            .is_some_and(|(time, _)| now.duration_since(*time) >= RATE_WINDOW)
-        {
+        while samples.get(1).is_some_and(|(time, _)| now.duration_since(*time) >= RATE_WINDOW) {
             samples.pop_front();
         }
     }
@@ -170,11 +163,7 @@ impl Counters {
         let hashes = self.hashes.load(Ordering::Relaxed);
         let hashrate = self.samples.lock().front().map_or(0.0, |(since, before)| {
             let seconds = now.saturating_duration_since(*since).as_secs_f64();
-            if seconds > 0.0 {
-                hashes.saturating_sub(*before) as f64 / seconds
-            } else {
-                0.0
-            }
+            if seconds > 0.0 { hashes.saturating_sub(*before) as f64 / seconds } else { 0.0 }
         });
         MinerStats {
             hashes,
@@ -202,11 +191,7 @@ mod tests {
         }
         let stats = counters.stats(at(30_000));
         assert_eq!(stats.hashes, 30 * 100 + 30 * 10);
-        assert!(
-            (19.0..=21.0).contains(&stats.hashrate),
-            "{}",
-            stats.hashrate
-        );
+        assert!((19.0..=21.0).contains(&stats.hashrate), "{}", stats.hashrate);
     }
 
     #[test]
@@ -223,12 +208,8 @@ mod tests {
     #[test]
     fn the_status_line_tells_the_state() {
         let counters = Counters::new();
-        let line = || {
-            status_line(&MinerStats {
-                hashrate: 1234.5,
-                ..counters.stats(Instant::now())
-            })
-        };
+        let line =
+            || status_line(&MinerStats { hashrate: 1234.5, ..counters.stats(Instant::now()) });
         assert_eq!(line(), "1.23 kH/s, 0 accepted, 0 rejected, no pool yet");
         let pool: PoolAddress = "pool:1".parse().unwrap();
         counters.note_connecting(&pool);
@@ -243,10 +224,6 @@ mod tests {
             "1.23 kH/s, 1 accepted, 1 rejected (stale), 2 lost, xel/v3 difficulty 500, pool:1"
         );
         counters.note_disconnected(Some("connection refused"));
-        assert!(
-            line().ends_with("not connected to pool:1: connection refused"),
-            "{}",
-            line()
-        );
+        assert!(line().ends_with("not connected to pool:1: connection refused"), "{}", line());
     }
 }

@@ -22,10 +22,7 @@ async fn shares_meet_the_target_and_come_once() {
     }
     wait_for("the answers", || miner.stats().accepted == 20).await;
     let stats = miner.stats();
-    assert!(
-        stats.connected && stats.hashrate > 0.0 && stats.hashes >= 20,
-        "{stats:?}"
-    );
+    assert!(stats.connected && stats.hashrate > 0.0 && stats.hashes >= 20, "{stats:?}");
     assert_eq!(stats.difficulty.unwrap().to_string(), "4");
     assert_eq!(stats.pool, Some(pool.address()));
     assert_eq!(stats.rejected_total(), 0);
@@ -42,8 +39,7 @@ async fn refused_shares_are_counted_by_the_pools_words() {
         json!({"code": 23, "message": "Low difficulty share"}),
     ] {
         let share = peer.read_share().await;
-        peer.send(json!({"id": share.id, "result": null, "error": answer}))
-            .await;
+        peer.send(json!({"id": share.id, "result": null, "error": answer})).await;
     }
     wait_for("the answers", || miner.stats().rejected_total() == 3).await;
     let stats = miner.stats();
@@ -72,10 +68,7 @@ async fn a_new_job_replaces_the_old_one() {
     while found < 10 {
         if share.job_id == "first" {
             late += 1;
-            assert!(
-                late <= config(&[&pool]).threads,
-                "the first job is mined on"
-            );
+            assert!(late <= config(&[&pool]).threads, "the first job is mined on");
         } else {
             assert_eq!(share.job_id, "second");
             assert!(peer.is_valid(&share, 2), "{share:?}");
@@ -92,10 +85,7 @@ async fn pings_are_answered() {
     let mut peer = pool.welcome(1_000_000).await;
     for id in [json!(1), json!("seven")] {
         peer.send(json!({"id": id, "method": "mining.ping"})).await;
-        assert_eq!(
-            peer.read().await,
-            json!({"id": id, "method": "mining.pong"})
-        );
+        assert_eq!(peer.read().await, json!({"id": id, "method": "mining.pong"}));
     }
 }
 
@@ -106,28 +96,19 @@ async fn nonsense_does_not_stop_mining() {
     let mut events = miner.events();
     let mut peer = pool.welcome(8).await;
     peer.read_share().await;
-    peer.send_bytes(b"\xff\xfe\x00\x01\n\n\r\n{\"id\":\n[]\nping~{}\n")
-        .await;
-    peer.send_bytes(&[&[b'x'; 100_000][..], b"\n"].concat())
-        .await;
-    peer.send(json!({"id": 99, "method": "mining.dance", "params": ["x"]}))
-        .await;
-    peer.send(json!({"method": "mining.set_difficulty", "params": [0]}))
-        .await;
-    peer.send(json!({"method": "mining.notify", "params": ["bad", "zz"]}))
-        .await;
+    peer.send_bytes(b"\xff\xfe\x00\x01\n\n\r\n{\"id\":\n[]\nping~{}\n").await;
+    peer.send_bytes(&[&[b'x'; 100_000][..], b"\n"].concat()).await;
+    peer.send(json!({"id": 99, "method": "mining.dance", "params": ["x"]})).await;
+    peer.send(json!({"method": "mining.set_difficulty", "params": [0]})).await;
+    peer.send(json!({"method": "mining.notify", "params": ["bad", "zz"]})).await;
     peer.send(json!({"id": 123_456, "result": true})).await;
-    peer.send(json!({"method": "mining.print", "params": [1, "be careful"]}))
-        .await;
+    peer.send(json!({"method": "mining.print", "params": [1, "be careful"]})).await;
     peer.notify("after").await;
     let mut share = peer.read_share().await;
     while share.job_id != "after" {
         share = peer.read_share().await;
     }
-    assert!(
-        peer.is_valid(&share, 8),
-        "a difficulty of zero changes nothing"
-    );
+    assert!(peer.is_valid(&share, 8), "a difficulty of zero changes nothing");
     assert_eq!(miner.stats().difficulty.unwrap().to_string(), "8");
 
     let (mut ignored, mut printed) = (0, false);
@@ -165,10 +146,7 @@ async fn the_next_pool_takes_over_and_the_first_gets_the_miner_back() {
     let mut returned = first.welcome(1).await;
     let share = returned.read_share().await;
     returned.accept_share(&share).await;
-    wait_for("a share at the first pool", || {
-        miner.stats().pool == Some(first.address())
-    })
-    .await;
+    wait_for("a share at the first pool", || miner.stats().pool == Some(first.address())).await;
     assert!(miner.stats().accepted >= 2, "changing pools resets nothing");
     peer.expect_end().await;
 }
@@ -182,15 +160,11 @@ async fn a_pool_that_refuses_the_miner_is_left() {
     peer.read_handshake().await;
     peer.answer_subscription().await;
     let error = json!({"code": 24, "message": "unknown address"});
-    peer.send(json!({"id": 2, "result": null, "error": error}))
-        .await;
+    peer.send(json!({"id": 2, "result": null, "error": error})).await;
     let mut peer = second.welcome(1).await;
     peer.read_share().await;
     let stats = miner.stats();
-    assert_eq!(
-        stats.last_error.as_deref(),
-        Some("not authorized: unknown address")
-    );
+    assert_eq!(stats.last_error.as_deref(), Some("not authorized: unknown address"));
     assert_eq!(stats.pool, Some(second.address()));
 }
 
@@ -209,10 +183,7 @@ async fn a_silent_pool_is_left() {
     tokio::time::resume();
     let mut peer = second.welcome(1).await;
     peer.read_share().await;
-    assert_eq!(
-        miner.stats().last_error.as_deref(),
-        Some("no job within 60s")
-    );
+    assert_eq!(miner.stats().last_error.as_deref(), Some("no job within 60s"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -233,8 +204,7 @@ async fn shutting_down_waits_for_the_last_answers() {
 
 async fn answer_until_the_end(peer: &mut Peer) {
     while let Some(message) = peer.try_read().await {
-        peer.send(json!({"id": message["id"], "result": true}))
-            .await;
+        peer.send(json!({"id": message["id"], "result": true})).await;
     }
 }
 

@@ -37,16 +37,12 @@ pub struct Pool {
 
 impl Pool {
     pub async fn bind() -> Self {
-        Self {
-            listener: TcpListener::bind(reserved_address()).await.unwrap(),
-        }
+        Self { listener: TcpListener::bind(reserved_address()).await.unwrap() }
     }
 
     /// Listens again where a pool that is gone was.
     pub async fn bind_to(address: &PoolAddress) -> Self {
-        let listener = TcpListener::bind((address.host(), address.port()))
-            .await
-            .unwrap();
+        let listener = TcpListener::bind((address.host(), address.port())).await.unwrap();
         Self { listener }
     }
 
@@ -58,11 +54,7 @@ impl Pool {
     pub async fn accept(&self) -> Peer {
         let (stream, _) = in_time(self.listener.accept()).await.unwrap();
         let (reader, writer) = stream.into_split();
-        Peer {
-            lines: BufReader::new(reader).lines(),
-            writer,
-            hasher: Hasher::new(),
-        }
+        Peer { lines: BufReader::new(reader).lines(), writer, hasher: Hasher::new() }
     }
 
     /// Takes a miner in and sends the job "first".
@@ -155,10 +147,7 @@ impl Peer {
         let subscribe = self.read().await;
         assert_eq!(subscribe["method"], "mining.subscribe");
         assert_eq!(subscribe["params"][0], "raftpool-test/1");
-        assert_eq!(
-            subscribe["params"][1],
-            json!(["xel/v3", "xel/v2", "xel/v1"])
-        );
+        assert_eq!(subscribe["params"][1], json!(["xel/v3", "xel/v2", "xel/v1"]));
         let authorize = self.read().await;
         assert_eq!(authorize["method"], "mining.authorize");
         assert_eq!(authorize["params"], json!(["xet:miner", "rig", "x"]));
@@ -171,15 +160,13 @@ impl Peer {
 
     pub async fn set_difficulty(&mut self, difficulty: u64) {
         let params = json!([difficulty]);
-        self.send(json!({"id": null, "method": "mining.set_difficulty", "params": params}))
-            .await;
+        self.send(json!({"id": null, "method": "mining.set_difficulty", "params": params})).await;
     }
 
     pub async fn notify(&mut self, job_id: &str) {
         let timestamp = format!("{TIMESTAMP_MS:016x}");
         let params = json!([job_id, timestamp, hex::encode(WORK_HASH), "xel/v3", true]);
-        self.send(json!({"id": null, "method": "mining.notify", "params": params}))
-            .await;
+        self.send(json!({"id": null, "method": "mining.notify", "params": params})).await;
     }
 
     pub async fn read_share(&mut self) -> Share {
@@ -210,9 +197,6 @@ impl Peer {
             miner_key: POOL_KEY,
         };
         let hash = self.hasher.hash(Algorithm::V3, &work.to_bytes()).unwrap();
-        Difficulty::from_u64(difficulty)
-            .unwrap()
-            .target()
-            .is_met_by(&hash)
+        Difficulty::from_u64(difficulty).unwrap().target().is_met_by(&hash)
     }
 }

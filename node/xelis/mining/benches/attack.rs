@@ -146,10 +146,7 @@ async fn newcomers(pool: &Pool, files: &Files, time: Duration) -> String {
     }
     took.sort_by(f64::total_cmp);
     let longest = took.last().copied().unwrap_or(f64::NAN);
-    format!(
-        "{} of {came} let in, in {longest:.0} ms at most",
-        took.len()
-    )
+    format!("{} of {came} let in, in {longest:.0} ms at most", took.len())
 }
 
 fn as_a_node(config: StratumConfig) -> StratumConfig {

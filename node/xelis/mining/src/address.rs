@@ -85,11 +85,9 @@ mod tests {
                     qqyvyjljx";
         let key = *parse_payee(ADDRESS, Network::Devnet).unwrap().public_key();
         let integrated = Address::with_data(key, vec![0, 2, 7], Network::Devnet).unwrap();
-        for (address, word) in [
-            (wide, "128-bit"),
-            (ADDRESS, "own wallet"),
-            (integrated.as_str(), "own wallet"),
-        ] {
+        for (address, word) in
+            [(wide, "128-bit"), (ADDRESS, "own wallet"), (integrated.as_str(), "own wallet")]
+        {
             assert_eq!(addresses.canonical(address).as_deref(), Ok(address));
             let error = addresses.check_payee(address, ADDRESS).unwrap_err();
             assert!(error.contains(word), "{error}");
@@ -105,11 +103,7 @@ mod tests {
         let addresses = XelisAddresses::new(Network::Devnet);
         let pasted = format!(" \u{200b}{ADDRESS}\n");
         assert_eq!(addresses.canonical(&pasted).as_deref(), Ok(ADDRESS));
-        assert!(
-            XelisAddresses::new(Network::Mainnet)
-                .canonical(ADDRESS)
-                .is_err()
-        );
+        assert!(XelisAddresses::new(Network::Mainnet).canonical(ADDRESS).is_err());
 
         let check = |text, signature: &str| addresses.check_signature(ADDRESS, text, signature);
         let pasted = format!(" {}\n", SIGNATURE.to_uppercase());

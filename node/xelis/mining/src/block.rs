@@ -35,10 +35,7 @@ pub(crate) struct Block {
 impl Block {
     /// The block that `work` is the proof of.
     pub(crate) fn new(job: &Job, work: &Work) -> Self {
-        Self {
-            hash: work.0.block_hash(),
-            header: job.template.header.with_work(&work.0),
-        }
+        Self { hash: work.0.block_hash(), header: job.template.header.with_work(&work.0) }
     }
 }
 

@@ -189,10 +189,7 @@ mod tests {
     use crate::testing;
 
     fn xelis() -> Xelis {
-        let identity = NodeIdentity {
-            node_id: 1,
-            epoch: 1,
-        };
+        let identity = NodeIdentity { node_id: 1, epoch: 1 };
         Xelis::new(&StratumConfig::new(Vec::new()), identity, testing::parts()).unwrap()
     }
 

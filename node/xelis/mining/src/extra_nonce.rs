@@ -45,11 +45,7 @@ pub(crate) struct ExtraNonces {
 impl ExtraNonces {
     pub(crate) fn new(key: [u8; 32], node_id: u64, epoch: u64) -> Result<Self, StratumError> {
         let node_id = u32::try_from(node_id).map_err(|_| StratumError::NodeIdTooLarge(node_id))?;
-        Ok(Self {
-            key,
-            node_id,
-            epoch,
-        })
+        Ok(Self { key, node_id, epoch })
     }
 
     /// The extra nonce with this number.

@@ -38,11 +38,7 @@ pub fn request(data: &[u8]) -> String {
     assert_eq!(out.lines().count(), 3, "one line each");
     for line in out.lines() {
         let answer: serde_json::Value = serde_json::from_str(line).expect("answers are JSON");
-        let id = if sent["id"].is_null() {
-            &sent["rpc_id"]
-        } else {
-            &sent["id"]
-        };
+        let id = if sent["id"].is_null() { &sent["rpc_id"] } else { &sent["id"] };
         assert_eq!(&answer["id"], id, "the id is the request's");
     }
     match request.call {
@@ -55,16 +51,11 @@ pub fn request(data: &[u8]) -> String {
         Call::Submit(Err(problem)) => problem.to_owned(),
         Call::Subscribe { agent, algorithms } => {
             assert!(agent.len() <= 64 && algorithms.iter().flatten().count() <= 16);
-            format!(
-                "subscribe {}",
-                algorithms.map_or(0, |names| 1 + names.len())
-            )
+            format!("subscribe {}", algorithms.map_or(0, |names| 1 + names.len()))
         }
-        Call::Authorize {
-            user,
-            worker,
-            password,
-        } => login(&user, worker.as_deref(), password.as_deref()),
+        Call::Authorize { user, worker, password } => {
+            login(&user, worker.as_deref(), password.as_deref())
+        }
         Call::Unknown(method) => {
             assert!(method.chars().count() <= 64);
             "unknown".to_owned()
@@ -82,11 +73,7 @@ fn login(user: &str, worker: Option<&str>, password: Option<&str>) -> String {
     assert!(user.starts_with(&login.address) && !login.address.is_empty());
     let is_shown = |c: char| c.is_ascii_alphanumeric() || "-_.:@".contains(c);
     assert!((1..=32).contains(&login.worker.len()) && login.worker.chars().all(is_shown));
-    assert_eq!(
-        worker_name(&login.worker),
-        login.worker,
-        "it can be said as it is shown"
-    );
+    assert_eq!(worker_name(&login.worker), login.worker, "it can be said as it is shown");
     assert!(login.remarks.iter().all(|remark| remark.len() < 200));
     assert!(login.fixed_difficulty != Some(0) && login.starting_difficulty != Some(0));
     format!(
@@ -142,9 +129,7 @@ pub fn xatum_message(data: &[u8]) -> String {
                     let mut out = BytesMut::new();
                     xatum::write_job(&mut out, "xel/2", work, 1);
                     let out = String::from_utf8(out.to_vec()).expect("jobs are text");
-                    let again = out
-                        .replace("job~", "submit~")
-                        .replace("\"blob\":", "\"data\":");
+                    let again = out.replace("job~", "submit~").replace("\"blob\":", "\"data\":");
                     let Ok(xatum::Message::Submit(again)) = xatum::parse(&again) else {
                         panic!("{again}");
                     };
@@ -154,11 +139,9 @@ pub fn xatum_message(data: &[u8]) -> String {
                 Err(problem) => format!("{problem} {claimed}"),
             }
         }
-        Ok(xatum::Message::Shake(shake)) => login(
-            &shake.addr,
-            shake.worker.as_deref(),
-            shake.password.as_deref(),
-        ),
+        Ok(xatum::Message::Shake(shake)) => {
+            login(&shake.addr, shake.worker.as_deref(), shake.password.as_deref())
+        }
         Ok(xatum::Message::Ping) => "ping".to_owned(),
         Ok(xatum::Message::Ignored) => "ignored".to_owned(),
         Err(problem) => problem.to_owned(),
@@ -214,20 +197,12 @@ impl Session {
             XATUM => lines(Box::new(xatum::Session::new(client.clone()))),
             _ => lines(Box::new(stratum::Session::new(client.clone(), &context))),
         };
-        Self {
-            context,
-            detached,
-            words,
-            is_welcome: false,
-        }
+        Self { context, detached, words, is_welcome: false }
     }
 
     /// What stratum tells the miner when it subscribes.
     pub fn extra_nonce(&self) -> [u8; 32] {
-        self.context
-            .coin()
-            .extra_nonces
-            .numbered(self.detached.client.id())
+        self.context.coin().extra_nonces.numbered(self.detached.client.id())
     }
 
     /// One line or message of the miner, and all that follows from it, the answers to its shares

@@ -113,8 +113,7 @@ impl Job {
 
     /// What the clock of the daemon behind this job shows at this moment.
     pub(crate) fn daemon_now_ms(&self) -> u64 {
-        self.clock_ms
-            .saturating_add(milliseconds(self.published.elapsed()))
+        self.clock_ms.saturating_add(milliseconds(self.published.elapsed()))
     }
 
     /// The earliest timestamp that a miner may give a share of this job: the chain takes no block
@@ -266,19 +265,15 @@ impl JobBoard {
 
     /// Number of the oldest job that is still known.
     pub(crate) fn oldest_number(&self) -> u64 {
-        self.known
-            .read()
-            .jobs
-            .front()
-            .map_or(self.first_number, |job| job.number)
+        self.known.read().jobs.front().map_or(self.first_number, |job| job.number)
     }
 
     /// How many heights the job is behind the newest one.
     pub(crate) fn heights_late(&self, job: &Job) -> u64 {
         let newest = self.newest.borrow();
-        newest.as_ref().map_or(0, |newest| {
-            newest.template.height.saturating_sub(job.template.height)
-        })
+        newest
+            .as_ref()
+            .map_or(0, |newest| newest.template.height.saturating_sub(job.template.height))
     }
 
     /// Hands a template out to everybody. `clock_ms` is what its daemon's clock shows now; the job
@@ -288,17 +283,8 @@ impl JobBoard {
         parents.note_template(template.header.timestamp_ms);
         let mut guard = self.known.write();
         let known = &mut *guard;
-        let number = known
-            .jobs
-            .back()
-            .map_or(self.first_number, |job| job.number + 1);
-        let job = Arc::new(Job::new(
-            number,
-            template,
-            clock_ms,
-            parents,
-            self.miner_key,
-        ));
+        let number = known.jobs.back().map_or(self.first_number, |job| job.number + 1);
+        let job = Arc::new(Job::new(number, template, clock_ms, parents, self.miner_key));
         let height = job.template.height;
         known.jobs.push_back(job.clone());
         let is_useless = |old: &Arc<Job>| old.template.height + STABLE_HEIGHTS < height;
@@ -339,17 +325,10 @@ impl SentJobs {
         self.oldest = self.oldest.or(Some(job));
         self.newest = job;
         // The last change before the oldest known job still holds for that job.
-        while self
-            .changes
-            .get(1)
-            .is_some_and(|(first, _)| *first <= oldest_known)
-        {
+        while self.changes.get(1).is_some_and(|(first, _)| *first <= oldest_known) {
             self.changes.pop_front();
         }
-        let is_news = self
-            .changes
-            .back()
-            .is_none_or(|(_, last)| *last != difficulty);
+        let is_news = self.changes.back().is_none_or(|(_, last)| *last != difficulty);
         if is_news {
             self.changes.push_back((job, difficulty));
         }
@@ -365,9 +344,7 @@ impl SentJobs {
     /// The difficulty of a job, when the connection can know the job.
     pub(crate) fn difficulty_of(&self, job: u64) -> Option<u64> {
         let change = self.changes.iter().rev().find(|(first, _)| *first <= job);
-        change
-            .filter(|_| job <= self.newest)
-            .map(|(_, difficulty)| *difficulty)
+        change.filter(|_| job <= self.newest).map(|(_, difficulty)| *difficulty)
     }
 }
 

@@ -181,10 +181,7 @@ async fn latest_of(tips: &[Hash], daemons: &dyn MiningDaemon) -> Option<u64> {
         match daemons.block(*tip).await {
             Ok(Some(block)) => latest_ms = latest_ms.max(Some(block.timestamp_ms)),
             answer => {
-                let error = answer
-                    .as_ref()
-                    .err()
-                    .map(|error| error as &dyn std::error::Error);
+                let error = answer.as_ref().err().map(|error| error as &dyn std::error::Error);
                 tracing::debug!(target: LOG_TARGET, %tip, error, "no daemon returned the timestamp of a tip");
                 return None;
             }

@@ -69,21 +69,14 @@ impl SentWorks {
     ) {
         self.first = self.first.or(Some(extra_nonce));
         while self.known.len() >= SENT_MAX
-            || self
-                .known
-                .front()
-                .is_some_and(|sent| sent.job.number < oldest_known)
+            || self.known.front().is_some_and(|sent| sent.job.number < oldest_known)
         {
             if let Some(sent) = self.known.pop_front() {
                 let height = sent.job.height();
                 self.forgotten_height = self.forgotten_height.max(height);
             }
         }
-        self.known.push_back(Sent {
-            extra_nonce,
-            job: job.clone(),
-            difficulty,
-        });
+        self.known.push_back(Sent { extra_nonce, job: job.clone(), difficulty });
     }
 
     /// The job that `work` was found for, and the difficulty it was sent with.
@@ -118,14 +111,12 @@ impl SentWorks {
             return Err(Unfit::ExtraNonce);
         }
         let sent =
-            candidates
-                .find(|sent| sent.extra_nonce == number)
-                .ok_or(match is_forgotten {
-                    true => Unfit::Forgotten(self.forgotten_height),
-                    // Of an earlier connection.
-                    false if number < oldest => Unfit::JobNotFound,
-                    false => Unfit::ExtraNonce,
-                })?;
+            candidates.find(|sent| sent.extra_nonce == number).ok_or(match is_forgotten {
+                true => Unfit::Forgotten(self.forgotten_height),
+                // Of an earlier connection.
+                false if number < oldest => Unfit::JobNotFound,
+                false => Unfit::ExtraNonce,
+            })?;
         check_timestamp(&sent.job, work.timestamp_ms)?;
         Ok((sent.job.clone(), sent.difficulty))
     }

@@ -34,9 +34,9 @@ impl Spelling {
         }
         match (legacy, now) {
             (true, _) => Ok(Self::Legacy),
-            (false, Some(now)) => Err(format!(
-                "this pool mines {now}, which is not among the miner's algorithms"
-            )),
+            (false, Some(now)) => {
+                Err(format!("this pool mines {now}, which is not among the miner's algorithms"))
+            }
             (false, None) => Err("the miner offered no XELIS algorithm".to_owned()),
         }
     }

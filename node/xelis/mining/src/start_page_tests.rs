@@ -14,10 +14,7 @@ const LOGINS: &str = include_str!("../../../../dashboard/src/coins/xelis/logins.
 fn every_generated_command_selects_the_chosen_address_worker_and_scheme() {
     let rows: Vec<Value> = serde_json::from_str(LOGINS).unwrap();
     assert!(rows.iter().any(|row| row["expected"]["scheme"] == "solo"));
-    assert!(
-        rows.iter()
-            .any(|row| row["expected"]["referral"].is_string())
-    );
+    assert!(rows.iter().any(|row| row["expected"]["referral"].is_string()));
     for row in rows {
         let (user, worker) = (row["user"].as_str().unwrap(), row["worker"].as_str());
         let login = match row["protocol"] == "getwork" {

@@ -111,10 +111,7 @@ impl Current {
     }
 
     fn consider(&mut self, template: Arc<Template>) {
-        let newest = self
-            .waiting
-            .as_ref()
-            .map_or(&self.template, |(waiting, _)| waiting);
+        let newest = self.waiting.as_ref().map_or(&self.template, |(waiting, _)| waiting);
         if newest.work_hash != template.work_hash {
             self.waiting = Some((template, Instant::now()));
         }

@@ -39,10 +39,7 @@ pub(crate) async fn server() -> StratumServer {
         cluster: Arc::new(MemoryCluster::new()),
         clock: Arc::new(StoppedClock),
         registry: prometheus::Registry::new(),
-        identity: NodeIdentity {
-            node_id: 1,
-            epoch: 1,
-        },
+        identity: NodeIdentity { node_id: 1, epoch: 1 },
     };
     let config = StratumConfig::new(vec![([127, 0, 0, 1], 0).into()]);
     crate::start(config, server_parts, parts()).await.unwrap()

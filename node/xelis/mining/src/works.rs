@@ -28,10 +28,7 @@ pub(crate) struct ReturnedWork {
 
 impl Works {
     pub(crate) fn new(client: Arc<Client>) -> Self {
-        Self {
-            client,
-            sent: SentWorks::default(),
-        }
+        Self { client, sent: SentWorks::default() }
     }
 
     /// The work of a job, with an extra nonce it shares with no other, and how hard its shares
@@ -82,12 +79,7 @@ impl Works {
         {
             return Err(context.reject_low_difficulty(&self.client, difficulty));
         }
-        let submitted = SubmittedShare {
-            id: RequestId::null(),
-            job,
-            work,
-            difficulty,
-        };
+        let submitted = SubmittedShare { id: RequestId::null(), job, work, difficulty };
         context.submit(&self.client, submitted)
     }
 }

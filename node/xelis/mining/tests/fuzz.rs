@@ -20,11 +20,7 @@ use engine::fuzz;
 
 #[test]
 fn line_codec() {
-    fuzz(
-        "line_codec",
-        files("line_codec"),
-        raftpool_stratum::fuzzing::lines,
-    );
+    fuzz("line_codec", files("line_codec"), raftpool_stratum::fuzzing::lines);
 }
 
 #[test]
@@ -39,11 +35,7 @@ fn xatum_message() {
 
 #[test]
 fn getwork_message() {
-    fuzz(
-        "getwork_message",
-        lines("getwork"),
-        fuzzing::getwork_message,
-    );
+    fuzz("getwork_message", lines("getwork"), fuzzing::getwork_message);
 }
 
 #[test]
@@ -54,11 +46,7 @@ fn getwork_address() {
 
 #[test]
 fn proxy_header() {
-    fuzz(
-        "proxy_header",
-        bytes("proxy_header"),
-        raftpool_stratum::fuzzing::proxy_header,
-    );
+    fuzz("proxy_header", bytes("proxy_header"), raftpool_stratum::fuzzing::proxy_header);
 }
 
 #[test]

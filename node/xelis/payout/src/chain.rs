@@ -93,11 +93,7 @@ impl PayoutChain for XelisChain {
 
     fn submit<'a>(&'a self, tx: &'a [u8]) -> BoxFuture<'a, Result<(Answer, String), DaemonError>> {
         Box::pin(async move {
-            let answer = self
-                .daemons
-                .submit_transaction(tx)
-                .await
-                .map_err(daemon_error)?;
+            let answer = self.daemons.submit_transaction(tx).await.map_err(daemon_error)?;
             Ok((meaning(&answer), describe(&answer)))
         })
     }
@@ -135,20 +131,12 @@ impl PayoutChain for XelisChain {
 impl NonceSource for XelisChain {
     fn stable_nonce(&self) -> BoxFuture<'_, Result<u64, DaemonError>> {
         Box::pin(async move {
-            self.daemons
-                .stable_nonce(&self.pool_address)
-                .await
-                .map_err(daemon_error)
+            self.daemons.stable_nonce(&self.pool_address).await.map_err(daemon_error)
         })
     }
 
     fn nonce(&self) -> BoxFuture<'_, Result<u64, DaemonError>> {
-        Box::pin(async move {
-            self.daemons
-                .nonce(&self.pool_address)
-                .await
-                .map_err(daemon_error)
-        })
+        Box::pin(async move { self.daemons.nonce(&self.pool_address).await.map_err(daemon_error) })
     }
 }
 

@@ -46,11 +46,7 @@ impl XelisPayouts {
     pub fn into_coin(self) -> PayoutCoin {
         let (pool_address, network) = (self.pool_address.clone(), self.network);
         let adapt = move |wallet| -> Arc<dyn payout::Wallet> {
-            Arc::new(XelisWallet {
-                wallet,
-                pool_address: pool_address.clone(),
-                network,
-            })
+            Arc::new(XelisWallet { wallet, pool_address: pool_address.clone(), network })
         };
         let peers = self.peer_wallets;
         PayoutCoin {

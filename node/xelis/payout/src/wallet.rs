@@ -19,22 +19,15 @@ pub(crate) struct XelisWallet {
 
 impl XelisWallet {
     fn transfer(&self, address: &str, amount_atomic: u64) -> Result<Transfer, WalletError> {
-        let destination =
-            Address::parse_payee(address, self.network).map_err(|error| WalletError {
-                kind: WalletErrorKind::Payee,
-                message: format!("{address}: {error}"),
-            })?;
-        Ok(Transfer {
-            destination,
-            amount_atomic,
-        })
+        let destination = Address::parse_payee(address, self.network).map_err(|error| {
+            WalletError { kind: WalletErrorKind::Payee, message: format!("{address}: {error}") }
+        })?;
+        Ok(Transfer { destination, amount_atomic })
     }
 
     fn transfers(&self, payout: &Payout) -> Result<Vec<Transfer>, WalletError> {
         let payees = payout.payees.iter();
-        payees
-            .map(|payee| self.transfer(&payee.address, payee.transfer_atomic))
-            .collect()
+        payees.map(|payee| self.transfer(&payee.address, payee.transfer_atomic)).collect()
     }
 }
 
@@ -72,12 +65,7 @@ impl Wallet for XelisWallet {
     }
 
     fn forget_unsent(&self) -> BoxFuture<'_, Result<(), WalletError>> {
-        Box::pin(async move {
-            self.wallet
-                .clear_transaction_cache()
-                .await
-                .map_err(wallet_error)
-        })
+        Box::pin(async move { self.wallet.clear_transaction_cache().await.map_err(wallet_error) })
     }
 
     fn spends(&self, from: u64) -> BoxFuture<'_, Result<Vec<WalletSpend>, WalletError>> {
@@ -93,14 +81,9 @@ impl Wallet for XelisWallet {
         _inputs: &'a [Input],
     ) -> BoxFuture<'a, Result<u64, WalletError>> {
         Box::pin(async move {
-            let transfers = transfers
-                .iter()
-                .map(|(to, amount)| self.transfer(to, *amount));
+            let transfers = transfers.iter().map(|(to, amount)| self.transfer(to, *amount));
             let transfers = transfers.collect::<Result<Vec<_>, _>>()?;
-            self.wallet
-                .estimate_fee_atomic(&transfers)
-                .await
-                .map_err(wallet_error)
+            self.wallet.estimate_fee_atomic(&transfers).await.map_err(wallet_error)
         })
     }
 
@@ -123,10 +106,7 @@ impl Wallet for XelisWallet {
     ) -> BoxFuture<'a, Result<SignedTransaction, WalletError>> {
         Box::pin(async move {
             let transfers = self.transfers(payout)?;
-            let built = self
-                .wallet
-                .build(&transfers, payout.nonce, fee_atomic)
-                .await;
+            let built = self.wallet.build(&transfers, payout.nonce, fee_atomic).await;
             let built = built.map_err(wallet_error)?;
             check(&built, payout, fee_atomic, self.pool_address.as_str())
                 .map_err(WalletError::other)?;
@@ -177,16 +157,10 @@ fn check(
         return Err(format!("the built transaction pays from {}", built.source));
     }
     if built.nonce != payout.nonce {
-        return Err(format!(
-            "built with nonce {} instead of {}",
-            built.nonce, payout.nonce
-        ));
+        return Err(format!("built with nonce {} instead of {}", built.nonce, payout.nonce));
     }
-    let mut wanted: Vec<(String, u64)> = payout
-        .payees
-        .iter()
-        .map(|p| (p.address.clone(), p.transfer_atomic))
-        .collect();
+    let mut wanted: Vec<(String, u64)> =
+        payout.payees.iter().map(|p| (p.address.clone(), p.transfer_atomic)).collect();
     let mut found = built.transfers.clone();
     wanted.sort();
     found.sort();

@@ -95,10 +95,7 @@ mod tests {
     #[test]
     fn unknown_names_are_refused_and_cut() {
         for text in ["", "xel/", "xel/4", "xel/v4", " xel/v3", "rx/0"] {
-            assert_eq!(
-                text.parse::<Algorithm>(),
-                Err(PowError::UnknownAlgorithm(text.to_owned()))
-            );
+            assert_eq!(text.parse::<Algorithm>(), Err(PowError::UnknownAlgorithm(text.to_owned())));
         }
         let long = "x".repeat(10_000).parse::<Algorithm>().unwrap_err();
         assert!(long.to_string().len() < 200);

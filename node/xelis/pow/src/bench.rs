@@ -64,11 +64,7 @@ pub fn measure(algorithm: Algorithm, threads: usize, duration: Duration) -> Benc
         fast.push(measure_round(algorithm, threads, round, Hasher::new));
         portable.push(measure_round(algorithm, threads, round, Hasher::portable));
     }
-    let ratios = fast
-        .iter()
-        .zip(&portable)
-        .map(|(fast, portable)| fast / portable)
-        .collect();
+    let ratios = fast.iter().zip(&portable).map(|(fast, portable)| fast / portable).collect();
     BenchResult {
         algorithm,
         threads,
@@ -103,10 +99,7 @@ fn measure_round(
                 })
             })
             .collect();
-        handles
-            .into_iter()
-            .filter_map(|handle| handle.join().ok())
-            .sum()
+        handles.into_iter().filter_map(|handle| handle.join().ok()).sum()
     })
 }
 

@@ -20,8 +20,5 @@ const QUOTE_MAX_CHARS: usize = 80;
 
 /// Text for an error field: the beginning of what came, without control characters.
 pub(crate) fn quote(text: &str) -> String {
-    text.chars()
-        .filter(|character| !character.is_control())
-        .take(QUOTE_MAX_CHARS)
-        .collect()
+    text.chars().filter(|character| !character.is_control()).take(QUOTE_MAX_CHARS).collect()
 }

@@ -29,9 +29,7 @@ pub(crate) type PadV3 = [Word; 2 * V3_HALF_WORDS];
 /// `b` comes from memory last, so each branch does what it can without it.
 #[inline(always)]
 fn common_branch<D: Division>(branch: u64, operands: &Operands) -> u64 {
-    let Operands {
-        a, b, c, r, result, ..
-    } = *operands;
+    let Operands { a, b, c, r, result, .. } = *operands;
     match branch {
         3 => a.wrapping_mul(c).wrapping_add(b.wrapping_mul(c)),
         4 => b.wrapping_mul(a).wrapping_sub(c.wrapping_mul(a)),
@@ -47,25 +45,15 @@ fn common_branch<D: Division>(branch: u64, operands: &Operands) -> u64 {
             let high = result.rotate_left(r as u32);
             let (dividend, divisor) = (join(high, b), join(a, c | 8));
             // The high words alone nearly always decide, and are known before `b` is.
-            let exceeds = if high == a {
-                dividend > divisor
-            } else {
-                high > a
-            };
-            if exceeds {
-                D::quotient_of_pair(dividend, divisor)
-            } else {
-                a ^ b
-            }
+            let exceeds = if high == a { dividend > divisor } else { high > a };
+            if exceeds { D::quotient_of_pair(dividend, divisor) } else { a ^ b }
         }
         // The high word of a product: partial products above 2^128 do not count.
         14 => high_word(a, c).wrapping_add(b.wrapping_mul(c)),
         _ => {
             let rotated = result.rotate_right(r as u32);
             let early = c.wrapping_mul(rotated);
-            high_word(c, b)
-                .wrapping_add(a.wrapping_mul(b))
-                .wrapping_add(early)
+            high_word(c, b).wrapping_add(a.wrapping_mul(b)).wrapping_add(early)
         }
     }
 }

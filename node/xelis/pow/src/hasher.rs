@@ -30,11 +30,7 @@ impl Hasher {
     }
 
     pub(crate) fn with_kernel(kernel: Kernel) -> Self {
-        Self {
-            kernel,
-            pad: new_pad(),
-            pad_v1: None,
-        }
+        Self { kernel, pad: new_pad(), pad_v1: None }
     }
 
     /// Which code it runs, for people to read.
@@ -89,18 +85,12 @@ impl Default for Hasher {
 
 impl fmt::Debug for Hasher {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter
-            .debug_struct("Hasher")
-            .field("kernel", &self.kernel.name)
-            .finish_non_exhaustive()
+        formatter.debug_struct("Hasher").field("kernel", &self.kernel.name).finish_non_exhaustive()
     }
 }
 
 /// A scratchpad on the heap that never was on the stack.
 fn new_pad() -> Box<PadV3> {
     let words: Vec<Word> = vec![[0; 8]; size_of::<PadV3>() / size_of::<Word>()];
-    words
-        .into_boxed_slice()
-        .try_into()
-        .expect("the vector was made with the length of the array")
+    words.into_boxed_slice().try_into().expect("the vector was made with the length of the array")
 }

@@ -46,15 +46,7 @@ pub(crate) fn stage3_v2(pad: &mut [Word]) {
             let b = get(pad_b, (!rotate_right(result, r) % half) as usize);
             let c = word_at(pad_a, pad_b, r);
             r = if r < 2 * half - 1 { r + 1 } else { 0 };
-            let operands = Operands {
-                a,
-                b,
-                c,
-                r,
-                result,
-                i,
-                j,
-            };
+            let operands = Operands { a, b, c, r, result, i, j };
             let value = branch_v2(rotate_left(result, c) & 15, &operands);
             result = (result ^ value).rotate_left(1);
             let position = last - j as usize;
@@ -89,24 +81,12 @@ pub(crate) fn stage3_v3(pad: &mut [Word]) -> Result<(), PowError> {
             let b = get(pad_b, index_v3(a ^ !rotate_right(result, r)));
             let c = word_at(pad_a, pad_b, r);
             r = if r < 2 * half - 1 { r + 1 } else { 0 };
-            let operands = Operands {
-                a,
-                b,
-                c,
-                r,
-                result,
-                i,
-                j,
-            };
+            let operands = Operands { a, b, c, r, result, i, j };
             let value = branch_v3(rotate_left(result, c) & 15, &operands);
 
             let seed = value ^ result;
             result = rotate_left(seed, r);
-            let picked = if picks_second_half(value) {
-                &*pad_b
-            } else {
-                &*pad_a
-            };
+            let picked = if picks_second_half(value) { &*pad_b } else { &*pad_a };
             let mixed = get(picked, index_v3(seed)) ^ result;
             let index_a = index_v3(mixed ^ result ^ 0x9e37_79b9_7f4a_7c15);
             let index_b = index_v3(index_a as u64 ^ !result ^ 0xd2b7_4407_b1ce_6e93);
@@ -116,9 +96,7 @@ pub(crate) fn stage3_v3(pad: &mut [Word]) -> Result<(), PowError> {
             set(pad_b, index_b, other);
         }
         addr_a = power_modulo(addr_a, addr_b, result).ok_or(PowError::NoHash)?;
-        addr_b = isqrt_v3(result)
-            .wrapping_mul(r + 1)
-            .wrapping_mul(isqrt_v3(addr_a));
+        addr_b = isqrt_v3(result).wrapping_mul(r + 1).wrapping_mul(isqrt_v3(addr_a));
     }
     Ok(())
 }
@@ -136,15 +114,7 @@ pub(crate) fn branch_v2(branch: u64, operands: &Operands) -> u64 {
 
 /// The sixteen branches of version 3.
 pub(crate) fn branch_v3(branch: u64, operands: &Operands) -> u64 {
-    let Operands {
-        a,
-        b,
-        c,
-        result,
-        i,
-        j,
-        ..
-    } = *operands;
+    let Operands { a, b, c, result, i, j, .. } = *operands;
     match branch {
         0 => {
             let dividend = join(a.wrapping_add(i), isqrt_v3(b.wrapping_add(j)));
@@ -165,9 +135,7 @@ pub(crate) fn branch_v3(branch: u64, operands: &Operands) -> u64 {
 
 /// The branches both versions share, 3 to 15.
 fn common_branch(branch: u64, operands: &Operands) -> u64 {
-    let Operands {
-        a, b, c, r, result, ..
-    } = *operands;
+    let Operands { a, b, c, r, result, .. } = *operands;
     match branch {
         3 => a.wrapping_add(b).wrapping_mul(c),
         4 => b.wrapping_sub(c).wrapping_mul(a),
@@ -182,11 +150,7 @@ fn common_branch(branch: u64, operands: &Operands) -> u64 {
         13 => {
             let dividend = join(rotate_left(result, r), b);
             let divisor = join(a, c | 8);
-            if dividend > divisor {
-                (dividend / divisor) as u64
-            } else {
-                a ^ b
-            }
+            if dividend > divisor { (dividend / divisor) as u64 } else { a ^ b }
         }
         14 => (join(b, a).wrapping_mul(u128::from(c)) >> 64) as u64,
         _ => (join(a, c).wrapping_mul(join(rotate_right(result, r), b)) >> 64) as u64,

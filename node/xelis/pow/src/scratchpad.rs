@@ -78,11 +78,7 @@ mod tests {
         assert_eq!(checks.len(), 4);
         for (name, check) in checks {
             let (version, input) = name.split_once('/').unwrap();
-            let words = if version == "v2" {
-                2 * V2_HALF_WORDS
-            } else {
-                2 * V3_HALF_WORDS
-            };
+            let words = if version == "v2" { 2 * V2_HALF_WORDS } else { 2 * V3_HALF_WORDS };
             let work = match input {
                 "zero_112" => [0; WORK_SIZE],
                 _ => std::array::from_fn(|position| position as u8),

@@ -23,11 +23,8 @@ fn check(seed: u64, works: usize) {
     for number in 0..works {
         let work: [u8; WORK_SIZE] = random.random();
         // Version 2 shares most of its code with version 3, so a tenth of the works is enough.
-        let algorithms: &[Algorithm] = if number % 10 == 0 {
-            &[Algorithm::V3, Algorithm::V2]
-        } else {
-            &[Algorithm::V3]
-        };
+        let algorithms: &[Algorithm] =
+            if number % 10 == 0 { &[Algorithm::V3, Algorithm::V2] } else { &[Algorithm::V3] };
         for &algorithm in algorithms {
             assert_eq!(
                 fast.hash(algorithm, &work),

@@ -24,9 +24,8 @@ fn hashes_match_the_vectors() {
     for (kind, mut hasher) in hashers() {
         for vector in vectors {
             let algorithm: Algorithm = vector["algorithm"].as_str().unwrap().parse().unwrap();
-            let hash = hasher
-                .hash(algorithm, &work(vector["input_hex"].as_str().unwrap()))
-                .unwrap();
+            let hash =
+                hasher.hash(algorithm, &work(vector["input_hex"].as_str().unwrap())).unwrap();
             assert_eq!(
                 hex::encode(hash),
                 vector["hash_hex"].as_str().unwrap(),
@@ -55,10 +54,8 @@ fn version_1_matches_the_published_hash_of_zeros() {
 #[test]
 fn recorded_solutions_meet_their_jobs_targets() {
     let recording = include_str!("../testdata/getwork-official-miner.jsonl");
-    let messages: Vec<Value> = recording
-        .lines()
-        .map(|line| serde_json::from_str(line).unwrap())
-        .collect();
+    let messages: Vec<Value> =
+        recording.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     for (kind, mut hasher) in hashers() {
         let mut solved = 0;
         let mut job = &Value::Null;
@@ -74,9 +71,7 @@ fn recorded_solutions_meet_their_jobs_targets() {
             }
             let algorithm: Algorithm = job["algorithm"].as_str().unwrap().parse().unwrap();
             let difficulty: Difficulty = job["difficulty"].as_str().unwrap().parse().unwrap();
-            let hash = hasher
-                .hash(algorithm, &work(solution.as_str().unwrap()))
-                .unwrap();
+            let hash = hasher.hash(algorithm, &work(solution.as_str().unwrap())).unwrap();
             assert!(
                 difficulty.target().is_met_by(&hash),
                 "{kind}: {} at {difficulty} misses its target",
@@ -85,9 +80,6 @@ fn recorded_solutions_meet_their_jobs_targets() {
             assert!(Difficulty::of_hash(&hash) >= difficulty);
             solved += 1;
         }
-        assert!(
-            solved > 3,
-            "the recording holds solutions, {solved} were seen"
-        );
+        assert!(solved > 3, "the recording holds solutions, {solved} were seen");
     }
 }

@@ -16,8 +16,7 @@ impl Nemesis {
         ids.sort_by_key(|id| *id != chosen);
         let (minority, majority) = ids.split_at(ids.len().saturating_sub(1) / 2);
         self.part(minority, majority, passage);
-        self.timeline
-            .note(format_args!("{minority:?} is cut off from {majority:?}"));
+        self.timeline.note(format_args!("{minority:?} is cut off from {majority:?}"));
         self.hold_and_join(hold).await
     }
 
@@ -41,9 +40,7 @@ impl Nemesis {
         ids.retain(|id| *id != bridge);
         let (left, right) = ids.split_at(ids.len() / 2);
         self.part(left, right, Passage::Held);
-        self.timeline.note(format_args!(
-            "{left:?} and {right:?} see only node {bridge}"
-        ));
+        self.timeline.note(format_args!("{left:?} and {right:?} see only node {bridge}"));
         self.hold_and_join(hold).await
     }
 
@@ -66,10 +63,7 @@ impl Nemesis {
     }
 
     fn part(&self, one: &[u64], other: &[u64], passage: Passage) {
-        let way = Way {
-            passage,
-            ..Way::default()
-        };
+        let way = Way { passage, ..Way::default() };
         for one in one {
             for other in other {
                 self.pool.ways.set_both(*one, *other, way);

@@ -17,9 +17,7 @@ const ABSENCE_PATIENCE: Duration = Duration::from_secs(30);
 impl Nemesis {
     pub(super) async fn transfer(&self, number: usize) -> Result<()> {
         let heir = self.resolve(Who::Follower(number)).await?;
-        self.pool
-            .insist(&["transfer"], &[&heir.id.to_string()])
-            .await
+        self.pool.insist(&["transfer"], &[&heir.id.to_string()]).await
     }
 
     pub(super) async fn add_and_remove(&self, leaves: Who) -> Result<()> {
@@ -33,8 +31,7 @@ impl Nemesis {
         self.timeline.note(format_args!("node {id} has a vote"));
         let leaver_id = leaver.id.to_string();
         self.pool.insist(&["remove"], &[&leaver_id]).await?;
-        self.timeline
-            .note(format_args!("node {leaver_id} is removed"));
+        self.timeline.note(format_args!("node {leaver_id} is removed"));
         self.pool.forget(leaver.id);
         leaver.process.stop().await;
         self.expect_members(&newcomer, leaver.id).await
@@ -45,8 +42,7 @@ impl Nemesis {
         self.expect_all_running().await;
         lost.process.kill().await;
         lost.wipe()?;
-        self.timeline
-            .note(format_args!("node {} has lost its disk", lost.id));
+        self.timeline.note(format_args!("node {} has lost its disk", lost.id));
         if self.is_alone {
             // Only while it can ask the others whether they know it.
             self.pool.write_configuration(&lost)?;
@@ -64,11 +60,8 @@ impl Nemesis {
         let newcomer = self.pool.start_newcomer().await?;
         let (old, new) = (lost.id.to_string(), newcomer.id.to_string());
         let address = newcomer.address().to_string();
-        self.pool
-            .insist(&["replace"], &[&old, &new, &address])
-            .await?;
-        self.timeline
-            .note(format_args!("node {new} is in the place of node {old}"));
+        self.pool.insist(&["replace"], &[&old, &new, &address]).await?;
+        self.timeline.note(format_args!("node {new} is in the place of node {old}"));
         self.pool.forget(lost.id);
         self.expect_members(&newcomer, lost.id).await
     }
@@ -110,18 +103,14 @@ impl Nemesis {
 
     /// Waits until the status shows the new member with a vote and the old one no more.
     async fn expect_members(&self, new: &Member, old_id: u64) -> Result<()> {
-        wait::until(
-            "the membership is as asked for",
-            HEALING_DEADLINE,
-            || async {
-                let health = self.pool.health().await?;
-                let is_done = health.voters().contains(&new.id) && !health.ids().contains(&old_id);
-                if !is_done {
-                    bail!("{}", health.status);
-                }
-                Ok(Some(()))
-            },
-        )
+        wait::until("the membership is as asked for", HEALING_DEADLINE, || async {
+            let health = self.pool.health().await?;
+            let is_done = health.voters().contains(&new.id) && !health.ids().contains(&old_id);
+            if !is_done {
+                bail!("{}", health.status);
+            }
+            Ok(Some(()))
+        })
         .await
     }
 }

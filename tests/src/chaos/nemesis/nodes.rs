@@ -21,8 +21,7 @@ impl Nemesis {
         let member = self.resolve(who).await?;
         self.expect_all_running().await;
         member.process.kill().await;
-        self.timeline
-            .note(format_args!("node {} is dead", member.id));
+        self.timeline.note(format_args!("node {} is dead", member.id));
         tokio::time::sleep(hold).await;
         self.note_leader().await;
         self.start_if_ended(&member).await
@@ -45,8 +44,7 @@ impl Nemesis {
         tokio::time::sleep(hold).await;
         member.process.thaw().await?;
         self.note_leader().await;
-        self.timeline
-            .note(format_args!("node {} goes on after {hold:?}", member.id));
+        self.timeline.note(format_args!("node {} goes on after {hold:?}", member.id));
         Ok(())
     }
 
@@ -56,11 +54,9 @@ impl Nemesis {
         members.sort_by_key(|member| member.id == leader);
         for member in members {
             self.expect_all_running().await;
-            self.timeline
-                .note(format_args!("restart node {}", member.id));
+            self.timeline.note(format_args!("restart node {}", member.id));
             if !member.process.stop().await {
-                self.timeline
-                    .violation(format_args!("node {} did not stop cleanly", member.id));
+                self.timeline.violation(format_args!("node {} did not stop cleanly", member.id));
             }
             member.process.start(&[]).await?;
             self.pool.wait_healthy(HEALING_DEADLINE).await?;
@@ -82,8 +78,7 @@ impl Nemesis {
         };
         let disk = member.disk.as_ref().context("a disk")?;
         disk.fill()?;
-        self.timeline
-            .note(format_args!("the disk of node {} is full", member.id));
+        self.timeline.note(format_args!("the disk of node {} is full", member.id));
         self.wait_for_end(member, hold, || Ok(disk.fill()?)).await?;
         disk.relieve()?;
         self.restart_dead(member).await
@@ -151,14 +146,9 @@ impl Nemesis {
             Ok((!member.process.is_running().await).then_some(()))
         });
         let has_ended = ended.await.is_ok();
-        ensure!(
-            has_ended || !self.is_alone,
-            "node {} runs on although its disk fails",
-            member.id
-        );
+        ensure!(has_ended || !self.is_alone, "node {} runs on although its disk fails", member.id);
         let what = if has_ended { "has ended" } else { "runs on" };
-        self.timeline
-            .note(format_args!("node {} {what}", member.id));
+        self.timeline.note(format_args!("node {} {what}", member.id));
         Ok(())
     }
 }

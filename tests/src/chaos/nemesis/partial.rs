@@ -20,11 +20,7 @@ impl Nemesis {
     ) -> Result<()> {
         self.timeline.note(format_args!("{fault:?}"));
         match fault {
-            PartialFault::Clock {
-                who,
-                offset_ms,
-                restarts,
-            } => {
+            PartialFault::Clock { who, offset_ms, restarts } => {
                 let member = self.resolve(who).await?;
                 member.skew_clock(offset_ms)?;
                 if restarts {

@@ -48,29 +48,22 @@ impl Nemesis {
 
     async fn submit_with_lost_response(&self, member: &Member) -> Result<Tally> {
         member.process.kill().await;
-        member
-            .process
-            .start(&[(LOST_RESPONSE_VARIABLE, "1")])
-            .await?;
+        member.process.start(&[(LOST_RESPONSE_VARIABLE, "1")]).await?;
         self.pool.wait_healthy(HEALING_DEADLINE).await?;
         submit(connect(member, ShareFault::LostResponse).await?).await
     }
 }
 
 async fn connect(member: &Member, fault: ShareFault) -> Result<ScriptedMiner> {
-    let stratum = wait::until("the node serves miners", DEADLINE, || async {
-        Ok(member.process.stratum())
-    });
+    let stratum =
+        wait::until("the node serves miners", DEADLINE, || async { Ok(member.process.stratum()) });
     ScriptedMiner::connect(stratum.await?, MINERS[0], fault.worker(), "x").await
 }
 
 async fn submit(mut miner: ScriptedMiner) -> Result<Tally> {
     miner.submit_fresh(1).await?;
     miner.read_answers().await?;
-    let mut tally = Tally {
-        accepted: miner.accepted,
-        ..Tally::default()
-    };
+    let mut tally = Tally { accepted: miner.accepted, ..Tally::default() };
     for message in &miner.refused {
         tally.count_error(message);
     }

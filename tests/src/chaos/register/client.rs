@@ -42,11 +42,7 @@ pub struct RegisterOptions {
 
 impl Default for RegisterOptions {
     fn default() -> Self {
-        Self {
-            clients: 4,
-            operations_max: 75,
-            pause_ms: 250,
-        }
+        Self { clients: 4, operations_max: 75, pause_ms: 250 }
     }
 }
 
@@ -92,11 +88,7 @@ impl Clients {
             };
             tasks.spawn(client.run(options.clone(), stopped.clone()));
         }
-        Ok(Self {
-            stop,
-            tasks,
-            history,
-        })
+        Ok(Self { stop, tasks, history })
     }
 
     /// Waits until the history has more than `count` reads and more than `count` writes.

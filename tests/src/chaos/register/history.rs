@@ -58,10 +58,7 @@ pub struct History {
 
 impl Default for History {
     fn default() -> Self {
-        Self {
-            started: Instant::now(),
-            operations: Arc::default(),
-        }
+        Self { started: Instant::now(), operations: Arc::default() }
     }
 }
 
@@ -96,10 +93,7 @@ impl History {
     pub fn counts(&self) -> (usize, usize, usize) {
         let operations = self.lock();
         let count = |wanted: fn(&Operation<Register>) -> bool| {
-            operations
-                .iter()
-                .filter(|operation| wanted(operation))
-                .count()
+            operations.iter().filter(|operation| wanted(operation)).count()
         };
         (
             count(|operation| matches!(operation.op, Action::Read(_))),
@@ -135,9 +129,7 @@ impl History {
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<Operation<Register>>> {
-        self.operations
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        self.operations.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -155,17 +147,11 @@ mod tests {
 
     #[test]
     fn a_read_of_an_overwritten_value_is_a_violation() {
-        let stale = history(&[
-            (0, 1, Action::Write(1)),
-            (2, 3, Action::Write(2)),
-            (4, 5, Action::Read(1)),
-        ]);
+        let stale =
+            history(&[(0, 1, Action::Write(1)), (2, 3, Action::Write(2)), (4, 5, Action::Read(1))]);
         assert!(matches!(stale.check(), Verdict::Violated(_)));
-        let current = history(&[
-            (0, 1, Action::Write(1)),
-            (2, 5, Action::Write(2)),
-            (4, 5, Action::Read(1)),
-        ]);
+        let current =
+            history(&[(0, 1, Action::Write(1)), (2, 5, Action::Write(2)), (4, 5, Action::Read(1))]);
         assert_eq!(current.check(), Verdict::Linearizable);
     }
 

@@ -85,10 +85,7 @@ type Connection = SendRequest<Full<Bytes>>;
 impl Certificates {
     pub fn issue(root: &Path) -> Result<Self> {
         let authority = CertificateAuthority::create(&root.join("ca"), CLUSTER_ID, now_ms())?;
-        let certificates = Self {
-            root: root.to_owned(),
-            connections: Arc::default(),
-        };
+        let certificates = Self { root: root.to_owned(), connections: Arc::default() };
         for id in 1..=4 {
             let directory = certificates.node_directory(id).join("certificates");
             std::fs::create_dir_all(&directory)?;
@@ -122,10 +119,7 @@ impl Certificates {
             .with_root_certificates(roots)
             .with_client_auth_cert(chain, key)?;
         config.alpn_protocols = vec![b"h2".to_vec()];
-        let name = PeerName {
-            cluster_id: CLUSTER_ID,
-            node_id: call.to,
-        };
+        let name = PeerName { cluster_id: CLUSTER_ID, node_id: call.to };
         let stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
         let stream = TlsConnector::from(Arc::new(config))
@@ -155,9 +149,7 @@ impl Certificates {
         let trailers = body.trailers().unwrap_or(&head.headers);
         let text = |name| trailers.get(name).and_then(|value| value.to_str().ok());
         match text("grpc-status").context("no status")?.parse::<u32>()? {
-            OK => Ok(Ok(unframe(&body.to_bytes())?
-                .pop()
-                .context("no response")?)),
+            OK => Ok(Ok(unframe(&body.to_bytes())?.pop().context("no response")?)),
             code => Ok(Err((code, text("grpc-message").unwrap_or("").to_owned()))),
         }
     }

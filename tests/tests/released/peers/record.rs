@@ -169,9 +169,7 @@ impl Recorder {
         let exchanges = std::mem::take(&mut *self.exchanges.lock().await);
         let (mut seen, mut kept) = (BTreeSet::new(), Vec::new());
         for exchange in exchanges {
-            let Call {
-                method, from, to, ..
-            } = &exchange.call;
+            let Call { method, from, to, .. } = &exchange.call;
             let key = match method.as_str() {
                 "Status" => {
                     let status = exchange.decode_response(schema)?;
@@ -190,11 +188,10 @@ impl Recorder {
 }
 
 async fn connect(node: &Node, worker: &str, password: &str) -> Result<ScriptedMiner> {
-    let stratum = wait::until("miners are served", DEADLINE, || async {
-        Ok(node.process.stratum())
-    })
-    .await
-    .with_context(|| node.process.log())?;
+    let stratum =
+        wait::until("miners are served", DEADLINE, || async { Ok(node.process.stratum()) })
+            .await
+            .with_context(|| node.process.log())?;
     ScriptedMiner::connect(stratum, MINERS[0], worker, password).await
 }
 

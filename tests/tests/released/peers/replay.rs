@@ -157,10 +157,7 @@ impl Replay {
         wait::until("the node has the recorded digest", DEADLINE, || async {
             let status = self.status().await?;
             let own = (number(&status, "digest_index")?, bytes(&status, "digest")?);
-            ensure!(
-                (own.0, &own.1) == (index, &digest),
-                "{own:?}, not at {index}"
-            );
+            ensure!((own.0, &own.1) == (index, &digest), "{own:?}, not at {index}");
             Ok(Some(()))
         })
         .await
@@ -196,9 +193,6 @@ impl Replay {
             *bytes = Value::Bytes(encode_entry(&entry).into());
         }
         request.try_set_field_by_name("entries", entries)?;
-        Ok(Call {
-            request: vec![Encoded(request.encode_to_vec())],
-            ..call.clone()
-        })
+        Ok(Call { request: vec![Encoded(request.encode_to_vec())], ..call.clone() })
     }
 }

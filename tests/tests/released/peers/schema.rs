@@ -59,12 +59,8 @@ impl Schema {
 pub fn field(message: &DynamicMessage, path: &str) -> Result<Value> {
     let mut value = Value::Message(message.clone());
     for name in path.split('.') {
-        let inner = value
-            .as_message()
-            .and_then(|message| message.get_field_by_name(name));
-        value = inner
-            .with_context(|| format!("there is no field {path}"))?
-            .into_owned();
+        let inner = value.as_message().and_then(|message| message.get_field_by_name(name));
+        value = inner.with_context(|| format!("there is no field {path}"))?.into_owned();
     }
     Ok(value)
 }
@@ -146,9 +142,7 @@ fn compile(root: &Path) -> Result<Vec<u8>> {
 fn record(release: Release) -> Result<Vec<u8>> {
     let mut git = Command::new("git");
     git.current_dir(repository());
-    let output = git
-        .args(["archive", release.commit()?, "proto/proto"])
-        .output()?;
+    let output = git.args(["archive", release.commit()?, "proto/proto"]).output()?;
     ensure!(output.status.success(), "{output:?}");
     let directory = tempfile::tempdir()?;
     tar::Archive::new(output.stdout.as_slice()).unpack(directory.path())?;

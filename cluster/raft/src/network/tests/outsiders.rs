@@ -81,9 +81,7 @@ fn assert_refused(calls: Vec<(&'static str, Result<(), AskError>)>, at: u64, rea
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_removed_nodes_certificate_is_good_for_the_status_and_for_nothing_else() {
     let mut scene = Scene::of_three().await;
-    scene
-        .start(4, vec![scene.address(1), scene.address(2)])
-        .await;
+    scene.start(4, vec![scene.address(1), scene.address(2)]).await;
     let thief = scene.holder(3);
     let one = scene.nodes[&1].clone();
     one.transfer(1).await.unwrap();
@@ -92,10 +90,7 @@ async fn a_removed_nodes_certificate_is_good_for_the_status_and_for_nothing_else
     let two = scene.nodes[&2].clone();
     until("node 2 knows", async || !two.status().voters.contains(&3)).await;
     let applied = one.linearize().await.unwrap();
-    until("node 2 has it", async || {
-        two.status().applied_index >= Some(applied)
-    })
-    .await;
+    until("node 2 has it", async || two.status().applied_index >= Some(applied)).await;
 
     let before = one.leadership();
     for at in [1, 2] {
@@ -135,9 +130,7 @@ async fn revoked_certificates_are_refused_by_every_node_and_after_a_restart() {
     one.transfer(1).await.unwrap();
     let early = one.revoke(2).await.unwrap_err();
     assert_says(early, "raftpool cluster finalize");
-    one.finalize(raftpool_ledger::COMMAND_VERSION, "test", "all are new")
-        .await
-        .unwrap();
+    one.finalize(raftpool_ledger::COMMAND_VERSION, "test", "all are new").await.unwrap();
 
     // The thief has read the old certificate, and the node gets a new one.
     let stolen = scene.holder(2);
@@ -145,17 +138,12 @@ async fn revoked_certificates_are_refused_by_every_node_and_after_a_restart() {
     let issued = scene.authority.issue(&directory, 2, &[], now_ms() + 60_000);
     issued.unwrap();
     let two = scene.nodes[&2].clone();
-    until("node 2 has taken it up", async || {
-        two.status().peer.unwrap().certificate_generation > 1
-    })
-    .await;
+    until("node 2 has taken it up", async || two.status().peer.unwrap().certificate_generation > 1)
+        .await;
     scene.nodes[&3].revoke(2).await.unwrap();
     let applied = one.linearize().await.unwrap();
     let three = scene.nodes[&3].clone();
-    until("node 3 has it", async || {
-        three.status().applied_index >= Some(applied)
-    })
-    .await;
+    until("node 3 has it", async || three.status().applied_index >= Some(applied)).await;
     for at in [1, 3] {
         let calls = commands(&stolen, 2, scene.peer(at)).await;
         assert_refused(calls, at, "certificate of node 2 was revoked");

@@ -48,11 +48,7 @@ impl Scene {
     pub async fn of_one() -> Self {
         let root = tempfile::tempdir().unwrap();
         let authority = CertificateAuthority::create(&root.path().join("ca"), CLUSTER, now_ms());
-        let mut scene = Self {
-            authority: authority.unwrap(),
-            root,
-            nodes: BTreeMap::new(),
-        };
+        let mut scene = Self { authority: authority.unwrap(), root, nodes: BTreeMap::new() };
         scene.start(1, Vec::new()).await;
         scene.nodes[&1].found_cluster().await.unwrap();
         scene
@@ -148,9 +144,7 @@ impl Holder {
         message: Q,
         method: impl Method<Q, A>,
     ) -> Result<A, AskError> {
-        self.0
-            .call((*id, address), Purpose::Control, DEADLINE, message, method)
-            .await
+        self.0.call((*id, address), Purpose::Control, DEADLINE, message, method).await
     }
 
     /// Which node answers.

@@ -39,11 +39,7 @@ pub(super) struct Wanted {
 
 impl Wanted {
     fn of(file: BackupFile) -> Self {
-        Self {
-            size_bytes: file.size_bytes,
-            expected: Some(file),
-            ..Self::default()
-        }
+        Self { size_bytes: file.size_bytes, expected: Some(file), ..Self::default() }
     }
 }
 
@@ -56,11 +52,7 @@ impl Filler<'_> {
     ) -> Plan {
         let mut plan = Plan::new();
         for (name, Recorded { file, is_needed }) in recorded {
-            let wanted = Wanted {
-                is_recorded: true,
-                is_needed,
-                ..Wanted::of(file)
-            };
+            let wanted = Wanted { is_recorded: true, is_needed, ..Wanted::of(file) };
             plan.insert(name, wanted);
         }
         let mut found = Vec::new();
@@ -140,9 +132,7 @@ impl Filler<'_> {
             }
             changed.push(name);
         }
-        let parents = changed
-            .iter()
-            .flat_map(|name| Path::new(name).ancestors().skip(1));
+        let parents = changed.iter().flat_map(|name| Path::new(name).ancestors().skip(1));
         for parent in BTreeSet::from_iter(parents) {
             files::sync(&self.target.join(parent))?;
         }

@@ -105,12 +105,7 @@ impl Context<'_> {
     }
 
     fn progress(&self, block: &view::Block) -> f64 {
-        let chain_height = self
-            .node
-            .daemons
-            .iter()
-            .filter_map(|daemon| daemon.height)
-            .max();
+        let chain_height = self.node.daemons.iter().filter_map(|daemon| daemon.height).max();
         let depth = chain_height.unwrap_or(0).saturating_sub(block.height);
         (depth as f64 / self.node.stability_heights.max(1) as f64).min(PENDING_PROGRESS_MAX)
     }

@@ -46,11 +46,7 @@ pub(super) async fn summary(Routed(app, request): Routed) -> Reply {
         let explorer = about.explorer_transaction_url.as_deref();
         let last_link = |last: &Payment| link(explorer, "{hash}", &last.transaction.to_string());
         let maturing = view.blocks_maturing()?;
-        let chart = Chart {
-            step,
-            range_ms,
-            now_ms,
-        };
+        let chart = Chart { step, range_ms, now_ms };
         Ok(json!({
             "pendingBalance": coins(request.currency, unpaid_atomic(&miner)),
             "totalPaid": coins(request.currency, miner.paid_atomic),
@@ -72,11 +68,7 @@ pub(super) async fn performance(Routed(app, request): Routed) -> Reply {
         let Scope::Miner(address) = request.scope(view)? else {
             return Ok(json!([]));
         };
-        let chart = Chart {
-            step,
-            range_ms,
-            now_ms,
-        };
+        let chart = Chart { step, range_ms, now_ms };
         samples(view, address, &fastest_first(view, address)?, chart)
     })
     .await
@@ -90,11 +82,7 @@ pub(super) async fn settings(Routed(app, request): Routed) -> Reply {
         let threshold = coins(request.currency, view.terms(address)?.threshold_atomic);
         Ok(Some(json!({ "paymentThreshold": threshold })))
     });
-    respond(
-        found
-            .await?
-            .or_not_found(|| "no settings for this address".into())?,
-    )
+    respond(found.await?.or_not_found(|| "no settings for this address".into())?)
 }
 
 /// The ledger bounds the number of workers per miner.
@@ -114,10 +102,7 @@ fn current_sample(
 ) -> Result<Option<Value>, StateError> {
     let recent = Chart::recent(now_ms);
     let mut rates = Map::new();
-    for worker in workers
-        .iter()
-        .filter(|worker| offline.is_active(worker.last_share_ms, now_ms))
-    {
+    for worker in workers.iter().filter(|worker| offline.is_active(worker.last_share_ms, now_ms)) {
         let spans = match rates.len() < CHARTED_WORKERS_MAX {
             true => view.worker_series(&miner.address, &worker.name, recent.query())?,
             false => None,
@@ -145,16 +130,10 @@ fn samples(
                 "hashrate": point.hashrate,
                 "sharesPerSecond": point.shares_per_second,
             });
-            by_time
-                .entry(point.start_ms)
-                .or_default()
-                .insert(worker.name.clone(), rate);
+            by_time.entry(point.start_ms).or_default().insert(worker.name.clone(), rate);
         }
     }
-    Ok(by_time
-        .into_iter()
-        .map(|(time_ms, rates)| sample(time_ms, rates))
-        .collect())
+    Ok(by_time.into_iter().map(|(time_ms, rates)| sample(time_ms, rates)).collect())
 }
 
 fn sample(time_ms: u64, rates: Map<String, Value>) -> Value {

@@ -31,11 +31,7 @@ pub(super) async fn pools(State(pools): State<Pools>) -> Reply {
         described.push(read.value);
     }
     let (index, ledger_time_ms) = moment.unwrap_or_default();
-    respond(At {
-        index,
-        ledger_time_ms,
-        value: json!({ "pools": described }),
-    })
+    respond(At { index, ledger_time_ms, value: json!({ "pools": described }) })
 }
 
 pub(super) async fn pool(Routed(app, request): Routed) -> Reply {
@@ -48,11 +44,7 @@ pub(super) async fn performance(Routed(app, request): Routed) -> Reply {
     let range_ms = request.choice("r", ranges)?;
     let step = request.choice("i", [("Hour", Step::Hour), ("Day", Step::Day)])?;
     read(&app, move |view, now_ms| {
-        let chart = Chart {
-            step,
-            range_ms,
-            now_ms,
-        };
+        let chart = Chart { step, range_ms, now_ms };
         let samples = chart.samples(&view.pool_series(chart.query())?);
         let stats = samples.iter().map(|sample| {
             json!({
@@ -80,10 +72,7 @@ async fn describe(app: &App, pool_id: String) -> Result<At<Value>, Problem> {
     let coin = describe_coin(app.coin()?, &about);
     overview_value(app, move |view, overview, now_ms| {
         let pool = &overview.pool;
-        let address = pool
-            .settings
-            .as_ref()
-            .map(|settings| &settings.pool_address);
+        let address = pool.settings.as_ref().map(|settings| &settings.pool_address);
         let explorer = about.explorer_address_url.as_deref();
         let recent = Chart::recent(now_ms);
         let shares_per_second = recent.shares_per_second(&view.pool_series(recent.query())?);
@@ -132,10 +121,7 @@ fn describe_coin(coin: &Coin, about: &About) -> Value {
 
 /// The stratum ports of this node.
 fn ports(status: ClusterStatus) -> Map<String, Value> {
-    let node = status
-        .nodes
-        .into_iter()
-        .find(|node| node.id == status.node_id);
+    let node = status.nodes.into_iter().find(|node| node.id == status.node_id);
     let public = node.and_then(|node| node.public).unwrap_or_default();
     let endpoints = public.endpoints.into_iter();
     endpoints

@@ -27,10 +27,7 @@ pub(super) struct Pool {
 impl Pools {
     pub(super) fn new(coins: &Arc<Coins>, apps: &[App]) -> Self {
         let apps = apps.iter().map(|app| (app.coin_id, app.clone()));
-        Self {
-            coins: Arc::clone(coins),
-            apps: Arc::new(apps.collect()),
-        }
+        Self { coins: Arc::clone(coins), apps: Arc::new(apps.collect()) }
     }
 
     /// Every served coin under its first id: the others are aliases, and a listing would count them

@@ -94,9 +94,7 @@ impl Request {
         options: &[(&str, T)],
     ) -> Result<Vec<T>, Problem> {
         let parse = |text: &str| {
-            let found = options
-                .iter()
-                .find(|(name, _)| name.eq_ignore_ascii_case(text));
+            let found = options.iter().find(|(name, _)| name.eq_ignore_ascii_case(text));
             found.map(|(_, value)| *value).ok_or_else(|| {
                 let names: Vec<&str> = options.iter().map(|(name, _)| *name).collect();
                 let (names, text) = (names.join(", "), shorten(text));

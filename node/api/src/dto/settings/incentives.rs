@@ -111,12 +111,7 @@ pub fn spell_addresses(
     canonical: impl Fn(&str) -> Result<String, String>,
 ) -> Result<(), SettingsError> {
     let rebates = settings.incentives.as_mut();
-    let rebates = rebates.map(|it| {
-        (
-            "incentives.address_rebates_bps",
-            &mut it.address_rebates_bps,
-        )
-    });
+    let rebates = rebates.map(|it| ("incentives.address_rebates_bps", &mut it.address_rebates_bps));
     let recipients = ("fee_recipients_bps", &mut settings.fee_recipients_bps);
     for (key, table) in rebates.into_iter().chain([recipients]) {
         for (typed, bps) in std::mem::take(table) {

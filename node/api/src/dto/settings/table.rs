@@ -15,12 +15,8 @@ use super::values::Input::{self, Amount, AmountOrNone, Fixed, Number, OneOf, Som
 use super::values::{Choice, SettingField, several};
 
 const PERCENT: Input = Number(2);
-const SCHEMES: &[(&str, &str)] = &[
-    ("pplns", "PPLNS"),
-    ("solo", "Solo"),
-    ("pps", "PPS"),
-    ("fpps", "FPPS"),
-];
+const SCHEMES: &[(&str, &str)] =
+    &[("pplns", "PPLNS"), ("solo", "Solo"), ("pps", "PPS"), ("fpps", "FPPS")];
 
 /// The settings that apply to all coins, and that only the default coin has.
 const POOL_WIDE: [&str; 2] = ["registration", "operator_second_factor"];

@@ -13,22 +13,13 @@ async fn any_address_with_work_is_followed_and_shown_as_the_public_sees_it() -> 
     for address in ["XET:ALICE", ALICE, BOB] {
         browser.follow(address).await?;
     }
-    browser
-        .put(&path("addresses/xet:nobody"), Value::Null)
-        .await?
-        .expect(404)?;
-    browser
-        .delete(&path("addresses/xet:bob"))
-        .await?
-        .expect(204)?;
+    browser.put(&path("addresses/xet:nobody"), Value::Null).await?.expect(404)?;
+    browser.delete(&path("addresses/xet:bob")).await?.expect(204)?;
     let mut public = pool.json("/api/v1/miners/xet:alice").await?;
     let fields = public.as_object_mut().context("a miner")?;
     fields.retain(|name, _| name != "index" && name != "ledger_time_ms");
     let listed = browser.get(&path("addresses")).await?.expect(200)?;
-    assert_eq!(
-        listed["items"],
-        json!([{"address": ALICE, "is_owned": false, "miner": public}])
-    );
+    assert_eq!(listed["items"], json!([{"address": ALICE, "is_owned": false, "miner": public}]));
     Ok(())
 }
 
@@ -46,19 +37,9 @@ async fn only_the_session_of_the_owning_account_does_what_owners_do() -> Result<
     page.patch(SETTINGS, change.clone()).await?.expect(401)?;
     let changed = browser.patch(SETTINGS, change.clone()).await?;
     assert_eq!(changed.expect(200)?["payout_threshold_atomic"], "70000");
-    assert!(
-        !changed
-            .headers
-            .contains_key("access-control-allow-credentials")
-    );
-    browser
-        .post("/api/v1/miners/xet:alice/tokens", json!({}))
-        .await?
-        .expect(201)?;
-    browser
-        .get("/api/v1/miners/xet:bob/settings")
-        .await?
-        .expect(401)?;
+    assert!(!changed.headers.contains_key("access-control-allow-credentials"));
+    browser.post("/api/v1/miners/xet:alice/tokens", json!({})).await?.expect(201)?;
+    browser.get("/api/v1/miners/xet:bob/settings").await?.expect(401)?;
 
     // The wallet has the last word, also over an account that was stolen.
     pool.register("shed").await?.own("shed", ALICE).await?;
@@ -68,29 +49,19 @@ async fn only_the_session_of_the_owning_account_does_what_owners_do() -> Result<
 #[tokio::test]
 async fn a_signed_text_is_good_once_for_one_account_and_one_purpose() -> Result<()> {
     let (_pool, browser) = begin().await?;
-    let for_settings = browser
-        .post("/api/v1/miners/xet:alice/challenge", Value::Null)
-        .await?;
+    let for_settings = browser.post("/api/v1/miners/xet:alice/challenge", Value::Null).await?;
     for other in [
         signed(&for_settings.text("text")?),
         browser.sign("reset", NAME, ALICE).await?,
         browser.sign("own", "farm2", ALICE).await?,
     ] {
-        assert_eq!(
-            browser.put(OWNERSHIP, other).await?.code(),
-            "challenge_refused"
-        );
+        assert_eq!(browser.put(OWNERSHIP, other).await?.code(), "challenge_refused");
     }
     let good = browser.sign("own", NAME, ALICE).await?;
-    let session = browser
-        .post("/api/v1/miners/xet:alice/session", good.clone())
-        .await?;
+    let session = browser.post("/api/v1/miners/xet:alice/session", good.clone()).await?;
     assert_eq!(session.code(), "challenge_refused");
     let forged = json!({"text": good["text"], "signature": "00".repeat(64)});
-    assert_eq!(
-        browser.put(OWNERSHIP, forged).await?.code(),
-        "signature_wrong"
-    );
+    assert_eq!(browser.put(OWNERSHIP, forged).await?.code(), "signature_wrong");
     browser.put(OWNERSHIP, good.clone()).await?.expect(204)?;
     browser.put(OWNERSHIP, good).await?.expect(409).map(drop)
 }
@@ -110,10 +81,7 @@ async fn a_wallet_can_sign_the_text_of_the_longest_name_at_the_longest_site() ->
     let site = format!("{}.example", "s".repeat(56));
     let origin = format!("https://{site}");
     let name = |config: &mut raftpool_api::ApiConfig| config.cors_origins = vec![origin.clone()];
-    let pool = TestPool::with_accounts()
-        .await?
-        .beside(keys(), name, |cluster| cluster)
-        .await?;
+    let pool = TestPool::with_accounts().await?.beside(keys(), name, |cluster| cluster).await?;
     for purpose in ["own", "reset"] {
         let browser = pool.browser().with("origin", &origin);
         let signed = browser.sign(purpose, &"n".repeat(32), ALICE).await?;

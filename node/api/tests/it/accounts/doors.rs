@@ -33,11 +33,7 @@ async fn a_cross_site_post_changes_nothing_and_no_other_site_reads_an_account() 
         ("", ""),
     ] {
         let page = from(site, origin);
-        assert_eq!(
-            page.post(&tokens, body.clone()).await?.code(),
-            "cross_site",
-            "{site} {origin}"
-        );
+        assert_eq!(page.post(&tokens, body.clone()).await?.code(), "cross_site", "{site} {origin}");
         assert_eq!(page.log_in(NAME, PASSWORD).await?.code(), "cross_site");
         let read = page.get(ACCOUNT).await?;
         assert!(!read.headers.contains_key("access-control-allow-origin"));
@@ -58,34 +54,19 @@ async fn passwords_and_sessions_are_taken_only_where_nobody_can_read_them() -> R
         through_proxy(&proxied, "http", "192.0.2.7"),
         through_proxy(&proxied, "", "127.0.0.2"),
     ] {
-        assert_eq!(
-            readable.log_in(NAME, PASSWORD).await?.code(),
-            "tls_required"
-        );
+        assert_eq!(readable.log_in(NAME, PASSWORD).await?.code(), "tls_required");
         assert_eq!(readable.get(ACCOUNT).await?.code(), "tls_required");
     }
     for host in ["localhost:8000", "[::1]:8000", "LOCALHOST"] {
-        let service = pool
-            .browser()
-            .with("host", host)
-            .get(&path("service"))
-            .await?;
+        let service = pool.browser().with("host", host).get(&path("service")).await?;
         assert_eq!(service.body["state"], "on", "{host}");
     }
     let safe = through_proxy(&proxied, "https", "192.0.2.7");
     let reply = safe.log_in(NAME, PASSWORD).await?;
-    let (cookie, rules) = reply.headers["set-cookie"]
-        .to_str()?
-        .split_once("; ")
-        .context("rules")?;
-    assert_eq!(
-        rules,
-        "Path=/; Max-Age=2419200; HttpOnly; SameSite=Strict; Secure"
-    );
-    assert_eq!(
-        security(&safe).await?["sessions"][1]["client"],
-        "Unknown client, 192.0.2.7"
-    );
+    let (cookie, rules) =
+        reply.headers["set-cookie"].to_str()?.split_once("; ").context("rules")?;
+    assert_eq!(rules, "Path=/; Max-Age=2419200; HttpOnly; SameSite=Strict; Secure");
+    assert_eq!(security(&safe).await?["sessions"][1]["client"], "Unknown client, 192.0.2.7");
     // Any host of the domain could have set one without the prefix.
     let planted = cookie.strip_prefix("__Host-").context("the prefix")?;
     let victim = through_proxy(&proxied, "https", "192.0.2.8").with("cookie", planted);
@@ -153,12 +134,7 @@ async fn links_tokens_and_old_sessions_may_do_only_their_part() -> Result<()> {
         (Session, "GET", "/security", Value::Null),
         (Session, "DELETE", "/sessions", Value::Null),
         (StepUp, "GET", "/export", Value::Null),
-        (
-            StepUp,
-            "PUT",
-            "/password",
-            json!({"password": NEW_PASSWORD}),
-        ),
+        (StepUp, "PUT", "/password", json!({"password": NEW_PASSWORD})),
         (StepUp, "POST", "/totp", Value::Null),
         (StepUp, "PUT", "/totp", app),
         (StepUp, "POST", "/recovery-codes", Value::Null),
@@ -175,12 +151,7 @@ async fn links_tokens_and_old_sessions_may_do_only_their_part() -> Result<()> {
             let path = format!("{ACCOUNT}{rest}");
             let reply = caller.ask(method.parse()?, &path, body.clone()).await?;
             let expected = if has >= *needs { "" } else { refusal };
-            assert_eq!(
-                reply.code(),
-                expected,
-                "{has:?}: {method} {path}: {}",
-                reply.body
-            );
+            assert_eq!(reply.code(), expected, "{has:?}: {method} {path}: {}", reply.body);
         }
         anyhow::Ok(())
     };
@@ -188,14 +159,8 @@ async fn links_tokens_and_old_sessions_may_do_only_their_part() -> Result<()> {
         try_all(caller, *has, refusal).await?;
     }
     let factors = |password| json!({"password": password, "code": phone.recovery_codes[0]});
-    browser
-        .post(&path("step-up"), factors(NEW_PASSWORD))
-        .await?
-        .expect(401)?;
-    browser
-        .post(&path("step-up"), factors(PASSWORD))
-        .await?
-        .expect(204)?;
+    browser.post(&path("step-up"), factors(NEW_PASSWORD)).await?.expect(401)?;
+    browser.post(&path("step-up"), factors(PASSWORD)).await?.expect(204)?;
     try_all(&browser, StepUp, "").await
 }
 
@@ -210,23 +175,13 @@ async fn tokens_and_links_end_when_revoked_or_due_and_are_no_cookies() -> Result
         let revoked = browser.post(&path(kind), body.clone()).await?;
         let secret = browser.post(&path(kind), body).await?.text("secret")?;
         assert_eq!(security(&browser).await?[kind][0]["id"], revoked.body["id"]);
-        browser
-            .delete(&path(&format!("{kind}/{}", revoked.text("id")?)))
-            .await?
-            .expect(204)?;
-        browser
-            .bearing(&revoked.text("secret")?)
-            .get(ACCOUNT)
-            .await?
-            .expect(401)?;
+        browser.delete(&path(&format!("{kind}/{}", revoked.text("id")?))).await?.expect(204)?;
+        browser.bearing(&revoked.text("secret")?).get(ACCOUNT).await?.expect(401)?;
 
         let as_cookie = pool.browser().with("cookie", &format!("raftpool={secret}"));
         as_cookie.get(ACCOUNT).await?.expect(401)?;
         let visiting = friend.with("authorization", &format!("bearer  {secret}"));
-        assert_eq!(
-            visiting.get(ACCOUNT).await?.expect(200)?["name"],
-            shown_name
-        );
+        assert_eq!(visiting.get(ACCOUNT).await?.expect(200)?["name"], shown_name);
         pool.clock.advance(MINUTE_MS);
         visiting.get(ACCOUNT).await?.expect(401)?;
         assert_eq!(security(&browser).await?[kind], json!([]));
@@ -238,15 +193,11 @@ async fn tokens_and_links_end_when_revoked_or_due_and_are_no_cookies() -> Result
 async fn without_a_key_or_before_the_upgrade_is_finalized_the_api_says_so() -> Result<()> {
     let off = TestPool::filled().await?;
     let early = other_node(&off).await?;
-    for (pool, state, code) in [
-        (off, "off", "accounts_off"),
-        (early, "not_finalized", "not_finalized"),
-    ] {
+    for (pool, state, code) in
+        [(off, "off", "accounts_off"), (early, "not_finalized", "not_finalized")]
+    {
         let browser = pool.browser();
-        assert_eq!(
-            browser.get(&path("service")).await?.expect(200)?["state"],
-            state
-        );
+        assert_eq!(browser.get(&path("service")).await?.expect(200)?["state"], state);
         assert_eq!(browser.log_in(NAME, PASSWORD).await?.code(), code);
         assert_eq!(browser.get(ACCOUNT).await?.code(), code);
     }
@@ -262,15 +213,9 @@ async fn a_node_with_a_foreign_key_counts_no_guess_and_seals_nothing() -> Result
         pool.beside(keys, |_| {}, |cluster| cluster).await
     };
     let (mistyped, foreign) = (node(1).await?, node(2).await?);
-    assert_eq!(
-        mistyped.browser().log_in(NAME, PASSWORD).await?.code(),
-        "key_missing"
-    );
+    assert_eq!(mistyped.browser().log_in(NAME, PASSWORD).await?.code(), "key_missing");
     let body = json!({"name": "shed", "password": PASSWORD});
-    assert_eq!(
-        foreign.browser().post(ACCOUNT, body).await?.code(),
-        "key_missing"
-    );
+    assert_eq!(foreign.browser().post(ACCOUNT, body).await?.code(), "key_missing");
     assert_eq!(pool.cluster.proposal_count(), proposed);
     Ok(())
 }
@@ -280,10 +225,7 @@ async fn a_node_that_is_cut_off_shows_an_account_to_nobody() -> Result<()> {
     let (pool, browser) = begin().await?;
     pool.cluster.fail_linearize("no majority");
     assert_eq!(browser.get(ACCOUNT).await?.code(), "not_confirmed");
-    assert_eq!(
-        browser.log_in(NAME, PASSWORD).await?.code(),
-        "not_confirmed"
-    );
+    assert_eq!(browser.log_in(NAME, PASSWORD).await?.code(), "not_confirmed");
     pool.cluster.heal();
     browser.get(ACCOUNT).await?.expect(200).map(drop)
 }
@@ -298,20 +240,12 @@ async fn an_error_names_its_field_or_reason_and_never_another_node() -> Result<(
     let invalid = stranger.post(ACCOUNT, register("!")).await?.expect(400)?;
     assert_eq!(invalid["parameter"], "name");
 
-    pool.cluster
-        .fail_next(1, raftpool_ledger::testing::Fault::NotAccepted);
-    let rejected = stranger
-        .post(ACCOUNT, register("other"))
-        .await?
-        .expect(503)?;
+    pool.cluster.fail_next(1, raftpool_ledger::testing::Fault::NotAccepted);
+    let rejected = stranger.post(ACCOUNT, register("other")).await?.expect(503)?;
     let detail = "nothing has changed or will change, so it is safe to retry";
     assert_eq!(rejected["detail"], detail);
-    pool.cluster
-        .fail_linearize("no response from node 2 at 10.0.0.2:5078");
+    pool.cluster.fail_linearize("no response from node 2 at 10.0.0.2:5078");
     let unconfirmed = browser.get(ACCOUNT).await?.expect(503)?;
-    assert!(
-        !unconfirmed.to_string().contains("10.0.0.2"),
-        "{unconfirmed}"
-    );
+    assert!(!unconfirmed.to_string().contains("10.0.0.2"), "{unconfirmed}");
     Ok(())
 }

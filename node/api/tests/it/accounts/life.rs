@@ -16,21 +16,12 @@ async fn registering_takes_what_people_type_and_logs_in() -> Result<()> {
     let pool = TestPool::with_accounts().await?;
     let browser = pool.browser();
     let body = json!({"name": " Farm ", "password": PASSWORD, "address": " XET:Alice\n", "time_zone": "europe/berlin"});
-    assert_eq!(
-        browser.post(ACCOUNT, body).await?.expect(201)?["name"],
-        NAME
-    );
+    assert_eq!(browser.post(ACCOUNT, body).await?.expect(201)?["name"], NAME);
     let account = browser.get(ACCOUNT).await?.expect(200)?;
-    assert_eq!(
-        account["addresses"],
-        json!([{"address": ALICE, "is_owned": false}])
-    );
+    assert_eq!(account["addresses"], json!([{"address": ALICE, "is_owned": false}]));
     let user = LedgerView::new(&pool.cluster.state()).user_by_name(NAME)?;
     assert_eq!(user.context("the account")?.time_zone, "Europe/Berlin");
-    pool.browser()
-        .log_in("FARM ", PASSWORD)
-        .await?
-        .expect(201)?;
+    pool.browser().log_in("FARM ", PASSWORD).await?.expect(201)?;
     Ok(())
 }
 
@@ -66,10 +57,7 @@ async fn a_refused_registration_says_why_and_writes_nothing() -> Result<()> {
         let mut body = json!({"name": "shed", "password": PASSWORD});
         body[field] = value.into();
         let reply = pool.browser().post(ACCOUNT, body).await?;
-        assert!(
-            reply.code() == code && reply.text("detail")?.contains(words),
-            "{reply:?}"
-        );
+        assert!(reply.code() == code && reply.text("detail")?.contains(words), "{reply:?}");
     }
     assert_eq!(pool.cluster.proposal_count(), proposed);
     Ok(())
@@ -98,18 +86,11 @@ async fn operators_close_registration_approve_and_suspend() -> Result<()> {
         let mut settings = settings.context("settings")?;
         settings.set_registration(registration);
         let (settings, reason) = (Some(settings), "who may register".into());
-        pool.propose(Body::ChangeSettings(ChangeSettings {
-            settings,
-            reason,
-            replaces: None,
-        }))
+        pool.propose(Body::ChangeSettings(ChangeSettings { settings, reason, replaces: None }))
     };
     let (browser, body) = (pool.browser(), json!({"name": NAME, "password": PASSWORD}));
     allow(Registration::Closed)?;
-    assert_eq!(
-        browser.get(&path("service")).await?.body["is_registration_open"],
-        false
-    );
+    assert_eq!(browser.get(&path("service")).await?.body["is_registration_open"], false);
     assert_eq!(browser.post(ACCOUNT, body.clone()).await?.code(), "refused");
 
     allow(Registration::Approved)?;
@@ -124,10 +105,7 @@ async fn operators_close_registration_approve_and_suspend() -> Result<()> {
     pool.propose(manage_user(id, Action::Suspend(true)))?;
     assert_eq!(browser.get(ACCOUNT).await?.code(), "login_required");
     assert_eq!(browser.log_in(NAME, PASSWORD).await?.code(), "forbidden");
-    assert_eq!(
-        browser.log_in(NAME, NEW_PASSWORD).await?.code(),
-        "login_wrong"
-    );
+    assert_eq!(browser.log_in(NAME, NEW_PASSWORD).await?.code(), "login_wrong");
     Ok(())
 }
 
@@ -136,57 +114,31 @@ async fn no_secret_and_no_contact_is_in_commands_books_or_export() -> Result<()>
     let (pool, browser) = begin().await?;
     confirmed(&pool, &browser, "mail", "hidden@example.org").await?;
     let phone = Phone::set_up(&pool, &browser).await?;
-    let cookie = browser
-        .cookie()
-        .context("a cookie")?
-        .replace("raftpool=", "");
-    let mut texts = vec![
-        PASSWORD.into(),
-        "hidden@".into(),
-        totp::text_of(&phone.secret),
-        cookie,
-    ];
+    let cookie = browser.cookie().context("a cookie")?.replace("raftpool=", "");
+    let mut texts = vec![PASSWORD.into(), "hidden@".into(), totp::text_of(&phone.secret), cookie];
     for kind in ["tokens", "links"] {
-        let made = browser
-            .post(&path(kind), json!({"label": "in clear"}))
-            .await?;
+        let made = browser.post(&path(kind), json!({"label": "in clear"})).await?;
         texts.push(made.text("secret")?);
     }
     texts.extend(phone.recovery_codes);
     let export = browser.get(&path("export")).await?;
-    assert!(
-        export.headers["content-disposition"]
-            .to_str()?
-            .starts_with("attachment")
-    );
+    assert!(export.headers["content-disposition"].to_str()?.starts_with("attachment"));
     let export = export.expect(200)?.to_string();
-    let (books, commands) = (
-        pool.cluster.state(),
-        format!("{:?}", pool.cluster.proposals()),
-    );
+    let (books, commands) = (pool.cluster.state(), format!("{:?}", pool.cluster.proposals()));
     let places = |secret: &[u8]| {
         let is_in = |bytes: &[u8]| bytes.windows(secret.len()).any(|part| part == secret);
         let as_numbers = format!("{secret:?}").replace(['[', ']'], "");
         [
             is_in(commands.as_bytes()) || commands.contains(&as_numbers),
-            books
-                .pairs()
-                .iter()
-                .any(|(key, value)| is_in(key) || is_in(value)),
+            books.pairs().iter().any(|(key, value)| is_in(key) || is_in(value)),
             is_in(export.as_bytes()),
         ]
     };
     for text in texts {
         assert_eq!(places(text.as_bytes()), [false; 3], "{text}");
     }
-    let user = LedgerView::new(&books)
-        .user_by_name(NAME)?
-        .context("the account")?;
-    let hash = keys().open(
-        Purpose::PASSWORD,
-        &user.id.to_be_bytes(),
-        &user.sealed_password,
-    )?;
+    let user = LedgerView::new(&books).user_by_name(NAME)?.context("the account")?;
+    let hash = keys().open(Purpose::PASSWORD, &user.id.to_be_bytes(), &user.sealed_password)?;
     assert_eq!(places(&hash), [false; 3]);
     assert_eq!(places(&phone.secret), [false; 3]);
     assert_eq!(places(b"127.0.0.1"), [false, false, true]);
@@ -206,10 +158,7 @@ async fn a_deleted_account_leaves_its_money_and_frees_its_name() -> Result<()> {
     browser.delete(ACCOUNT).await?.expect(204)?;
     assert_eq!(browser.cookie(), None);
     assert_eq!(browser.log_in(NAME, PASSWORD).await?.code(), "login_wrong");
-    assert_eq!(
-        pool.json(&miner).await?["balance_atomic"],
-        before["balance_atomic"]
-    );
+    assert_eq!(pool.json(&miner).await?["balance_atomic"], before["balance_atomic"]);
     let heir = pool.register(NAME).await?;
     assert_eq!(heir.get(ACCOUNT).await?.body["addresses"], json!([]));
     for gone in [program, guest] {

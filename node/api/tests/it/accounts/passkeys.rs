@@ -24,12 +24,7 @@ fn client_data(ceremony: &str, challenge: &str) -> String {
 }
 
 fn authenticator_data(flags: u8, count: u32) -> Vec<u8> {
-    [
-        &Sha256::digest("localhost")[..],
-        &[flags],
-        &count.to_be_bytes(),
-    ]
-    .concat()
+    [&Sha256::digest("localhost")[..], &[flags], &count.to_be_bytes()].concat()
 }
 
 impl Authenticator {
@@ -64,13 +59,9 @@ impl Authenticator {
     }
 
     fn get(&self, challenge: &str, count: u32) -> Value {
-        let (client, data) = (
-            client_data("webauthn.get", challenge),
-            authenticator_data(0x05, count),
-        );
-        let signature = self
-            .key
-            .sign(&[&data[..], &Sha256::digest(&client)].concat());
+        let (client, data) =
+            (client_data("webauthn.get", challenge), authenticator_data(0x05, count));
+        let signature = self.key.sign(&[&data[..], &Sha256::digest(&client)].concat());
         json!({"passkey": {
             "id": text(self.key.public_key()),
             "client_data_json": text(client),
@@ -83,10 +74,7 @@ impl Authenticator {
 
 async fn challenge(pool: &TestPool) -> Result<String> {
     pool.clock.advance(1);
-    pool.browser()
-        .post(&path("passkey-challenge"), Value::Null)
-        .await?
-        .text("challenge")
+    pool.browser().post(&path("passkey-challenge"), Value::Null).await?.text("challenge")
 }
 
 async fn log_in(pool: &TestPool, answer: &Value) -> Result<Reply> {
@@ -97,45 +85,24 @@ async fn log_in(pool: &TestPool, answer: &Value) -> Result<Reply> {
 #[tokio::test]
 async fn a_passkey_logs_in_by_itself_on_any_node_until_it_is_removed() -> Result<()> {
     let (pool, browser) = begin().await?;
-    let (laptop, other) = (
-        Authenticator::add(&browser, 1).await?,
-        other_node(&pool).await?,
-    );
-    assert_eq!(
-        pool.browser().log_in(NAME, PASSWORD).await?.code(),
-        "second_factor_required"
-    );
+    let (laptop, other) = (Authenticator::add(&browser, 1).await?, other_node(&pool).await?);
+    assert_eq!(pool.browser().log_in(NAME, PASSWORD).await?.code(), "second_factor_required");
     // With no app set up, no six digits are right.
     let of_nothing = totp::code(&[], totp::step_at(pool.clock.now_ms()));
-    log_in_with(pool.browser(), &of_nothing)
-        .await?
-        .expect(401)?;
+    log_in_with(pool.browser(), &of_nothing).await?.expect(401)?;
     let answer = laptop.get(&challenge(&pool).await?, 0);
     assert_eq!(log_in(&other, &answer).await?.expect(201)?["name"], NAME);
 
     let listed = security(&browser).await?;
     assert_eq!(listed["recovery_codes_left"], 10);
-    let own = path(&format!(
-        "passkeys/{}",
-        listed["passkeys"][0]["id"].as_str().context("an id")?
-    ));
+    let own = path(&format!("passkeys/{}", listed["passkeys"][0]["id"].as_str().context("an id")?));
     pool.clock.advance(6 * MINUTE_MS);
     assert_eq!(browser.delete(&own).await?.code(), "step_up_required");
     let answer = laptop.get(&challenge(&pool).await?, 0);
-    browser
-        .with("origin", ORIGIN)
-        .post(&path("step-up"), answer)
-        .await?
-        .expect(204)?;
+    browser.with("origin", ORIGIN).post(&path("step-up"), answer).await?.expect(204)?;
     browser.delete(&own).await?.expect(204)?;
-    log_in(&other, &laptop.get(&challenge(&pool).await?, 0))
-        .await?
-        .expect(401)?;
-    pool.browser()
-        .log_in(NAME, PASSWORD)
-        .await?
-        .expect(201)
-        .map(drop)
+    log_in(&other, &laptop.get(&challenge(&pool).await?, 0)).await?.expect(401)?;
+    pool.browser().log_in(NAME, PASSWORD).await?.expect(201).map(drop)
 }
 
 #[tokio::test]
@@ -145,30 +112,18 @@ async fn an_answer_counts_once_to_a_fresh_challenge_of_the_pool_with_a_rising_co
     let laptop = Authenticator::add(&browser, 1).await?;
     let answer = laptop.get(&challenge(&pool).await?, 0);
     log_in(&pool, &answer).await?.expect(201)?;
-    log_in(&other_node(&pool).await?, &answer)
-        .await?
-        .expect(401)?;
+    log_in(&other_node(&pool).await?, &answer).await?.expect(401)?;
 
     let good = challenge(&pool).await?;
     let made_up = format!("{:A<1$}", &good[..40], good.len());
-    assert_eq!(
-        log_in(&pool, &laptop.get(&made_up, 0)).await?.code(),
-        "challenge_refused"
-    );
-    let added = browser
-        .with("origin", ORIGIN)
-        .post(&path("passkeys"), laptop.create(&good))
-        .await?;
+    assert_eq!(log_in(&pool, &laptop.get(&made_up, 0)).await?.code(), "challenge_refused");
+    let added =
+        browser.with("origin", ORIGIN).post(&path("passkeys"), laptop.create(&good)).await?;
     assert_eq!(added.code(), "challenge_refused");
     pool.clock.advance(5 * MINUTE_MS);
-    assert_eq!(
-        log_in(&pool, &laptop.get(&good, 0)).await?.code(),
-        "challenge_refused"
-    );
+    assert_eq!(log_in(&pool, &laptop.get(&good, 0)).await?.code(), "challenge_refused");
     for (count, status) in [(7, 201), (7, 401), (0, 401), (8, 201)] {
-        log_in(&pool, &laptop.get(&challenge(&pool).await?, count))
-            .await?
-            .expect(status)?;
+        log_in(&pool, &laptop.get(&challenge(&pool).await?, count)).await?.expect(status)?;
     }
     Ok(())
 }
@@ -179,11 +134,7 @@ async fn a_passkey_opens_no_other_account() -> Result<()> {
     let own = Authenticator::add(&browser, 1).await?;
     let foreign = Authenticator::add(&pool.register("shed").await?, 2).await?;
     let mut answer = foreign.get(&challenge(&pool).await?, 0);
-    browser
-        .with("origin", ORIGIN)
-        .post(&path("step-up"), answer.clone())
-        .await?
-        .expect(401)?;
+    browser.with("origin", ORIGIN).post(&path("step-up"), answer.clone()).await?.expect(401)?;
     answer["passkey"]["user_handle"] = own.user_handle.into();
     log_in(&pool, &answer).await?.expect(401)?;
     answer["passkey"]["id"] = text(own.key.public_key()).into();

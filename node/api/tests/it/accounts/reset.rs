@@ -18,10 +18,7 @@ async fn by_wallet(pool: &TestPool, name: &str, address: &str) -> Result<Value> 
 /// Asks for a mail, and takes the link of the next one that is sent.
 async fn by_mail(pool: &TestPool) -> Result<Value> {
     let before = pool.courier.sent().len();
-    pool.browser()
-        .post(&path("reset-mail"), json!({"name": "Farm"}))
-        .await?
-        .expect(202)?;
+    pool.browser().post(&path("reset-mail"), json!({"name": "Farm"})).await?.expect(202)?;
     let deadline = Instant::now() + Duration::from_secs(60);
     while pool.courier.sent().len() == before {
         anyhow::ensure!(Instant::now() < deadline, "no mail was sent");
@@ -53,19 +50,12 @@ async fn the_wallet_of_an_owned_address_sets_a_new_password_once() -> Result<()>
     assert_eq!(reset(&pool, &forged).await?.code(), "signature_wrong");
 
     let done = reset(&pool, &body).await?;
-    assert!(
-        done.status == 204 && !done.headers.contains_key("set-cookie"),
-        "{done:?}"
-    );
+    assert!(done.status == 204 && !done.headers.contains_key("set-cookie"), "{done:?}");
     reset(&pool, &body).await?.expect(409)?;
     for ended in [&browser, &program] {
         ended.get(ACCOUNT).await?.expect(401)?;
     }
-    browser
-        .log_in(NAME, NEW_PASSWORD)
-        .await?
-        .expect(201)
-        .map(drop)
+    browser.log_in(NAME, NEW_PASSWORD).await?.expect(201).map(drop)
 }
 
 #[tokio::test]
@@ -73,15 +63,9 @@ async fn a_link_goes_to_confirmed_mailboxes_and_works_once_on_any_node_for_half_
 -> Result<()> {
     let (pool, browser) = begin().await?;
     let unconfirmed = json!({"way": "mail", "to": "typo@example.org"});
-    browser
-        .post(&path("contacts"), unconfirmed)
-        .await?
-        .expect(201)?;
+    browser.post(&path("contacts"), unconfirmed).await?.expect(201)?;
     confirmed(&pool, &browser, "mail", MAILBOX).await?;
-    pool.browser()
-        .post(&path("reset-mail"), json!({"name": "nobody"}))
-        .await?
-        .expect(202)?;
+    pool.browser().post(&path("reset-mail"), json!({"name": "nobody"})).await?.expect(202)?;
     let old = by_mail(&pool).await?;
     pool.clock.advance(30 * MINUTE_MS);
     assert_eq!(reset(&pool, &old).await?.code(), "challenge_refused");
@@ -91,32 +75,19 @@ async fn a_link_goes_to_confirmed_mailboxes_and_works_once_on_any_node_for_half_
     let forged = format!("{:A<1$}", &token[..60], token.len());
     for token in [&forged, &token[..64], ""] {
         let body = json!({"password": NEW_PASSWORD, "token": token});
-        assert_eq!(
-            reset(&pool, &body).await?.code(),
-            "challenge_refused",
-            "{token}"
-        );
+        assert_eq!(reset(&pool, &body).await?.code(), "challenge_refused", "{token}");
     }
-    reset(&pool, &json!({"password": "short", "token": token}))
-        .await?
-        .expect(400)?;
+    reset(&pool, &json!({"password": "short", "token": token})).await?.expect(400)?;
     reset(&other_node(&pool).await?, &body).await?.expect(204)?;
     assert_eq!(reset(&pool, &body).await?.code(), "challenge_refused");
-    browser
-        .log_in(NAME, NEW_PASSWORD)
-        .await?
-        .expect(201)
-        .map(drop)
+    browser.log_in(NAME, NEW_PASSWORD).await?.expect(201).map(drop)
 }
 
 #[tokio::test]
 async fn a_link_ends_two_days_after_its_mailbox_was_removed() -> Result<()> {
     let (pool, browser) = begin().await?;
     let contact = confirmed(&pool, &browser, "mail", MAILBOX).await?;
-    browser
-        .delete(&path(&format!("contacts/{contact}")))
-        .await?
-        .expect(204)?;
+    browser.delete(&path(&format!("contacts/{contact}"))).await?.expect(204)?;
     pool.clock.advance(2 * DAY_MS - MINUTE_MS);
     let body = by_mail(&pool).await?;
     pool.clock.advance(MINUTE_MS);
@@ -133,20 +104,14 @@ async fn neither_wallet_nor_mail_gets_around_the_second_factor() -> Result<()> {
     pool.clock.advance(2 * DAY_MS);
     for (mut body, code) in [
         (by_mail(&pool).await?, phone.code(&pool)),
-        (
-            by_wallet(&pool, NAME, ALICE).await?,
-            phone.recovery_codes[0].clone(),
-        ),
+        (by_wallet(&pool, NAME, ALICE).await?, phone.recovery_codes[0].clone()),
     ] {
         assert_eq!(reset(&pool, &body).await?.code(), "second_factor_required");
         body["code"] = "000000".into();
         assert_eq!(reset(&pool, &body).await?.code(), "login_wrong");
         body["code"] = code.into();
         reset(&pool, &body).await?.expect(204)?;
-        assert_eq!(
-            browser.log_in(NAME, NEW_PASSWORD).await?.code(),
-            "second_factor_required"
-        );
+        assert_eq!(browser.log_in(NAME, NEW_PASSWORD).await?.code(), "second_factor_required");
     }
     Ok(())
 }

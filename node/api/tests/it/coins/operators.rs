@@ -37,8 +37,7 @@ fn reserve_monero(pool: &TestPool, id: u8, address: &str) -> Result<()> {
         term: 1,
         ..ReservePayout::default()
     });
-    pool.in_coin(SAMPLE_COIN, || pool.propose(reserve))
-        .map(drop)
+    pool.in_coin(SAMPLE_COIN, || pool.propose(reserve)).map(drop)
 }
 
 #[tokio::test]
@@ -68,9 +67,7 @@ async fn a_decision_applies_to_the_open_payout_that_it_names() -> Result<()> {
     assert_eq!(status["open_payout"]["id"], 1);
 
     let release = "/coins/monero/payouts/release";
-    scene
-        .post("cashier", release, json!({}), "bad_body")
-        .await?;
+    scene.post("cashier", release, json!({}), "bad_body").await?;
     scene.post("cashier", approve, second.clone(), "ok").await?;
     scene.post("cashier", release, second, "ok").await?;
     let status = scene.read("/coins/monero/status").await?;
@@ -88,11 +85,9 @@ async fn one_login_approves_a_payout_of_each_coin_with_the_same_role_checks() ->
         assert_eq!(column(&before["open_payouts"], "awaits_approval"), [true]);
         assert_eq!(column(&before["open_payouts"], "approvals_needed"), [1]);
         let approve = format!("{prefix}/payouts/approve");
-        for (session, result) in [
-            ("nobody", "login_required"),
-            ("support", "forbidden"),
-            ("cashier", "ok"),
-        ] {
+        for (session, result) in
+            [("nobody", "login_required"), ("support", "forbidden"), ("cashier", "ok")]
+        {
             let body = json!({"payout_id": id});
             scene.post(session, &approve, body, result).await?;
         }
@@ -102,10 +97,7 @@ async fn one_login_approves_a_payout_of_each_coin_with_the_same_role_checks() ->
     }
     let (abandon, body) = ("/coins/monero/payouts/abandon", json!({"payout_id": 1}));
     scene.post("owner", abandon, body, "forbidden").await?;
-    for (path, at_home) in [
-        ("/coins/monero/status", "ok"),
-        ("/coins/doge/status", "not_found"),
-    ] {
+    for (path, at_home) in [("/coins/monero/status", "ok"), ("/coins/doge/status", "not_found")] {
         let request = || scene.by("owner", Method::GET, path);
         assert_eq!(code(request()).await?, at_home);
         let elsewhere = request().header("host", "other.example");
@@ -117,10 +109,9 @@ async fn one_login_approves_a_payout_of_each_coin_with_the_same_role_checks() ->
 #[tokio::test]
 async fn the_panel_has_the_pages_and_the_settings_form_of_each_coin() -> Result<()> {
     let scene = with_open_payouts().await?;
-    for (prefix, label, is_default) in [
-        ("", "Minimum payout (XEL)", true),
-        ("/coins/monero", "Minimum payout (XMR)", false),
-    ] {
+    for (prefix, label, is_default) in
+        [("", "Minimum payout (XEL)", true), ("/coins/monero", "Minimum payout (XMR)", false)]
+    {
         let operator = scene.read(&format!("{prefix}/operator")).await?;
         let labels = column(&operator["setting_fields"], "label");
         assert!(labels.contains(&&json!(label)), "{labels:?}");
@@ -145,10 +136,7 @@ async fn health_covers_both_coins_and_names_the_affected_one() -> Result<()> {
     assert_eq!(status["payouts_paused_reason"], Value::Null);
     for path in ["/health", "/coins/monero/health"] {
         let found = scene.read(path).await?["findings"].take();
-        let summaries = [
-            "disk of 10.0.0.1 is slow",
-            "Monero: payouts are paused: a try",
-        ];
+        let summaries = ["disk of 10.0.0.1 is slow", "Monero: payouts are paused: a try"];
         assert_eq!(column(&found, "summary"), summaries);
         assert_eq!(column(&found, "coin"), [&Value::Null, &json!("monero")]);
     }
@@ -170,11 +158,7 @@ async fn the_socket_exports_and_words_amounts_in_the_coin_of_the_path() -> Resul
     let deposit = by_otto(deposit);
     for (root, coin, required) in [
         ("/admin/v1", None, "25000 XEL is required"),
-        (
-            "/admin/v1/coins/monero",
-            Some(&monero),
-            "2.5 XMR is required",
-        ),
+        ("/admin/v1/coins/monero", Some(&monero), "2.5 XMR is required"),
     ] {
         let lines = socket.lines(&format!("{root}/ledger/export")).await?;
         assert_eq!(lines[0].get("coin"), coin);

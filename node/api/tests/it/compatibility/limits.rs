@@ -45,19 +45,11 @@ async fn pages_and_scans_are_bounded() -> Result<()> {
     let own = get(&pool, &format!("{POOL_V2}/{alice}/blocks")).await?;
     assert_eq!(own["itemCount"], 2_000);
     let summary = get(&pool, &format!("{POOL}/{alice}")).await?;
-    assert_eq!(
-        summary.get("totalConfirmedBlocks"),
-        None,
-        "a partial count is omitted"
-    );
+    assert_eq!(summary.get("totalConfirmedBlocks"), None, "a partial count is omitted");
 
     let own = ["blocks", "payments", "balancechanges", "earnings/daily"];
     let own = own.map(|list| format!("{alice}/{list}"));
-    for list in own
-        .iter()
-        .map(String::as_str)
-        .chain(["blocks", "payments", "miners"])
-    {
+    for list in own.iter().map(String::as_str).chain(["blocks", "payments", "miners"]) {
         let path = format!("{POOL}/{list}?page={huge}&pageSize={huge}");
         assert_eq!(get(&pool, &path).await?, json!([]), "{path}");
     }
@@ -97,20 +89,11 @@ async fn invalid_requests_get_json_errors_and_pages_stay_pages() -> Result<()> {
 async fn both_apis_share_the_rate_limit_and_cors_setting() -> Result<()> {
     let pool = TestPool::with(|config| config.requests_per_minute_per_ip_max = 4).await?;
     for path in ["/stats", "/api/pools"] {
-        let response = pool
-            .get_with(path, &[("origin", "https://list.example")])
-            .await?;
+        let response = pool.get_with(path, &[("origin", "https://list.example")]).await?;
         assert_eq!(response.status(), 200);
         assert_eq!(response.headers()["access-control-allow-origin"], "*");
     }
-    for path in [
-        "/stats",
-        "/stats/xet:alice",
-        "/ministats",
-        "/info",
-        POOL,
-        "/api/v1/pool",
-    ] {
+    for path in ["/stats", "/stats/xet:alice", "/ministats", "/info", POOL, "/api/v1/pool"] {
         pool.problem(path, 429).await?;
     }
     Ok(())

@@ -18,19 +18,12 @@ async fn hide_alice(pool: &TestPool) -> Result<()> {
 async fn a_hidden_miner_leaves_every_list_at_once() -> Result<()> {
     let pool = TestPool::filled().await?;
     pool.credit(ALICE, "garage", 900_000)?;
-    let mut paths = vec![
-        "/api/pools".to_owned(),
-        POOL.into(),
-        format!("{POOL}/miners"),
-    ];
+    let mut paths = vec!["/api/pools".to_owned(), POOL.into(), format!("{POOL}/miners")];
     for list in ["blocks", "blocks?state=confirmed", "payments"] {
         paths.extend([format!("{POOL}/{list}"), format!("{POOL_V2}/{list}")]);
     }
     for path in &paths {
-        assert!(
-            get(&pool, path).await?.to_string().contains(ALICE),
-            "{path}"
-        );
+        assert!(get(&pool, path).await?.to_string().contains(ALICE), "{path}");
     }
     hide_alice(&pool).await?;
     for path in paths.iter().map(String::as_str).chain(["/stats"]) {

@@ -27,18 +27,11 @@ async fn a_destination_waits_two_days_and_nothing_is_quoted_without_a_price() ->
         json!(["50000000000", "5.00", "2000.00"])
     );
     assert_eq!(
-        pick(
-            &methods["items"][0],
-            &["destination", "effective_at_ms", "obstacle"]
-        ),
+        pick(&methods["items"][0], &["destination", "effective_at_ms", "obstacle"]),
         json!([EMAIL, NOW_MS + 2 * DAY_MS, "pending"])
     );
     let security = read(&carol, &format!("{ACCOUNT}/security")).await?;
-    assert!(
-        security["pending"]
-            .to_string()
-            .contains("payout_method_changed")
-    );
+    assert!(security["pending"].to_string().contains("payout_method_changed"));
 
     pool.clock.advance(2 * DAY_MS);
     carol.log_in("carol", PASSWORD).await?.expect(201)?;
@@ -50,10 +43,7 @@ async fn a_destination_waits_two_days_and_nothing_is_quoted_without_a_price() ->
     carol.log_in("carol", PASSWORD).await?.expect(201)?;
     let methods = read(&carol, METHODS).await?;
     assert_eq!(methods["terms"]["price_nano"], Value::Null);
-    assert_eq!(
-        pick(&methods["items"][0], &["quote", "obstacle"]),
-        json!([null, "no_price"])
-    );
+    assert_eq!(pick(&methods["items"][0], &["quote", "obstacle"]), json!([null, "no_price"]));
     Ok(())
 }
 
@@ -65,14 +55,7 @@ async fn only_a_fresh_session_of_the_owner_sets_a_valid_destination() -> Result<
     carol.follow(BOB).await?;
     carol.put(&method_of(BOB), paypal()).await?.expect(404)?;
     let long = format!("{}@example.org", "a".repeat(116));
-    for email in [
-        "",
-        "carol",
-        "a@b",
-        "a b@c.org",
-        "a@b.org,c@d.org",
-        long.as_str(),
-    ] {
+    for email in ["", "carol", "a@b", "a b@c.org", "a@b.org,c@d.org", long.as_str()] {
         let body = json!({"provider": "paypal", "email": email});
         assert_eq!(carol.put(&path, body).await?.code(), "bad_body", "{email}");
     }
@@ -145,10 +128,7 @@ async fn a_sale_is_public_but_its_destination_and_receipt_are_not() -> Result<()
     let list = format!("{ACCOUNT}/addresses/{CAROL}/sales");
     let paid = json!(["paid", "200000000", "98.00", "1.23", "96.77"]);
     assert_eq!(pick(&read(&carol, &receipt).await?, &AMOUNTS), paid);
-    assert_eq!(
-        pick(&read(&carol, &list).await?["items"][0], &AMOUNTS),
-        paid
-    );
+    assert_eq!(pick(&read(&carol, &list).await?["items"][0], &AMOUNTS), paid);
     let export = read(&carol, &format!("{ACCOUNT}/export")).await?;
     assert_eq!(export["gateways"]["methods"][0]["destination"], EMAIL);
     assert_eq!(export["gateways"]["sales"][0]["id"], 1);
@@ -182,13 +162,10 @@ async fn a_coin_with_twelve_decimals_is_sold_for_yen_under_its_prefix() -> Resul
     let pool = with_yen().await?;
     let carol = pool.register("carol").await?;
     let challenge = json!({"purpose": "own", "name": "carol", "address": CAROL});
-    let challenge = carol
-        .post(&format!("{MONERO}/challenge"), challenge)
-        .await?;
-    for (rest, body) in [
-        ("ownership", signed(&challenge.text("text")?)),
-        ("payout-method", paypal()),
-    ] {
+    let challenge = carol.post(&format!("{MONERO}/challenge"), challenge).await?;
+    for (rest, body) in
+        [("ownership", signed(&challenge.text("text")?)), ("payout-method", paypal())]
+    {
         let path = format!("{MONERO}/addresses/{CAROL}/{rest}");
         carol.put(&path, body).await?.expect(204)?;
     }
@@ -204,9 +181,6 @@ async fn a_coin_with_twelve_decimals_is_sold_for_yen_under_its_prefix() -> Resul
         json!(["reserved", "2000000000000", "9800", "123", "9677"])
     );
     assert_eq!(read(&carol, METHODS).await?["terms"], Value::Null);
-    carol
-        .get(&format!("{ACCOUNT}/sales/1"))
-        .await?
-        .expect(404)?;
+    carol.get(&format!("{ACCOUNT}/sales/1")).await?.expect(404)?;
     Ok(())
 }

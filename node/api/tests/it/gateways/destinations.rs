@@ -27,10 +27,7 @@ async fn wallet(pool: &TestPool) -> Result<Browser> {
 
 async fn state(who: &Browser) -> Result<Value> {
     let methods = read(who, &format!("{ACCOUNT}/payout-methods")).await?;
-    Ok(pick(
-        &methods["items"][0],
-        &["awaits_signature", "obstacle"],
-    ))
+    Ok(pick(&methods["items"][0], &["awaits_signature", "obstacle"]))
 }
 
 #[tokio::test]

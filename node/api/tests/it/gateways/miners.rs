@@ -15,10 +15,7 @@ async fn a_sale_is_public_without_its_destination_or_fiat_amounts() -> Result<()
         "id": 1, "provider": "paypal", "status": "paid", "amount_atomic": "200000000",
         "reserved_at_ms": pool.clock.now_ms(),
     });
-    assert_eq!(
-        pool.json(&format!("{miner}/sales")).await?["items"],
-        json!([sale])
-    );
+    assert_eq!(pool.json(&format!("{miner}/sales")).await?["items"], json!([sale]));
 
     let statement = pool.json(&format!("{miner}/statement")).await?;
     let line = |place: usize| pick(&statement["items"][place], &["kind", "sale_id", "provider"]);
@@ -28,10 +25,7 @@ async fn a_sale_is_public_without_its_destination_or_fiat_amounts() -> Result<()
 
     // 5.00 at 49.00 a coin, rounded up.
     let method = ["payout_provider", "sale_minimum_atomic"];
-    assert_eq!(
-        pick(&pool.json(&miner).await?, &method),
-        json!(["paypal", "10204082"])
-    );
+    assert_eq!(pick(&pool.json(&miner).await?, &method), json!(["paypal", "10204082"]));
     let on_chain = pool.json(&format!("/api/v1/miners/{BOB}")).await?;
     assert_eq!(pick(&on_chain, &method), json!([null, null]));
     Ok(())

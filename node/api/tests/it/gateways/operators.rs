@@ -50,10 +50,7 @@ async fn an_unknown_sale_is_resolved_once_and_the_decision_is_audited() -> Resul
     let status = scene.socket.get("/admin/v1/gateways").await?;
     let status: At<GatewayStatus> = serde_json::from_value(status)?;
     assert_eq!(status.value.budget.used, "98.00");
-    assert_eq!(
-        status.value.open_sales[0].receipt.status.as_str(),
-        "unknown"
-    );
+    assert_eq!(status.value.open_sales[0].receipt.status.as_str(), "unknown");
 
     let reject = json!({"sale_id": 1});
     assert_eq!(status_of(&scene, "/sales/reject", reject).await?, 409);
@@ -88,10 +85,7 @@ async fn only_the_socket_confirms_a_destination_and_only_the_verified_one() -> R
     for path in [CONFIRM, "/gateways/waive", "/sales/record", "/sales/settle"] {
         scene.post("owner", path, of(EMAIL), "forbidden").await?;
     }
-    assert_eq!(
-        status_of(&scene, CONFIRM, of("eve@example.org")).await?,
-        409
-    );
+    assert_eq!(status_of(&scene, CONFIRM, of("eve@example.org")).await?, 409);
     assert_eq!(status_of(&scene, CONFIRM, of(EMAIL)).await?, 200);
     let methods = read(&carol, &format!("{ACCOUNT}/payout-methods")).await?;
     assert_eq!(methods["items"][0]["obstacle"], "unsigned");
@@ -144,10 +138,7 @@ async fn a_reversal_is_exported_in_its_own_month_and_formulas_stay_text() -> Res
     assert_eq!(rows("2027-01").await?, january);
     let february = rows("2027-02").await?;
     assert_eq!(february.len(), 1);
-    for part in [
-        "refunded,1,xet:carol,XEL,-0.96770000",
-        "-96.77,0.00,-96.77,0.00",
-    ] {
+    for part in ["refunded,1,xet:carol,XEL,-0.96770000", "-96.77,0.00,-96.77,0.00"] {
         assert!(february[0].contains(part), "{february:?}");
     }
     assert!(rows("2027-13").await.is_err());

@@ -26,9 +26,7 @@ fn add(sums: &mut Sums, series: &Value) -> Result<()> {
 }
 
 async fn read(who: &Browser, group: u64, what: &str) -> Result<Value> {
-    who.get(&format!("{GROUPS}/{group}/{what}"))
-        .await?
-        .expect(200)
+    who.get(&format!("{GROUPS}/{group}/{what}")).await?.expect(200)
 }
 
 async fn earned_by(pool: &TestPool, miner: &str) -> Result<u128> {
@@ -50,10 +48,7 @@ async fn figures_and_charts_of_a_group_are_the_sums_of_its_workers() -> Result<(
     work(&pool, ALICE, &["n1", "n2"], 1_000)?;
     for step in ["ten_minutes", "hour", "day"] {
         let (mut of_group, mut of_workers) = (Sums::new(), Sums::new());
-        add(
-            &mut of_group,
-            &read(&farm, id, &format!("series?step={step}")).await?,
-        )?;
+        add(&mut of_group, &read(&farm, id, &format!("series?step={step}")).await?)?;
         for (miner, worker) in members {
             let path = format!("/api/v1/miners/{miner}/series?step={step}&worker={worker}");
             add(&mut of_workers, &pool.json(&path).await?)?;
@@ -65,22 +60,14 @@ async fn figures_and_charts_of_a_group_are_the_sums_of_its_workers() -> Result<(
     for field in ["/hashrate", "/shares", "/rejects/stale"] {
         let mut sum = 0;
         for (miner, worker) in members {
-            let worker = pool
-                .json(&format!("/api/v1/miners/{miner}/workers/{worker}"))
-                .await?;
-            sum += worker
-                .pointer(field)
-                .and_then(Value::as_u64)
-                .context(field)?;
+            let worker = pool.json(&format!("/api/v1/miners/{miner}/workers/{worker}")).await?;
+            sum += worker.pointer(field).and_then(Value::as_u64).context(field)?;
         }
         assert!(sum > 0, "{field}");
         assert_eq!(figures.pointer(field), Some(&json!(sum)), "{field}");
     }
     for odd in ["before_ms=0", "since_ms=18446744073709551615"] {
-        assert_eq!(
-            read(&farm, id, &format!("series?{odd}")).await?["items"],
-            json!([])
-        );
+        assert_eq!(read(&farm, id, &format!("series?{odd}")).await?["items"], json!([]));
     }
     Ok(())
 }
@@ -96,14 +83,8 @@ async fn each_days_credits_are_divided_by_the_work_of_that_day() -> Result<()> {
     work(&pool, ALICE, &["attic"], 600)?;
     for number in 10..210 {
         let found = share(ALICE, "garage", 1);
-        propose(
-            &pool,
-            record_block([number; 32], 200 + u64::from(number), found),
-        )?;
-        propose(
-            &pool,
-            settle_block([number; 32], 1_000_000, 400 + u64::from(number)),
-        )?;
+        propose(&pool, record_block([number; 32], 200 + u64::from(number), found))?;
+        propose(&pool, settle_block([number; 32], 1_000_000, 400 + u64::from(number)))?;
     }
     let second = earned_by(&pool, ALICE).await? - first;
     // A block is settled on a third day without any work.
@@ -114,20 +95,13 @@ async fn each_days_credits_are_divided_by_the_work_of_that_day() -> Result<()> {
 
     let of_alice = format!("earnings?address={ALICE}");
     for (group, what, days) in [
-        (
-            id,
-            "earnings",
-            [third * 3 / 4, second * 3 / 4, first / 5, 0],
-        ),
+        (id, "earnings", [third * 3 / 4, second * 3 / 4, first / 5, 0]),
         (0, &of_alice, [third / 4, second / 4, first * 4 / 5, 0]),
     ] {
         let earnings = read(&farm, group, what).await?;
         assert_eq!(earnings["is_shortened"], false);
         for (back, expected) in days.into_iter().enumerate() {
-            assert_eq!(
-                decimal(&earnings["items"][back]["earned_atomic"])?,
-                expected
-            );
+            assert_eq!(decimal(&earnings["items"][back]["earned_atomic"])?, expected);
         }
     }
     Ok(())
@@ -145,28 +119,16 @@ async fn an_account_too_large_for_one_answer_is_told_so_and_can_ask_for_the_rest
     let all = farm.get(GROUPS).await?.expect(200)?;
     assert_eq!(all["is_complete"], false);
     assert_eq!(all["items"][0]["figures"]["shares"], 8_500);
-    let many: Vec<_> = names[..1_000]
-        .iter()
-        .map(|name| ("xet:z", name.as_str()))
-        .collect();
+    let many: Vec<_> = names[..1_000].iter().map(|name| ("xet:z", name.as_str())).collect();
     assert_eq!(change(&farm, &many, json!({ "group": id })).await?, 204);
-    let rest = farm
-        .get(&format!("{GROUPS}?address=xet:z"))
-        .await?
-        .expect(200)?;
+    let rest = farm.get(&format!("{GROUPS}?address=xet:z")).await?.expect(200)?;
     assert_eq!(rest["is_complete"], true);
     assert_eq!(rest["items"][0]["figures"]["shares"], 4_750);
 
-    let page = farm
-        .get(&format!("{WORKERS}?search=8499"))
-        .await?
-        .expect(200)?;
+    let page = farm.get(&format!("{WORKERS}?search=8499")).await?.expect(200)?;
     assert_eq!(column(&page["items"], "address"), json!(["xet:x", "xet:y"]));
     let after = page["next_after"].as_str().context("no next page")?;
-    assert_eq!(
-        listed(&farm, &format!("search=8499&after={after}")).await?,
-        json!(["1-8499"])
-    );
+    assert_eq!(listed(&farm, &format!("search=8499&after={after}")).await?, json!(["1-8499"]));
 
     pool.clock.advance(20 * HOUR_MS);
     work(&pool, "xet:x", &["1-0001"], 1)?;
@@ -200,9 +162,6 @@ async fn a_day_with_more_credits_than_are_read_is_left_out_and_never_shown_too_s
     assert_eq!(all["is_shortened"], true);
     assert_eq!(column(&all["items"], "earned_atomic"), json!(["0"]));
     let one = read(&farm, id, "earnings?address=xet:m7").await?;
-    assert_eq!(
-        decimal(&one["items"][1]["earned_atomic"])?,
-        earned_by(&pool, "xet:m7").await?
-    );
+    assert_eq!(decimal(&one["items"][1]["earned_atomic"])?, earned_by(&pool, "xet:m7").await?);
     Ok(())
 }

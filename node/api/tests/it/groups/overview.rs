@@ -52,11 +52,9 @@ async fn the_totals_of_an_account_are_the_sums_of_its_addresses() -> Result<()> 
 async fn totals_need_a_login_and_are_empty_without_addresses() -> Result<()> {
     let (pool, _) = farm().await?;
     let other = pool.register("other").await?;
-    for (path, field) in [
-        (SERIES, "work"),
-        (EARNINGS, "earned_atomic"),
-        (PAYOUTS, "transfer_atomic"),
-    ] {
+    for (path, field) in
+        [(SERIES, "work"), (EARNINGS, "earned_atomic"), (PAYOUTS, "transfer_atomic")]
+    {
         pool.problem(path, 401).await?;
         assert_eq!(total(&other.get(path).await?.expect(200)?, field)?, 0);
     }

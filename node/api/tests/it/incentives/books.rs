@@ -11,10 +11,7 @@ async fn statement_table_and_earnings_add_up_with_all_three_kinds() -> Result<()
     let bonus = 760_000 * 61_111 / 143_333;
     let lines = &scene.of_miner(ALICE, "statement").await?["items"];
     assert_eq!(column(lines, "day"), json!([SUNDAY, FRIDAY, FRIDAY, null]));
-    assert_eq!(
-        column(lines, "fee_atomic"),
-        json!([null, null, null, "1000000"])
-    );
+    assert_eq!(column(lines, "fee_atomic"), json!([null, null, null, "1000000"]));
     let table = scene.of_miner(ALICE, "statement.csv").await?;
     let rows = table.as_str().context("a table")?.lines().map(|row| {
         let cells: Vec<_> = row.split(',').collect();
@@ -39,22 +36,10 @@ async fn statement_table_and_earnings_add_up_with_all_three_kinds() -> Result<()
     let path = "/api/v1/account/groups/0/earnings?address=xet:alice";
     assert_eq!(
         column(&read(&scene.farm, path).await?["items"], "earned_atomic"),
-        json!([
-            bonus.to_string(),
-            "0",
-            "250000",
-            "199000000",
-            "0",
-            "0",
-            "0",
-            "0"
-        ])
+        json!([bonus.to_string(), "0", "250000", "199000000", "0", "0", "0", "0"])
     );
     let of_pot = scene.public("journal?account=bonus").await?;
-    assert_eq!(
-        column(&of_pot["items"], "kind"),
-        json!(["rebates_paid", "bonus_paid"])
-    );
+    assert_eq!(column(&of_pot["items"], "kind"), json!(["rebates_paid", "bonus_paid"]));
     Ok(())
 }
 
@@ -67,11 +52,7 @@ async fn the_pools_accounts_hold_what_came_in_while_fees_are_set_aside() -> Resu
     let accounts = &scene.public("pool").await?["accounts"];
     assert_eq!(accounts["incentives_atomic"], "665000");
     assert_eq!(accounts["bonus_atomic"], "760000");
-    let sums = [
-        "income_atomic",
-        "liabilities_atomic",
-        "pool_fees_by_scheme_atomic",
-    ];
+    let sums = ["income_atomic", "liabilities_atomic", "pool_fees_by_scheme_atomic"];
     let all = accounts.as_object().context("accounts")?.iter();
     let held = all.filter(|(name, _)| !sums.contains(&name.as_str()));
     let held: Result<u128> = held.map(|(_, amount)| decimal(amount)).sum();
@@ -83,17 +64,11 @@ async fn the_pools_accounts_hold_what_came_in_while_fees_are_set_aside() -> Resu
 async fn only_the_export_of_a_pool_that_had_incentives_has_another_form() -> Result<()> {
     let form = async |pool: &TestPool, query: &str| {
         let socket = AdminSocket::over(&pool.cluster).await?;
-        let rows = socket
-            .lines(&format!("/admin/v1/ledger/export{query}"))
-            .await?;
+        let rows = socket.lines(&format!("/admin/v1/ledger/export{query}")).await?;
         let kinds: BTreeSet<_> = rows.iter().filter_map(|row| row["row"].as_str()).collect();
         let text = json!(rows).to_string();
         let has_fields = text.contains("day\"") || text.contains("fee_atomic");
-        anyhow::Ok(json!([
-            rows[0]["format"],
-            Vec::from_iter(kinds).join(" "),
-            has_fields
-        ]))
+        anyhow::Ok(json!([rows[0]["format"], Vec::from_iter(kinds).join(" "), has_fields]))
     };
     let never = form(&TestPool::with_accounts().await?, "").await?;
     assert_eq!(never, json!([1, "accounts entry head line miner", false]));

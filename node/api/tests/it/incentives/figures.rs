@@ -7,10 +7,7 @@ async fn the_rules_say_what_each_tier_costs_and_when_the_pot_is_shared() -> Resu
     let scene = Scene::new().await?;
     pass_days(&scene.pool, 1)?;
     let rules = scene.public("incentives").await?;
-    assert_eq!(
-        column(&rules["tiers"], "rebate_bps"),
-        json!([1_000, 2_500, 4_000])
-    );
+    assert_eq!(column(&rules["tiers"], "rebate_bps"), json!([1_000, 2_500, 4_000]));
     assert_eq!(
         rules["tiers"][1]["fees"],
         json!([
@@ -23,10 +20,7 @@ async fn the_rules_say_what_each_tier_costs_and_when_the_pot_is_shared() -> Resu
     assert_eq!(bonus["ends_at_ms"], (SUNDAY + 1) * DAY_MS);
     assert_eq!(bonus["pot_atomic"], "760000");
     assert_eq!(bonus["mark_work"], (work(157_333) / 10).to_string());
-    assert_eq!(
-        scene.public("pool").await?["settings"]["has_incentives"],
-        true
-    );
+    assert_eq!(scene.public("pool").await?["settings"]["has_incentives"], true);
     Ok(())
 }
 
@@ -79,10 +73,7 @@ async fn credits_have_what_they_came_from_and_stay_when_incentives_are_off() -> 
     let full = &read(&scene.farm, &own_credits("XET:ALICE")).await?["items"];
     assert_eq!(column(full, "hashrate"), json!([null, JOINT_HASHRATE]));
     assert_eq!(column(full, "to_pot_atomic"), json!(["0", "150000"]));
-    assert_eq!(
-        column(full, "commission_atomic"),
-        json!(["97500", "117000"])
-    );
+    assert_eq!(column(full, "commission_atomic"), json!(["97500", "117000"]));
 
     assert_eq!(
         scene.public("incentives").await?,
@@ -99,17 +90,10 @@ async fn credits_have_what_they_came_from_and_stay_when_incentives_are_off() -> 
 async fn a_bonus_is_computed_again_from_its_parts_among_which_no_hidden_miner_is() -> Result<()> {
     let scene = Scene::credited(BOB).await?;
     let hide = json!({"is_hidden": true});
-    scene
-        .farm
-        .patch(&path_of(ANNA, "settings"), hide)
-        .await?
-        .expect(200)?;
+    scene.farm.patch(&path_of(ANNA, "settings"), hide).await?.expect(200)?;
     pass_days(&scene.pool, 7)?;
     let all = scene.public("bonuses").await?;
-    assert_eq!(
-        column(&all["items"], "last_day"),
-        json!([SUNDAY + 7, SUNDAY])
-    );
+    assert_eq!(column(&all["items"], "last_day"), json!([SUNDAY + 7, SUNDAY]));
     let bonus = &all["items"][1];
     assert_eq!(bonus["pot_atomic"], "760000");
     assert_eq!(bonus["shared_work"], work(143_333).to_string());
@@ -117,9 +101,7 @@ async fn a_bonus_is_computed_again_from_its_parts_among_which_no_hidden_miner_is
     let first = scene.public(&format!("bonuses/{SUNDAY}?limit=2")).await?;
     assert_eq!(column(&first["items"], "miner"), json!([ALICE]));
     let after = decimal(&first["next_after"])?;
-    let second = scene
-        .public(&format!("bonuses/{SUNDAY}?after={after}"))
-        .await?;
+    let second = scene.public(&format!("bonuses/{SUNDAY}?after={after}")).await?;
     assert_eq!(column(&second["items"], "miner"), json!([CAROL]));
     let anna = scene.of_miner(ANNA, "bonuses").await?;
     assert_eq!(column(&anna["items"], "bonus"), json!([bonus]));

@@ -28,9 +28,7 @@ async fn everything(scene: &Scene, who: &Browser) -> Result<BTreeMap<String, Str
     paths.dedup();
     let mut told = BTreeMap::new();
     for path in paths {
-        let Reply {
-            status, mut body, ..
-        } = who.get(&path).await?;
+        let Reply { status, mut body, .. } = who.get(&path).await?;
         assert!(status < 500, "{path}: {body}");
         if let Some(fields) = body.as_object_mut() {
             fields.remove("digest");
@@ -68,10 +66,7 @@ async fn nobody_else_is_told_an_accounts_name_code_addresses_or_joint_figures() 
     let joint = [JOINT_HASHRATE, JOINT_HASHRATE + 22, work(22)].map(|each| each.to_string());
     let mut secrets = vec!["farm", &scene.code, "\"addresses\":2"];
     secrets.extend(joint.iter().map(String::as_str));
-    let own: String = everything(&scene, &scene.farm)
-        .await?
-        .into_values()
-        .collect();
+    let own: String = everything(&scene, &scene.farm).await?.into_values().collect();
     for secret in &secrets {
         assert!(own.contains(secret), "{secret} is nowhere");
     }
@@ -90,11 +85,7 @@ async fn nobody_else_is_told_an_accounts_name_code_addresses_or_joint_figures() 
             // Alice is the referrer's payee and Anna's fellow; Carol has a rebate by hand.
             let has_rules = ["/api/v1/pool", "/api/v1/incentives", "/api/v1/incidents"];
             if is_own || path.contains("xet:") || has_rules.contains(&path.as_str()) {
-                secrets.extend(
-                    [ALICE, CAROL]
-                        .into_iter()
-                        .filter(|each| !path.contains(each)),
-                );
+                secrets.extend([ALICE, CAROL].into_iter().filter(|each| !path.contains(each)));
             }
             let found = secrets.into_iter().find(|secret| text.contains(secret));
             assert_eq!(found, None, "{path}: {text}");

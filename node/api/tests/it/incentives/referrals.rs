@@ -26,10 +26,7 @@ async fn a_code_is_taken_as_people_pass_it_on_and_both_see_what_it_brought() -> 
         "first_day": FRIDAY, "last_day": FRIDAY + 364, "ends_at_ms": (FRIDAY + 365) * DAY_MS,
         "commission_atomic": "117000",
     }});
-    assert_eq!(
-        read(&scene.owner(BOB).await?, &path_of(BOB, "referral")).await?,
-        bound
-    );
+    assert_eq!(read(&scene.owner(BOB).await?, &path_of(BOB, "referral")).await?, bound);
     assert_eq!(read(&shed, OWN).await?["addresses"][0]["referral"], bound);
     let credits = read(&shed, &own_credits(DAVE)).await?;
     assert_eq!(credits["items"][0]["to_referrer_atomic"], "117000");
@@ -37,14 +34,9 @@ async fn a_code_is_taken_as_people_pass_it_on_and_both_see_what_it_brought() -> 
     let days = json!([{"day": FRIDAY, "payee": ALICE, "amount_atomic": "234000"}]);
     assert_eq!(read(&scene.farm, COMMISSIONS).await?["items"], days);
     scene.farm.log_in("farm", PASSWORD).await?.expect(201)?;
-    let moved = scene
-        .farm
-        .put(REFERRER, json!({"payee": " XET:an\nna"}))
-        .await?;
+    let moved = scene.farm.put(REFERRER, json!({"payee": " XET:an\nna"})).await?;
     let moved = moved.expect(200)?;
-    let from_ms = moved["ledger_time_ms"]
-        .as_u64()
-        .map(|now_ms| now_ms + 48 * 3_600_000);
+    let from_ms = moved["ledger_time_ms"].as_u64().map(|now_ms| now_ms + 48 * 3_600_000);
     let referrer = json!({
         "code": code, "payee": ALICE, "next_payee": ANNA, "next_payee_from_ms": from_ms,
         "unsigned_payees": [{"payee": ANNA, "signer": ALICE, "can_sign_here": true}],
@@ -72,14 +64,7 @@ async fn a_binding_that_is_refused_says_why_and_reaches_no_log() -> Result<()> {
     for typed in ["", "abc", "https://pool.example/start", "äöüäöüäö", ALICE] {
         refused(&bob, BOB, typed, 400, "ref=CODE").await?;
     }
-    refused(
-        &bob,
-        BOB,
-        "2222222222",
-        409,
-        "not a valid referral code for this pool",
-    )
-    .await?;
+    refused(&bob, BOB, "2222222222", 409, "not a valid referral code for this pool").await?;
     refused(farm, ANNA, code, 409, "your own").await?;
     farm.follow(DAVE).await?;
     for other in [&bob, farm, &pool.browser()] {
@@ -99,15 +84,10 @@ async fn a_binding_that_is_refused_says_why_and_reaches_no_log() -> Result<()> {
 #[tokio::test]
 async fn only_a_fresh_session_says_where_commissions_go_and_no_link_sees_them() -> Result<()> {
     let Scene { pool, farm, code } = Scene::new().await?;
-    assert!(
-        code.len() == 10 && !code.contains(['0', 'o', '1', 'i', 'l']),
-        "{code}"
-    );
+    assert!(code.len() == 10 && !code.contains(['0', 'o', '1', 'i', 'l']), "{code}");
     let shed = pool.register("shed").await?;
     let payee = json!({"payee": ANNA});
-    shed.put(REFERRER, json!({"payee": "anna"}))
-        .await?
-        .expect(400)?;
+    shed.put(REFERRER, json!({"payee": "anna"})).await?.expect(400)?;
     shed.put(REFERRER, payee.clone()).await?.expect(404)?;
     shed.follow(ANNA).await?;
     let other = shed.put(REFERRER, payee.clone()).await?.expect(200)?;
@@ -115,11 +95,8 @@ async fn only_a_fresh_session_says_where_commissions_go_and_no_link_sees_them() 
 
     let (token, link) = (farm.token(false).await?, farm.link().await?);
     pool.clock.advance(6 * 60_000);
-    for (who, refusal) in [
-        (&token, "forbidden"),
-        (&link, "forbidden"),
-        (&farm, "step_up_required"),
-    ] {
+    for (who, refusal) in [(&token, "forbidden"), (&link, "forbidden"), (&farm, "step_up_required")]
+    {
         assert_eq!(who.put(REFERRER, payee.clone()).await?.code(), refusal);
     }
     for path in [OWN, COMMISSIONS, &own_credits(ANNA)] {
@@ -136,10 +113,7 @@ async fn a_code_from_a_login_can_be_checked_and_its_address_can_still_apply_one(
         let status = scene.public(&format!("referral-codes/{code}")).await?;
         anyhow::Ok(json!([status["is_valid"], status["applies_at_login"]]))
     };
-    assert_eq!(
-        check(&scene.code.to_uppercase()).await?,
-        json!([true, true])
-    );
+    assert_eq!(check(&scene.code.to_uppercase()).await?, json!([true, true]));
     assert_eq!(check("invented").await?, json!([false, false]));
     scene.pool.problem("/api/v1/referral-codes/x", 400).await?;
 

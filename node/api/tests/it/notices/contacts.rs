@@ -14,15 +14,11 @@ use crate::groups::{HOUR_MS, column, farm};
 use crate::support::{BOB, keys};
 
 async fn send(who: &Browser, id: u64, what: &str) -> Result<Reply> {
-    who.post(&format!("{CONTACTS}/{id}/{what}"), Value::Null)
-        .await
+    who.post(&format!("{CONTACTS}/{id}/{what}"), Value::Null).await
 }
 
 async fn listed(who: &Browser, field: &str) -> Result<Value> {
-    Ok(column(
-        &who.get(CONTACTS).await?.expect(200)?["items"],
-        field,
-    ))
+    Ok(column(&who.get(CONTACTS).await?.expect(200)?["items"], field))
 }
 
 #[tokio::test]
@@ -37,18 +33,12 @@ async fn a_contact_gets_nothing_but_its_code_until_that_is_given_back() -> Resul
     assert_eq!(silence(&farm).await?, Value::Null);
     let sent = pool.courier.sent();
     assert_eq!((sent.len(), sent[0].0.to.as_str()), (1, "a@example.org"));
-    assert!(
-        !sent[0].1.text.contains("farm"),
-        "a stranger chooses the name"
-    );
+    assert!(!sent[0].1.text.contains("farm"), "a stranger chooses the name");
 
     let typed = pool.courier.last_code()?.replace('-', " ");
     confirm(&farm, id, &typed).await?.expect(204)?;
     confirm(&farm, id, &typed).await?.expect(204)?;
-    assert_eq!(
-        send(&farm, id, "test").await?.expect(200)?["result"],
-        "sent"
-    );
+    assert_eq!(send(&farm, id, "test").await?.expect(200)?["result"], "sent");
     miss(&pool, BOB, "rig", 0)?;
     assert_eq!(silence(&farm).await?["contact"], id);
     farm.delete(&path).await?.expect(204)?;
@@ -73,9 +63,7 @@ async fn a_telegram_link_needs_a_recent_login_and_replaces_the_unused_one() -> R
     assert!(!is_valid(&tokens[0]) && is_valid(&tokens[1]));
     assert_eq!(tokens[1].user_id, user);
     assert_eq!(listed(&farm, "state").await?, json!(["unconfirmed"]));
-    send(&farm, tokens[1].contact_id, "code")
-        .await?
-        .expect(409)?;
+    send(&farm, tokens[1].contact_id, "code").await?.expect(409)?;
     assert!(pool.courier.sent().is_empty());
 
     let token = farm.token(false).await?;
@@ -97,15 +85,11 @@ async fn a_code_ends_after_a_few_guesses_with_the_next_one_and_after_a_day() -> 
     confirm(&farm, id, &first).await?.expect(409)?;
     send(&farm, id, "code").await?.expect(200)?;
     confirm(&farm, id, &first).await?.expect(400)?;
-    confirm(&farm, id, &pool.courier.last_code()?)
-        .await?
-        .expect(204)?;
+    confirm(&farm, id, &pool.courier.last_code()?).await?.expect(204)?;
 
     let late = added(&farm, "mail", "b@example.org").await?;
     pool.clock.advance(25 * HOUR_MS);
-    confirm(&farm, late, &pool.courier.last_code()?)
-        .await?
-        .expect(409)?;
+    confirm(&farm, late, &pool.courier.last_code()?).await?.expect(409)?;
     Ok(())
 }
 
@@ -115,9 +99,7 @@ async fn a_mailbox_gets_three_codes_a_day_whoever_asks_and_however_it_is_spelled
     let other = pool.register("other").await?;
     let id = added(&farm, "mail", "a@example.org").await?;
     send(&farm, id, "code").await?.expect(200)?;
-    farm.delete(&format!("{CONTACTS}/{id}"))
-        .await?
-        .expect(204)?;
+    farm.delete(&format!("{CONTACTS}/{id}")).await?.expect(204)?;
     added(&other, "mail", "A+1@example.org").await?;
     let proposals = pool.cluster.proposal_count();
     add(&farm, "mail", "a+2@EXAMPLE.org").await?.expect(429)?;
@@ -155,15 +137,8 @@ async fn contacts_are_sealed_and_their_urls_and_secrets_are_never_shown_again() 
     assert_eq!(secrets, [Some(secret), Some("tk_1"), None]);
     let shown = json!(["example.org/…hook", "example.net/…rigs", "a@example.org"]);
     assert_eq!(listed(&farm, "to").await?, shown);
-    let export = farm
-        .get("/api/v1/account/export")
-        .await?
-        .expect(200)?
-        .to_string();
-    assert!(
-        export.contains("webhook") && !export.contains("example."),
-        "{export}"
-    );
+    let export = farm.get("/api/v1/account/export").await?.expect(200)?.to_string();
+    assert!(export.contains("webhook") && !export.contains("example."), "{export}");
 
     let user = farms_id(&pool)?;
     let stored = LedgerView::new(&pool.cluster.state()).notice_settings(user)?;
@@ -188,9 +163,7 @@ async fn contacts_are_for_the_accounts_session_and_a_new_one_needs_a_recent_proo
         token.get(path).await?.expect(200)?;
         link.get(path).await?.expect(403)?;
     }
-    send(&pool.register("other").await?, id, "test")
-        .await?
-        .expect(404)?;
+    send(&pool.register("other").await?, id, "test").await?.expect(404)?;
     for (way, to, cause) in [
         ("mail", "example.org", "has an @"),
         ("mail", "b@example.org\nc@example.org", "a single line"),
@@ -200,10 +173,7 @@ async fn contacts_are_for_the_accounts_session_and_a_new_one_needs_a_recent_proo
         assert!(problem["detail"].to_string().contains(cause), "{problem}");
     }
     pool.clock.advance(HOUR_MS);
-    assert_eq!(
-        add(&farm, "mail", "b@example.org").await?.code(),
-        "step_up_required"
-    );
+    assert_eq!(add(&farm, "mail", "b@example.org").await?.code(), "step_up_required");
     assert_eq!(pool.courier.sent().len(), 1);
     Ok(())
 }
@@ -215,9 +185,7 @@ async fn one_click_stops_one_contact_and_a_get_or_a_forged_link_changes_nothing(
     let second = confirmed(&pool, &farm, "mail", "b@example.org").await?;
     let user = farms_id(&pool)?;
     let [url, other] = [id, second].map(|id| unsubscribe_url(&keys(), &pool.url("/"), user, id));
-    let provider = reqwest::Client::builder()
-        .redirect(Policy::none())
-        .build()?;
+    let provider = reqwest::Client::builder().redirect(Policy::none()).build()?;
     let click = |url: &str| {
         let post = provider.post(url).body("List-Unsubscribe=One-Click");
         let post = post.header("content-type", "application/x-www-form-urlencoded");
@@ -226,10 +194,7 @@ async fn one_click_stops_one_contact_and_a_get_or_a_forged_link_changes_nothing(
     let proposals = pool.cluster.proposal_count();
     let scanned = provider.get(&url).send().await?;
     let (_, token) = url.rsplit_once('/').context("no token")?;
-    assert_eq!(
-        scanned.headers()["location"],
-        format!("/account/unsubscribe#{token}")
-    );
+    assert_eq!(scanned.headers()["location"], format!("/account/unsubscribe#{token}"));
     let hash_at = url.len() - 21;
     let forged = format!("{}{}", &other[..hash_at], &url[hash_at..]);
     assert_eq!(click(&forged).await?.status(), 404);
@@ -242,9 +207,7 @@ async fn one_click_stops_one_contact_and_a_get_or_a_forged_link_changes_nothing(
     }
     assert_eq!(listed(&farm, "state").await?, json!(["off", "on"]));
     send(&farm, id, "test").await?.expect(409)?;
-    farm.patch(&format!("{CONTACTS}/{id}"), json!({ "is_on": true }))
-        .await?
-        .expect(204)?;
+    farm.patch(&format!("{CONTACTS}/{id}"), json!({ "is_on": true })).await?.expect(204)?;
     assert_eq!(listed(&farm, "state").await?, json!(["on", "on"]));
     Ok(())
 }

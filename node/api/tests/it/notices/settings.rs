@@ -11,8 +11,7 @@ use crate::groups::{HOUR_MS, column, farm, make, propose};
 use crate::support::{ALICE, BOB};
 
 async fn set(who: &Browser, rules: Value) -> Result<Reply> {
-    who.patch(&format!("{NOTICES}/rules"), json!({ "rules": rules }))
-        .await
+    who.patch(&format!("{NOTICES}/rules"), json!({ "rules": rules })).await
 }
 
 async fn settings(who: &Browser) -> Result<Value> {
@@ -37,46 +36,23 @@ async fn a_worker_goes_before_its_group_its_address_and_the_account() -> Result<
     miss(&pool, ALICE, "attic", 0)?;
     miss(&pool, ALICE, "n1", group)?;
     miss(&pool, ALICE, "n2", group)?;
-    assert_eq!(
-        column(&silence(&farm).await?["subjects"], "worker"),
-        json!(["attic", "n2"])
-    );
+    assert_eq!(column(&silence(&farm).await?["subjects"], "worker"), json!(["attic", "n2"]));
 
-    set(
-        &farm,
-        json!([{ "kind": kind, "is_on": null, "group": group }]),
-    )
-    .await?
-    .expect(204)?;
+    set(&farm, json!([{ "kind": kind, "is_on": null, "group": group }])).await?.expect(204)?;
     miss(&pool, ALICE, "n1", group)?;
     assert_eq!(silence(&farm).await?["subjects"][2]["worker"], "n1");
-    assert_eq!(
-        column(&settings(&farm).await?["rules"], "worker"),
-        json!([null, "n2"])
-    );
+    assert_eq!(column(&settings(&farm).await?["rules"], "worker"), json!([null, "n2"]));
     Ok(())
 }
 
 #[tokio::test]
 async fn a_limit_is_kept_and_a_rule_that_could_never_apply_is_refused() -> Result<()> {
     let (_pool, farm) = farm().await?;
-    set(
-        &farm,
-        json!([{ "kind": "low_work", "is_on": true, "percent": 70 }]),
-    )
-    .await?
-    .expect(204)?;
+    set(&farm, json!([{ "kind": "low_work", "is_on": true, "percent": 70 }])).await?.expect(204)?;
     let before = settings(&farm).await?;
     let kinds = before["kinds"].as_array().context("no kinds")?;
-    assert!(
-        kinds
-            .iter()
-            .any(|set| set["kind"] == "low_work" && set["percent"] == 70)
-    );
-    assert!(
-        kinds.iter().all(|set| set["kind"] != "alarm"),
-        "it is no operator"
-    );
+    assert!(kinds.iter().any(|set| set["kind"] == "low_work" && set["percent"] == 70));
+    assert!(kinds.iter().all(|set| set["kind"] != "alarm"), "it is no operator");
     for (mut rule, status) in [
         (json!({ "kind": "silent" }), 400),
         (json!({ "kind": "security", "address": BOB }), 400),
@@ -86,10 +62,7 @@ async fn a_limit_is_kept_and_a_rule_that_could_never_apply_is_refused() -> Resul
         (json!({ "kind": "refusals", "worker": "rig" }), 400),
         (json!({ "kind": "refusals", "group": 0 }), 400),
         (json!({ "kind": "refusals", "group": 7 }), 404),
-        (
-            json!({ "kind": "refusals", "address": BOB, "worker": "typo" }),
-            409,
-        ),
+        (json!({ "kind": "refusals", "address": BOB, "worker": "typo" }), 409),
     ] {
         rule["is_on"] = true.into();
         assert_eq!(set(&farm, json!([rule])).await?.status, status, "{rule}");
@@ -113,9 +86,7 @@ async fn zone_and_quiet_hours_are_taken_as_people_write_them() -> Result<()> {
     let path = format!("{NOTICES}/hours");
     let hours =
         |zone, from, until| json!({ "time_zone": zone, "quiet_from": from, "quiet_until": until });
-    farm.put(&path, hours(" america/new_york", "22", "7.30"))
-        .await?
-        .expect(204)?;
+    farm.put(&path, hours(" america/new_york", "22", "7.30")).await?.expect(204)?;
     for wrong in [
         hours("Berlin", "22", "7"),
         hours("UTC", "24:01", "7"),
@@ -125,14 +96,9 @@ async fn zone_and_quiet_hours_are_taken_as_people_write_them() -> Result<()> {
     ] {
         farm.put(&path, wrong).await?.expect(400)?;
     }
-    assert_eq!(
-        settings(&farm).await?["hours"],
-        hours("America/New_York", "22:00", "07:30")
-    );
+    assert_eq!(settings(&farm).await?["hours"], hours("America/New_York", "22:00", "07:30"));
     // Chromium lists zones by names such as this former one.
-    farm.put(&path, json!({ "time_zone": "Asia/Calcutta" }))
-        .await?
-        .expect(204)?;
+    farm.put(&path, json!({ "time_zone": "Asia/Calcutta" })).await?.expect(204)?;
     assert_eq!(settings(&farm).await?["hours"]["quiet_from"], Value::Null);
     Ok(())
 }
@@ -143,19 +109,13 @@ async fn the_history_says_what_became_of_each_notice_and_a_muted_contact_has_non
     confirmed(&pool, &farm, "mail", "a@example.org").await?;
     let muted = confirmed(&pool, &farm, "telegram", "1234").await?;
     let without = json!({ "muted_kinds": ["worker_silent"] });
-    farm.patch(&format!("{CONTACTS}/{muted}"), without)
-        .await?
-        .expect(204)?;
-    for (delivery, state, words) in [
-        (Delivery::Sent, "sent", None),
-        (Delivery::Refused, "failed", Some("550 no such user")),
-    ] {
+    farm.patch(&format!("{CONTACTS}/{muted}"), without).await?.expect(204)?;
+    for (delivery, state, words) in
+        [(Delivery::Sent, "sent", None), (Delivery::Refused, "failed", Some("550 no such user"))]
+    {
         miss(&pool, BOB, "rig", 0)?;
         let waiting = silence(&farm).await?;
-        assert!(
-            waiting["state"] == "waiting" && waiting["way"] == "mail",
-            "{waiting}"
-        );
+        assert!(waiting["state"] == "waiting" && waiting["way"] == "mail", "{waiting}");
         let id = waiting["id"].as_u64().context("no id")?;
         pool.clock.advance(HOUR_MS);
         let claim = ClaimNotices {
@@ -175,17 +135,11 @@ async fn the_history_says_what_became_of_each_notice_and_a_muted_contact_has_non
         }];
         propose(&pool, Body::NoteNotices(NoteNotices { results }))?;
         let over = silence(&farm).await?;
-        assert!(
-            over["state"] == state && over["words"].as_str() == words,
-            "{over}"
-        );
+        assert!(over["state"] == state && over["words"].as_str() == words, "{over}");
     }
     let newest = farm.get(&format!("{NOTICES}?limit=1")).await?.expect(200)?;
     let older = format!("{NOTICES}?limit=1&before={}", newest["next_before"]);
-    assert_eq!(
-        column(&farm.get(&older).await?.expect(200)?["items"], "state"),
-        json!(["sent"])
-    );
+    assert_eq!(column(&farm.get(&older).await?.expect(200)?["items"], "state"), json!(["sent"]));
     assert_eq!(silence(&pool.register("other").await?).await?, Value::Null);
     Ok(())
 }

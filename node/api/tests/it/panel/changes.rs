@@ -14,13 +14,9 @@ async fn two_approvals_take_two_operators_whatever_a_request_says() -> anyhow::R
     let approve = |session| scene.post(session, "/payouts/approve", json!({"payout_id": 3}), "ok");
     approve("cashier").await?;
     let again = json!({"payout_id": 3});
-    scene
-        .post("cashier", "/payouts/approve", again, "refused")
-        .await?;
+    scene.post("cashier", "/payouts/approve", again, "refused").await?;
     let as_another = json!({"payout_id": 3, "author": "owner"});
-    scene
-        .post("cashier", "/payouts/approve", as_another, "bad_body")
-        .await?;
+    scene.post("cashier", "/payouts/approve", as_another, "bad_body").await?;
     let status = scene.read("/status").await?;
     assert_eq!(status["approvals_needed"], 2);
     assert_eq!(column(&status["approvals"], "author"), ["cashier"]);
@@ -31,10 +27,7 @@ async fn two_approvals_take_two_operators_whatever_a_request_says() -> anyhow::R
     let status = scene.read("/status").await?;
     assert_eq!(column(&status["approvals"], "author"), ["cashier", "owner"]);
     assert_eq!(status["open_payout"]["awaits_approval"], false);
-    assert_eq!(
-        scene.read("/payouts").await?["items"][0]["approved_by"],
-        "cashier, owner"
-    );
+    assert_eq!(scene.read("/payouts").await?["items"][0]["approved_by"], "cashier, owner");
     Ok(())
 }
 
@@ -45,9 +38,7 @@ async fn settings_that_another_node_changed_meanwhile_are_not_overwritten() -> a
     let mut body = json!({"settings": before, "replaces": before});
     body["settings"]["pplns_fee_bps"] = json!(200);
     scene.overtake_with(scene.setting(|settings| settings.solo_fee_bps = 77)?);
-    scene
-        .post("owner", "/settings", body.clone(), "overtaken")
-        .await?;
+    scene.post("owner", "/settings", body.clone(), "overtaken").await?;
     scene.post("owner", "/settings", body, "overtaken").await?;
     let after = scene.read("/settings").await?["settings"].take();
     assert_eq!([&after["pplns_fee_bps"], &after["solo_fee_bps"]], [100, 77]);
@@ -73,8 +64,6 @@ async fn a_client_that_does_not_know_a_setting_does_not_reset_it() -> anyhow::Re
     assert_eq!(apply(&old, &Value::Null).await?, new);
     assert_eq!(apply(&first, &new).await?, first);
     new["registration"] = json!("invited");
-    scene
-        .post("owner", "/settings", json!({"settings": new}), "bad_body")
-        .await?;
+    scene.post("owner", "/settings", json!({"settings": new}), "bad_body").await?;
     Ok(())
 }

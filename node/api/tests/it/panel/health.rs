@@ -18,26 +18,16 @@ const RULES: &str = include_str!("../../../../../ops/prometheus/raftpool.rules.y
 /// Three nodes that are well, but for what the last one says.
 async fn cluster(vitals: Vitals) -> ClusterStatus {
     let mut status = TestControl::default().status().await;
-    let node = |id| ClusterNode {
-        id,
-        vitals: Some(Vitals::default()),
-        ..status.nodes[0].clone()
-    };
+    let node = |id| ClusterNode { id, vitals: Some(Vitals::default()), ..status.nodes[0].clone() };
     status.nodes = (1..=3).map(node).collect();
-    status.nodes[0]
-        .vitals
-        .get_or_insert_default()
-        .gauges
-        .backup_at_ms = Some(NOW_MS);
+    status.nodes[0].vitals.get_or_insert_default().gauges.backup_at_ms = Some(NOW_MS);
     status.nodes[2].vitals = Some(vitals);
     status
 }
 
 fn runbooks(cluster: &ClusterStatus) -> Vec<String> {
     let found = findings(cluster, None, NOW_MS).into_iter();
-    found
-        .map(|finding| finding.runbook.unwrap_or_default())
-        .collect()
+    found.map(|finding| finding.runbook.unwrap_or_default()).collect()
 }
 
 #[tokio::test]
@@ -67,22 +57,13 @@ async fn the_public_page_tells_a_node_that_is_down_from_payouts_that_wait() {
 }
 
 fn with_fault(kind: &str) -> Vitals {
-    let fault = Fault {
-        kind: kind.into(),
-        detail: "look".into(),
-    };
-    Vitals {
-        faults: vec![fault],
-        ..Vitals::default()
-    }
+    let fault = Fault { kind: kind.into(), detail: "look".into() };
+    Vitals { faults: vec![fault], ..Vitals::default() }
 }
 
 #[tokio::test]
 async fn the_worst_finding_comes_first() {
-    assert_eq!(
-        findings(&cluster(Vitals::default()).await, None, NOW_MS),
-        []
-    );
+    assert_eq!(findings(&cluster(Vitals::default()).await, None, NOW_MS), []);
     let daemon = |healthy, height| Daemon {
         name: format!("at {height}"),
         healthy,
@@ -90,11 +71,7 @@ async fn the_worst_finding_comes_first() {
         problem: None,
     };
     let daemons = vec![daemon(true, 100), daemon(false, 79)];
-    let mut status = cluster(Vitals {
-        daemons,
-        ..with_fault("insolvent")
-    })
-    .await;
+    let mut status = cluster(Vitals { daemons, ..with_fault("insolvent") }).await;
     status.nodes[0].version = Some("2.0.0".into());
     status.nodes[0].lag = Some(1_001);
     status.nodes[1].reachable = false;
@@ -140,16 +117,10 @@ async fn stopped_jobs_are_one_critical_finding_that_names_the_coin() {
     let mut stopped = cluster(with_fault(JOBS_FAULT)).await;
     stopped.nodes[2].serving = false;
     judge(&mut stopped, None, NOW_MS);
-    let mut other = Coin {
-        name: "monero".into(),
-        display_name: "Monero".into(),
-        ..Coin::default()
-    };
+    let mut other =
+        Coin { name: "monero".into(), display_name: "Monero".into(), ..Coin::default() };
     other.params.id = SAMPLE_COIN;
-    let coins = vec![
-        (Coin::default(), Vec::new()),
-        (other, stopped.findings.clone()),
-    ];
+    let coins = vec![(Coin::default(), Vec::new()), (other, stopped.findings.clone())];
     let mut status = cluster(Vitals::default()).await;
     judge_coins(&mut status, coins);
     let [found] = status.findings.as_slice() else {
@@ -186,10 +157,7 @@ async fn a_metric_beyond_its_threshold_is_a_finding() -> anyhow::Result<()> {
         registry.register(Box::new(gauge.clone()))?;
         for (value, wanted) in [(well, &[][..]), (ill, &[runbook][..])] {
             gauge.set(value);
-            let vitals = Vitals {
-                gauges: Gauges::of(&registry),
-                ..Vitals::default()
-            };
+            let vitals = Vitals { gauges: Gauges::of(&registry), ..Vitals::default() };
             assert_eq!(runbooks(&cluster(vitals).await), wanted, "{name} {value}");
         }
     }
@@ -201,10 +169,7 @@ async fn copies_that_failed_are_a_finding_until_one_arrives() {
     let mut vitals = Vitals::default();
     vitals.gauges.backup_at_ms = Some(NOW_MS);
     vitals.gauges.backup_copy_failures = 1;
-    assert_eq!(
-        runbooks(&cluster(vitals.clone()).await),
-        ["BackupNotCopied"]
-    );
+    assert_eq!(runbooks(&cluster(vitals.clone()).await), ["BackupNotCopied"]);
     vitals.gauges.backup_copied_at_ms = Some(NOW_MS);
     assert!(runbooks(&cluster(vitals).await).is_empty());
 }
@@ -213,9 +178,7 @@ async fn copies_that_failed_are_a_finding_until_one_arrives() {
 async fn health_shows_a_pause_with_its_runbook_and_the_errors_of_an_older_node()
 -> anyhow::Result<()> {
     let scene = Scene::begin().await?;
-    scene
-        .post("support", "/payouts/pause", json!({}), "ok")
-        .await?;
+    scene.post("support", "/payouts/pause", json!({}), "ok").await?;
     let found = scene.read("/health").await?["findings"].take();
     assert_eq!(
         column(&found, "summary"),
@@ -223,10 +186,7 @@ async fn health_shows_a_pause_with_its_runbook_and_the_errors_of_an_older_node()
     );
     assert_eq!(found[1]["runbook"], "PayoutsPaused");
     let text = include_str!("../../../../../ops/runbooks/PayoutsPaused.md");
-    assert_eq!(
-        scene.read("/runbooks/PayoutsPaused").await?["markdown"],
-        text
-    );
+    assert_eq!(scene.read("/runbooks/PayoutsPaused").await?["markdown"], text);
     Ok(())
 }
 

@@ -30,9 +30,7 @@ async fn rules_are_completed_and_spelled_and_empty_ones_are_none() -> anyhow::Re
         "address_rebates_bps": {"XET:ALICE": 5000},
         "bonus": {"period": " Month"},
     });
-    scene
-        .post("owner", "/settings", with(&scene, rules).await?, "ok")
-        .await?;
+    scene.post("owner", "/settings", with(&scene, rules).await?, "ok").await?;
     let whole = json!({
         "tiers": [{"hashrate_min": "9007199254740993", "days_min": 0, "rebate_bps": 1000}],
         "address_rebates_bps": {ALICE: 5000},
@@ -41,16 +39,10 @@ async fn rules_are_completed_and_spelled_and_empty_ones_are_none() -> anyhow::Re
             "period": "month", "mark_bps": 0, "days_min": 20, "fee_part_bps": 0, "pot_min_atomic": "0",
         },
     });
-    assert_eq!(
-        scene.read("/settings").await?["settings"]["incentives"],
-        whole
-    );
+    assert_eq!(scene.read("/settings").await?["settings"]["incentives"], whole);
     for path in [SETTINGS, "/admin/v1/status", "/admin/v1/changes"] {
         let told = scene.socket.get(path).await?.to_string();
-        assert!(
-            !told.contains("incentives"),
-            "to a client that did not ask: {told}"
-        );
+        assert!(!told.contains("incentives"), "to a client that did not ask: {told}");
     }
     let empty = with(&scene, json!({"tiers": [], "referral_bps": 0})).await?;
     scene.socket.post(SETTINGS, &by_otto(empty)).await?;
@@ -62,9 +54,7 @@ async fn rules_are_completed_and_spelled_and_empty_ones_are_none() -> anyhow::Re
 #[tokio::test]
 async fn the_largest_rules_fit_into_a_request_twice() -> anyhow::Result<()> {
     let scene = Scene::begin().await?;
-    let addresses: Value = (0..200)
-        .map(|number| (format!("xet:{number:0124}"), 10_000))
-        .collect();
+    let addresses: Value = (0..200).map(|number| (format!("xet:{number:0124}"), 10_000)).collect();
     let tier = json!({"hashrate_min": u64::MAX.to_string(), "days_min": 90, "rebate_bps": 10_000});
     let rules = json!({"address_rebates_bps": addresses, "tiers": vec![tier; 16]});
     let mut body = with(&scene, rules).await?;
@@ -93,10 +83,7 @@ async fn a_forecast_refuses_what_a_change_refuses() -> anyhow::Result<()> {
         for (path, body) in [(FORECAST, body.clone()), (SETTINGS, by_otto(body))] {
             let (found, answer) = scene.socket.ask(Method::POST, path, Some(&body)).await?;
             let detail = answer["detail"].as_str().unwrap_or_default();
-            assert!(
-                found == status && detail.contains(words),
-                "{path}: {answer}"
-            );
+            assert!(found == status && detail.contains(words), "{path}: {answer}");
         }
     }
     Ok(())
@@ -107,23 +94,12 @@ async fn a_forecast_takes_an_owner_but_no_fresh_proof_and_changes_nothing() -> a
     let scene = Scene::begin().await?;
     let body = with(&scene, json!({"referral_bps": 100})).await?;
     scene.pool.clock.advance(STEP_UP_MS + 1);
-    for (session, wanted) in [
-        ("ann", "login_required"),
-        ("cashier", "forbidden"),
-        ("owner", "ok"),
-    ] {
-        let request = scene
-            .by(session, Method::POST, "/settings/forecast")
-            .json(&body);
-        assert_eq!(
-            code(request.header("sec-fetch-site", "same-origin")).await?,
-            wanted
-        );
+    for (session, wanted) in [("ann", "login_required"), ("cashier", "forbidden"), ("owner", "ok")]
+    {
+        let request = scene.by(session, Method::POST, "/settings/forecast").json(&body);
+        assert_eq!(code(request.header("sec-fetch-site", "same-origin")).await?, wanted);
     }
-    assert_eq!(
-        scene.read("/settings").await?["settings"]["incentives"]["referral_bps"],
-        0
-    );
+    assert_eq!(scene.read("/settings").await?["settings"]["incentives"]["referral_bps"], 0);
     Ok(())
 }
 
@@ -139,18 +115,12 @@ async fn two_forecasts_of_many_miners_go_on_beside_each_other() -> anyhow::Resul
             ..sample_share(&format!("xet:{sequence}x{number}"), 1, 1 << 30)
         });
         scene.pool.propose(Body::CreditShares(CreditShares {
-            batch: Some(BatchId {
-                node_id: 2,
-                epoch: 1,
-                sequence,
-            }),
+            batch: Some(BatchId { node_id: 2, epoch: 1, sequence }),
             shares: shares.collect(),
             workers: Vec::new(),
         }))?;
     }
-    let fees = LedgerView::new(&scene.pool.cluster.state())
-        .accounts()?
-        .fees_pplns_atomic;
+    let fees = LedgerView::new(&scene.pool.cluster.state()).accounts()?.fees_pplns_atomic;
     assert!(fees > 1_000);
     scene.pool.clock.advance(86_400_000);
     let for_all = with(&scene, json!({"tiers": [{"rebate_bps": 2500}]})).await?;

@@ -17,9 +17,7 @@ async fn a_link_works_once_and_only_on_the_panels_listener() -> anyhow::Result<(
     let scene = Scene::begin().await?;
     let post = |path: &str, body: &Value| with_body(scene.bare(Method::POST, path), body);
     let wanted = json!({"name": " Carl", "role": "Cashier"});
-    let created = scene
-        .post("owner", "/invitations/create", wanted, "ok")
-        .await?;
+    let created = scene.post("owner", "/invitations/create", wanted, "ok").await?;
     let secret = created["secret"].as_str().expect("a secret");
     let listed = scene.read("/invitations").await?;
     assert_eq!(listed["items"][0]["name"], "carl");

@@ -37,21 +37,14 @@ async fn an_owner_that_the_socket_made_logs_in_and_a_miner_does_not() -> anyhow:
     };
     assert_eq!(code(enter("miner", PASSWORD)).await?, "forbidden");
     let entered = enter("first", PASSWORD).send().await?.error_for_status()?;
-    let session = entered.headers()["set-cookie"]
-        .to_str()?
-        .split(['=', ';'])
-        .nth(1)
-        .context("a cookie")?;
-    scene
-        .post(session, "/payouts/pause", json!({}), "ok")
-        .await?;
+    let session =
+        entered.headers()["set-cookie"].to_str()?.split(['=', ';']).nth(1).context("a cookie")?;
+    scene.post(session, "/payouts/pause", json!({}), "ok").await?;
 
     let other = "walnut ferry candle ninety";
     let body = by_otto(json!({"name": "first", "password": other}));
     scene.socket.post("/admin/v1/users/password", &body).await?;
-    scene
-        .post(session, "/payouts/resume", json!({}), "login_required")
-        .await?;
+    scene.post(session, "/payouts/resume", json!({}), "login_required").await?;
     assert_eq!(code(enter("first", other)).await?, "ok");
     Ok(())
 }
@@ -60,17 +53,13 @@ async fn an_owner_that_the_socket_made_logs_in_and_a_miner_does_not() -> anyhow:
 async fn a_public_session_is_none_of_the_panel_and_the_public_listener_has_no_panel()
 -> anyhow::Result<()> {
     let scene = Scene::begin().await?;
-    scene
-        .pool
-        .propose(log_in(OWNER_ID, CredentialKind::Session, "public"))?;
+    scene.pool.propose(log_in(OWNER_ID, CredentialKind::Session, "public"))?;
     for (name, value) in [
         ("cookie", "raftpool=public"),
         ("cookie", "raftpool-panel=public"),
         ("authorization", "Bearer owner"),
     ] {
-        let request = scene
-            .bare(Method::GET, "/admin/v1/status")
-            .header(name, value);
+        let request = scene.bare(Method::GET, "/admin/v1/status").header(name, value);
         assert_eq!(code(request).await?, "login_required", "{value}");
     }
     for (path, cookie, status) in [
@@ -99,11 +88,8 @@ async fn the_account_service_identifies_the_panels_listener() -> anyhow::Result<
 #[tokio::test]
 async fn a_post_of_another_site_changes_nothing_in_the_panel() -> anyhow::Result<()> {
     let scene = Scene::begin().await?;
-    let pause = || {
-        scene
-            .by("owner", Method::POST, "/payouts/pause")
-            .json(&json!({"reason": "a try"}))
-    };
+    let pause =
+        || scene.by("owner", Method::POST, "/payouts/pause").json(&json!({"reason": "a try"}));
     let public_pages = scene.pool.url("");
     for (name, value) in [
         ("sec-fetch-site", "cross-site"),
@@ -114,21 +100,10 @@ async fn a_post_of_another_site_changes_nothing_in_the_panel() -> anyhow::Result
         ("accept", "*/*"),
     ] {
         let response = pause().header(name, value).send().await?;
-        assert!(
-            !response
-                .headers()
-                .contains_key("access-control-allow-origin")
-        );
-        assert_eq!(
-            response.json::<Value>().await?["code"],
-            "cross_site",
-            "{value}"
-        );
+        assert!(!response.headers().contains_key("access-control-allow-origin"));
+        assert_eq!(response.json::<Value>().await?["code"], "cross_site", "{value}");
     }
-    assert_eq!(
-        scene.read("/status").await?["payouts_paused_reason"],
-        Value::Null
-    );
+    assert_eq!(scene.read("/status").await?["payouts_paused_reason"], Value::Null);
     let own = format!("http://{}", scene.panel.local_addr());
     assert_eq!(code(pause().header("origin", own)).await?, "ok");
     Ok(())
@@ -145,10 +120,9 @@ async fn the_panel_answers_under_its_own_names_alone() -> anyhow::Result<()> {
         ("other.example@localhost", "forbidden"),
         ("other.localhost", "forbidden"),
     ] {
-        for request in [
-            scene.bare(Method::GET, "/panel"),
-            scene.by("owner", Method::GET, "/status"),
-        ] {
+        for request in
+            [scene.bare(Method::GET, "/panel"), scene.by("owner", Method::GET, "/status")]
+        {
             assert_eq!(code(request.header("host", host)).await?, wanted, "{host}");
         }
     }
@@ -174,12 +148,9 @@ async fn only_allowed_networks_reach_the_panel_also_through_a_proxy() -> anyhow:
         ("198.51.100.1", "https", "forbidden"),
         ("192.0.2.7, 198.51.100.1", "https", "forbidden"),
     ] {
-        let request = scene
-            .bare(Method::GET, "/admin/v1/status")
-            .header("cookie", SECURE_COOKIE);
-        let request = request
-            .header("x-forwarded-for", visitor)
-            .header("x-forwarded-proto", scheme);
+        let request = scene.bare(Method::GET, "/admin/v1/status").header("cookie", SECURE_COOKIE);
+        let request =
+            request.header("x-forwarded-for", visitor).header("x-forwarded-proto", scheme);
         assert_eq!(code(request).await?, wanted, "{visitor} by {scheme}");
     }
     Ok(())
@@ -191,9 +162,7 @@ async fn under_a_name_the_panel_takes_sessions_over_tls_alone() -> anyhow::Resul
     let named =
         |config: &mut PanelConfig| config.hosts = vec![" https://Panel.Pool.example:8002/".into()];
     let scene = Scene::with(named, Some(tls)).await?;
-    let plain = scene
-        .by("viewer", Method::GET, "/status")
-        .header("host", NAME);
+    let plain = scene.by("viewer", Method::GET, "/status").header("host", NAME);
     assert_eq!(code(plain).await?, "tls_required");
     let stream = tokio::net::TcpStream::connect(scene.panel.local_addr()).await?;
     let stream = TokioIo::new(connector.connect(NAME.try_into()?, stream).await?);
@@ -202,14 +171,8 @@ async fn under_a_name_the_panel_takes_sessions_over_tls_alone() -> anyhow::Resul
     tokio::spawn(connection);
     for (host, status) in [(NAME, 200), ("localhost", 403)] {
         let request = hyper::Request::get(format!("https://{host}/admin/v1/status"));
-        let request = request
-            .header("cookie", SECURE_COOKIE)
-            .body(Body::empty())?;
-        assert_eq!(
-            sender.send_request(request).await?.status(),
-            status,
-            "{host}"
-        );
+        let request = request.header("cookie", SECURE_COOKIE).body(Body::empty())?;
+        assert_eq!(sender.send_request(request).await?.status(), status, "{host}");
     }
     Ok(())
 }
@@ -222,10 +185,7 @@ fn beyond_loopback_the_panel_starts_only_with_tls_and_names() -> anyhow::Result<
     assert!(matches!(open.check(true), Err(PanelError::NoHosts(_))));
     for wrong in ["*", "", "a.example, b.example"] {
         open.hosts = vec![wrong.into()];
-        assert!(
-            matches!(open.check(true), Err(PanelError::BadHost(_))),
-            "{wrong}"
-        );
+        assert!(matches!(open.check(true), Err(PanelError::BadHost(_))), "{wrong}");
     }
     open.hosts = vec![NAME.into(), "2001:db8::1".into()];
     Ok(open.check(true)?)
@@ -235,10 +195,7 @@ fn beyond_loopback_the_panel_starts_only_with_tls_and_names() -> anyhow::Result<
 async fn a_panel_that_is_cut_off_shows_nothing() -> anyhow::Result<()> {
     let scene = Scene::begin().await?;
     scene.pool.cluster.fail_linearize("no majority");
-    assert_eq!(
-        code(scene.by("owner", Method::GET, "/users")).await?,
-        "not_confirmed"
-    );
+    assert_eq!(code(scene.by("owner", Method::GET, "/users")).await?, "not_confirmed");
     Ok(())
 }
 

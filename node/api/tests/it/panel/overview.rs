@@ -13,10 +13,7 @@ async fn the_overview_has_the_figures_of_the_public_api() -> anyhow::Result<()> 
         assert_eq!(overview[field], pool[field], "{field}");
     }
     assert_eq!(overview["active"]["workers"], 3);
-    assert_eq!(
-        overview["liabilities_atomic"],
-        pool["accounts"]["liabilities_atomic"]
-    );
+    assert_eq!(overview["liabilities_atomic"], pool["accounts"]["liabilities_atomic"]);
     let series = scene.pool.json("/api/v1/pool/series?step=hour").await?;
     assert_eq!(overview["series"]["items"], series["items"]);
     Ok(())

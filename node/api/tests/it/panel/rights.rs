@@ -102,17 +102,11 @@ async fn each_role_makes_its_changes_and_no_others() -> anyhow::Result<()> {
             let before = scene.pool.cluster.proposal_count();
             let is_allowed = ROLES[..=rank].contains(&least);
             let wanted = if is_allowed { "ok" } else { "forbidden" };
-            scene
-                .post("nobody", path, body.clone(), "login_required")
-                .await?;
+            scene.post("nobody", path, body.clone(), "login_required").await?;
             scene.post(role, path, body, wanted).await?;
             let proposed = scene.pool.cluster.proposals().split_off(before);
             let authors: Vec<_> = proposed.iter().map(|command| &command.author).collect();
-            assert_eq!(
-                authors,
-                Vec::from_iter(is_allowed.then_some(role)),
-                "{path}"
-            );
+            assert_eq!(authors, Vec::from_iter(is_allowed.then_some(role)), "{path}");
             allowed.extend(is_allowed.then(|| format!("/admin/v1{path}")));
         }
         let told = scene.by(role, Method::GET, "/operator").send().await?;
@@ -182,11 +176,7 @@ async fn what_could_lose_the_cluster_stays_on_the_socket() -> anyhow::Result<()>
         "/node",
         "/cluster",
     ] {
-        assert_eq!(
-            code(scene.by("owner", Method::GET, path)).await?,
-            "forbidden",
-            "{path}"
-        );
+        assert_eq!(code(scene.by("owner", Method::GET, path)).await?, "forbidden", "{path}");
     }
     Ok(())
 }
@@ -202,9 +192,7 @@ async fn what_a_node_does_without_a_command_takes_the_role_and_a_fresh_proof() -
     scene.pool.clock.advance(STEP_UP_MS + 1);
     lift("owner", "step_up_required").await?;
     assert_eq!(scene.read("/bans").await?["of_this_node"][0]["ip"], IP);
-    scene
-        .pool
-        .propose(log_in(OWNER_ID, CredentialKind::PanelSession, "fresh"))?;
+    scene.pool.propose(log_in(OWNER_ID, CredentialKind::PanelSession, "fresh"))?;
     lift("fresh", "ok").await?;
     assert_eq!(scene.socket.bans.list(), []);
     Ok(())
@@ -232,18 +220,8 @@ async fn a_session_or_role_that_ends_between_click_and_log_approves_nothing() ->
         scene.want_approvals(false)?;
         scene.pool.reserve(3, &[(ALICE, 100_000)])?;
         scene.overtake_with(manage_user(CASHIER_ID, action));
-        scene
-            .post(
-                "cashier",
-                "/payouts/approve",
-                json!({"payout_id": 3}),
-                wanted,
-            )
-            .await?;
-        assert_eq!(
-            scene.read("/status").await?["open_payout"]["awaits_approval"],
-            true
-        );
+        scene.post("cashier", "/payouts/approve", json!({"payout_id": 3}), wanted).await?;
+        assert_eq!(scene.read("/status").await?["open_payout"]["awaits_approval"], true);
     }
     Ok(())
 }
@@ -254,36 +232,18 @@ async fn the_last_owner_stays_and_only_another_owner_changes_an_operator() -> an
     let demote = json!({"name": "owner", "role": null});
     for (path, body) in [
         ("/users/role", demote.clone()),
-        (
-            "/users/suspend",
-            json!({"name": "owner", "is_suspended": true}),
-        ),
+        ("/users/suspend", json!({"name": "owner", "is_suspended": true})),
         ("/users/delete", json!({"name": "owner"})),
     ] {
         scene.post("owner", path, body.clone(), "refused").await?;
-        scene
-            .post("cashier", path, body.clone(), "forbidden")
-            .await?;
+        scene.post("cashier", path, body.clone(), "forbidden").await?;
         let (path, body) = (format!("/admin/v1{path}"), by_otto(body));
-        assert_eq!(
-            scene.socket.ask(Method::POST, &path, Some(&body)).await?.0,
-            409,
-            "{path}"
-        );
+        assert_eq!(scene.socket.ask(Method::POST, &path, Some(&body)).await?.0, 409, "{path}");
     }
-    scene
-        .post(
-            "support",
-            "/users/reset-factors",
-            json!({"name": "cashier"}),
-            "forbidden",
-        )
-        .await?;
+    scene.post("support", "/users/reset-factors", json!({"name": "cashier"}), "forbidden").await?;
     let promote = json!({"name": " Cashier", "role": "Owner "});
     scene.post("owner", "/users/role", promote, "ok").await?;
-    scene
-        .pool
-        .propose(log_in(CASHIER_ID, CredentialKind::PanelSession, "second"))?;
+    scene.pool.propose(log_in(CASHIER_ID, CredentialKind::PanelSession, "second"))?;
     scene.post("second", "/users/role", demote, "ok").await?;
     assert_ne!(code(scene.by("owner", Method::GET, "/status")).await?, "ok");
     Ok(())

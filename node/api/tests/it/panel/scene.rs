@@ -49,14 +49,8 @@ impl Scene {
             pool.propose(log_in(id, CredentialKind::PanelSession, name))?;
         }
         pool.propose(register_user(5, "ann", "ann"))?;
-        let cluster = Arc::new(Overtaking {
-            inner: pool.cluster.clone(),
-            first: Mutex::default(),
-        });
-        let default = AdminCoinParts {
-            issuer: pool.issuer.clone(),
-            ..coin_parts(CoinId::DEFAULT)
-        };
+        let cluster = Arc::new(Overtaking { inner: pool.cluster.clone(), first: Mutex::default() });
+        let default = AdminCoinParts { issuer: pool.issuer.clone(), ..coin_parts(CoinId::DEFAULT) };
         let parts = AdminParts {
             cluster: cluster.clone(),
             clock: pool.clock.clone(),
@@ -68,21 +62,8 @@ impl Scene {
         let mut config = config("127.0.0.1:0")?;
         change(&mut config);
         let admin = socket.server.as_ref().context("a socket")?;
-        let panel = PanelServer::start(
-            config,
-            PanelParts {
-                admin,
-                site: Vec::new(),
-                tls,
-            },
-        )
-        .await?;
-        Ok(Self {
-            pool,
-            socket,
-            panel,
-            cluster,
-        })
+        let panel = PanelServer::start(config, PanelParts { admin, site: Vec::new(), tls }).await?;
+        Ok(Self { pool, socket, panel, cluster })
     }
 
     /// A request without any header.
@@ -115,10 +96,7 @@ impl Scene {
         body["reason"] = json!("a try");
         let request = self.by(session, Method::POST, path).json(&body);
         let (code, body) = answer(request.header("sec-fetch-site", "same-origin")).await?;
-        ensure!(
-            code == wanted,
-            "{session} at {path}: {body}, and not {wanted}"
-        );
+        ensure!(code == wanted, "{session} at {path}: {body}, and not {wanted}");
         Ok(body)
     }
 
@@ -127,11 +105,7 @@ impl Scene {
         let mut settings = LedgerView::new(&self.pool.cluster.state()).settings()?;
         change(settings.as_mut().context("settings")?);
         let reason = "a try".into();
-        Ok(Body::ChangeSettings(ChangeSettings {
-            settings,
-            reason,
-            replaces: None,
-        }))
+        Ok(Body::ChangeSettings(ChangeSettings { settings, reason, replaces: None }))
     }
 
     /// Has every payout from number 3 on wait for approval.
@@ -164,11 +138,7 @@ pub async fn answer(request: RequestBuilder) -> anyhow::Result<(String, Value)> 
     let response = request.send().await?;
     let is_ok = response.status().is_success();
     let body: Value = response.json().await.unwrap_or_default();
-    let code = if is_ok {
-        Some("ok")
-    } else {
-        body["code"].as_str()
-    };
+    let code = if is_ok { Some("ok") } else { body["code"].as_str() };
     Ok((code.context("a problem")?.to_owned(), body))
 }
 

@@ -23,13 +23,9 @@ async fn miners_are_found_by_any_part_of_their_address_page_by_page() -> anyhow:
     ] {
         let (mut found, mut after) = (Vec::new(), Some(String::new()));
         while let Some(cursor) = after {
-            let page = scene
-                .read(&format!("/miners?limit=2&search={search}{cursor}"))
-                .await?;
+            let page = scene.read(&format!("/miners?limit=2&search={search}{cursor}")).await?;
             found.extend(column(&page["items"], "address").into_iter().cloned());
-            after = page["next_after"]
-                .as_str()
-                .map(|next| format!("&after={next}"));
+            after = page["next_after"].as_str().map(|next| format!("&after={next}"));
         }
         assert_eq!(found, wanted, "{search}");
     }
@@ -55,9 +51,7 @@ async fn accounts_are_found_by_name_address_role_and_state() -> anyhow::Result<(
         assert_eq!(column(&page["items"], "name"), wanted, "{query}");
     }
     let approve = json!({"name": "anton", "is_suspended": false});
-    scene
-        .post("support", "/users/suspend", approve, "ok")
-        .await?;
+    scene.post("support", "/users/suspend", approve, "ok").await?;
     assert_eq!(scene.read("/users?pending=1").await?["items"], json!([]));
     let ann = scene.read("/users/by-name/Ann").await?;
     assert_eq!(
@@ -65,22 +59,8 @@ async fn accounts_are_found_by_name_address_role_and_state() -> anyhow::Result<(
         json!([{"address": ALICE, "is_owned": false, "destination": null}])
     );
     assert_eq!(ann["sessions"], 1);
-    scene
-        .post(
-            "support",
-            "/users/unlock",
-            json!({"name": "nobody"}),
-            "not_found",
-        )
-        .await?;
-    scene
-        .post(
-            "owner",
-            "/users/role",
-            json!({"name": "ann", "role": "king"}),
-            "bad_body",
-        )
-        .await?;
+    scene.post("support", "/users/unlock", json!({"name": "nobody"}), "not_found").await?;
+    scene.post("owner", "/users/role", json!({"name": "ann", "role": "king"}), "bad_body").await?;
     Ok(())
 }
 
@@ -89,34 +69,14 @@ async fn the_audit_log_is_searched_and_forgets_the_name_of_a_deleted_account() -
 {
     let scene = Scene::begin().await?;
     scene
-        .post(
-            "support",
-            "/users/suspend",
-            json!({"name": "ann", "is_suspended": true}),
-            "ok",
-        )
+        .post("support", "/users/suspend", json!({"name": "ann", "is_suspended": true}), "ok")
         .await?;
-    scene
-        .post(
-            "support",
-            "/holds",
-            json!({"address": BOB, "is_held": true}),
-            "ok",
-        )
-        .await?;
+    scene.post("support", "/holds", json!({"address": BOB, "is_held": true}), "ok").await?;
     let search = "/changes?search=Suspended%20SUPPORT";
-    assert_eq!(
-        column(&scene.read(search).await?["items"], "about"),
-        ["ann"]
-    );
+    assert_eq!(column(&scene.read(search).await?["items"], "about"), ["ann"]);
     let of_bob = scene.read("/changes?search=xet:bob").await?;
     assert_eq!(column(&of_bob["items"], "change"), ["address_held"]);
-    scene
-        .post("owner", "/users/delete", json!({"name": "ann"}), "ok")
-        .await?;
-    assert_eq!(
-        column(&scene.read(search).await?["items"], "about"),
-        ["account 0000000000000005"]
-    );
+    scene.post("owner", "/users/delete", json!({"name": "ann"}), "ok").await?;
+    assert_eq!(column(&scene.read(search).await?["items"], "about"), ["account 0000000000000005"]);
     Ok(())
 }

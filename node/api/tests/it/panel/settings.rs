@@ -46,10 +46,7 @@ async fn only_the_panels_review_reports_what_needs_the_command_line() -> Result<
     assert_eq!(errors[0]["field"], "pplns_fee_bps");
     assert_eq!(errors[0]["is_restricted"], true);
     let body = json!({"settings": settings});
-    let review = scene
-        .socket
-        .post("/admin/v1/settings/review", &body)
-        .await?;
+    let review = scene.socket.post("/admin/v1/settings/review", &body).await?;
     assert_eq!(review["errors"], json!([]));
     Ok(())
 }
@@ -65,9 +62,7 @@ async fn an_owner_sets_the_price_until_two_approvals_are_required() -> Result<()
             "is_confirmed": is_confirmed,
         }}})
     };
-    let problem = scene
-        .post("owner", "/price", set("5", false), "bad_body")
-        .await?;
+    let problem = scene.post("owner", "/price", set("5", false), "bad_body").await?;
     assert_eq!(problem["parameter"], "is_confirmed");
     scene.post("owner", "/price", set("5", true), "ok").await?;
 

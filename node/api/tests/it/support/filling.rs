@@ -43,11 +43,7 @@ impl TestPool {
             rejects: vec![],
         }];
         let shares = vec![share(miner, worker, difficulty)];
-        self.propose(Body::CreditShares(CreditShares {
-            batch: self.batch(),
-            shares,
-            workers,
-        }))?;
+        self.propose(Body::CreditShares(CreditShares { batch: self.batch(), shares, workers }))?;
         Ok(())
     }
 
@@ -62,17 +58,10 @@ impl TestPool {
             miner: miner.into(),
             worker: worker.into(),
             difficulty: 0,
-            rejects: vec![RejectCount {
-                reason: reason as i32,
-                count,
-            }],
+            rejects: vec![RejectCount { reason: reason as i32, count }],
         }];
         let batch = self.batch();
-        self.propose(Body::CreditShares(CreditShares {
-            batch,
-            shares: vec![],
-            workers,
-        }))?;
+        self.propose(Body::CreditShares(CreditShares { batch, shares: vec![], workers }))?;
         Ok(())
     }
 
@@ -171,11 +160,7 @@ impl TestPool {
 
     fn batch(&self) -> Option<BatchId> {
         let sequence = self.sequence.fetch_add(1, Ordering::Relaxed) + 1;
-        Some(BatchId {
-            node_id: 1,
-            epoch: 1,
-            sequence,
-        })
+        Some(BatchId { node_id: 1, epoch: 1, sequence })
     }
 }
 

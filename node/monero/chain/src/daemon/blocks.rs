@@ -130,18 +130,14 @@ impl Daemon {
 
     /// The newest block.
     pub async fn tip(&self) -> Result<BlockHeader, ChainError> {
-        self.header("get_last_block_header", json!({}), |_| true)
-            .await
+        self.header("get_last_block_header", json!({}), |_| true).await
     }
 
     /// The main chain's block at a height; `None` above the tip.
     pub async fn header_by_height(&self, height: u64) -> Result<Option<BlockHeader>, ChainError> {
         let fits = |header: &BlockHeader| header.height == height && !header.is_orphan;
         let params = json!({"height": height});
-        match self
-            .header("get_block_header_by_height", params, fits)
-            .await
-        {
+        match self.header("get_block_header_by_height", params, fits).await {
             Err(error) if error.code() == Some(TOO_BIG_HEIGHT) => Ok(None),
             result => result.map(Some),
         }
@@ -151,8 +147,7 @@ impl Daemon {
     /// internal failure, so use [`Self::block_status`] to decide what became of a block.
     pub async fn header_by_hash(&self, id: Hash) -> Result<BlockHeader, ChainError> {
         let fits = |header: &BlockHeader| header.hash == id;
-        self.header("get_block_header_by_hash", json!({"hash": id}), fits)
-            .await
+        self.header("get_block_header_by_hash", json!({"hash": id}), fits).await
     }
 
     /// Up to [`HEADERS_MAX`] blocks of the main chain, each the parent of the next. The call fails if the
@@ -175,14 +170,10 @@ impl Daemon {
         }
         let params = json!({"start_height": heights.start(), "end_height": heights.end()});
         let Response { headers } = self.call(METHOD, params).await?;
-        let is_chain = headers
-            .windows(2)
-            .all(|pair| pair[1].prev_hash == pair[0].hash);
+        let is_chain = headers.windows(2).all(|pair| pair[1].prev_hash == pair[0].hash);
         match is_chain && headers.iter().map(|header| header.height).eq(heights) {
             true => Ok(headers),
-            false => Err(self
-                .rpc
-                .invalid(METHOD, "the headers are not the requested chain")),
+            false => Err(self.rpc.invalid(METHOD, "the headers are not the requested chain")),
         }
     }
 

@@ -185,10 +185,7 @@ impl Daemon {
             return Ok(None);
         };
         let blob = hex::decode(entry.pruned_as_hex).unwrap_or_default();
-        let invalid = || {
-            self.rpc
-                .invalid(GET_TRANSACTIONS, "the transaction cannot be decoded")
-        };
+        let invalid = || self.rpc.invalid(GET_TRANSACTIONS, "the transaction cannot be decoded");
         spent_key_images(&blob).ok_or_else(invalid).map(Some)
     }
 
@@ -196,10 +193,7 @@ impl Daemon {
     pub async fn pruned_transactions(&self, ids: &[Hash]) -> Result<Vec<Vec<u8>>, ChainError> {
         let blob = |entry: Option<Entry>| {
             let blob = entry.and_then(|entry| hex::decode(entry.pruned_as_hex).ok());
-            blob.ok_or_else(|| {
-                self.rpc
-                    .invalid(GET_TRANSACTIONS, "a transaction is missing")
-            })
+            blob.ok_or_else(|| self.rpc.invalid(GET_TRANSACTIONS, "a transaction is missing"))
         };
         self.entries(ids).await?.into_iter().map(blob).collect()
     }
@@ -215,10 +209,7 @@ impl Daemon {
         let blobs = self.pruned_transactions(&tx_hashes).await?;
         let add = |sum: u64, blob: &Vec<u8>| sum.checked_add(crate::payment::fee_atomic(blob)?);
         let sum = blobs.iter().try_fold(0, add);
-        sum.ok_or_else(|| {
-            self.rpc
-                .invalid(GET_TRANSACTIONS, "a fee cannot be decoded")
-        })
+        sum.ok_or_else(|| self.rpc.invalid(GET_TRANSACTIONS, "a fee cannot be decoded"))
     }
 
     /// The status of each key image, in the order of `key_images`.

@@ -58,9 +58,7 @@ impl<T: Outcome> Broadcast<T> {
             let pending = (!is_foreign).then(|| call(member.daemon.clone()));
             calls.push(result_of(member, pending));
         }
-        Self {
-            results: join_all(calls).await,
-        }
+        Self { results: join_all(calls).await }
     }
 
     /// The result for the set. It is a rejection only if no member has, or may have, accepted.

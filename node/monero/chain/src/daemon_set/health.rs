@@ -78,19 +78,13 @@ impl MemberStatus {
     /// The height of its tip, if nothing but lag could be wrong with it.
     fn comparable_height(&self) -> Option<u64> {
         let is_sound = matches!(self.health, Health::Healthy | Health::Lagging(_));
-        self.info
-            .as_ref()
-            .filter(|_| is_sound)
-            .map(|info| info.tip_height)
+        self.info.as_ref().filter(|_| is_sound).map(|info| info.tip_height)
     }
 }
 
 /// Compares the otherwise healthy members with the highest of them.
 pub(super) fn mark_lagging(members: &mut [MemberStatus]) {
-    let highest = members
-        .iter()
-        .filter_map(MemberStatus::comparable_height)
-        .max();
+    let highest = members.iter().filter_map(MemberStatus::comparable_height).max();
     for member in members {
         if let (Some(highest), Some(height)) = (highest, member.comparable_height()) {
             member.health = match highest - height {

@@ -31,11 +31,7 @@ impl RegtestDaemon {
     /// the blocks that fund the wallet, and then call [`Self::restart_with_difficulty`].
     pub async fn start(directory: &Path) -> Result<Self, RegtestError> {
         let process = Process::start("monerod", directory, arguments(1)?).await?;
-        Ok(Self {
-            client: Daemon::new(process.transport()),
-            process,
-            difficulty: 1,
-        })
+        Ok(Self { client: Daemon::new(process.transport()), process, difficulty: 1 })
     }
 
     /// Its URL, without the login.
@@ -105,24 +101,9 @@ impl RegtestDaemon {
             return Err(Impossible("cannot reorganize: the difficulty is not 1"));
         }
         let too_deep = || Impossible("cannot reorganize: the chain is too short");
-        let height = self
-            .client
-            .tip()
-            .await?
-            .height
-            .checked_sub(depth)
-            .ok_or_else(too_deep)?;
-        let mut parent = self
-            .client
-            .header_by_height(height)
-            .await?
-            .ok_or_else(too_deep)?
-            .hash;
-        let emitted = self
-            .client
-            .coinbase_sum(0, height + 1)
-            .await?
-            .emission_atomic;
+        let height = self.client.tip().await?.height.checked_sub(depth).ok_or_else(too_deep)?;
+        let mut parent = self.client.header_by_height(height).await?.ok_or_else(too_deep)?.hash;
+        let emitted = self.client.coinbase_sum(0, height + 1).await?.emission_atomic;
         let mut left = u64::MAX - u64::try_from(emitted).unwrap_or(u64::MAX);
         let mut ids = Vec::new();
         for _ in 0..=depth {
@@ -143,10 +124,7 @@ impl RegtestDaemon {
         use TransactionStatus::{InBlock, InPool};
         let is_ready = || async {
             let statuses = self.client.transactions(&[id]).await?;
-            Ok(
-                matches!(statuses[..], [InPool { is_relayed: true } | InBlock { .. }])
-                    .then_some(()),
-            )
+            Ok(matches!(statuses[..], [InPool { is_relayed: true } | InBlock { .. }]).then_some(()))
         };
         wait_for(&format!("transaction {id} to be relayed"), is_ready).await
     }
@@ -176,12 +154,7 @@ impl RegtestDaemon {
         let blob = hex::decode(raw.blocktemplate_blob).map_err(|_| unknown())?;
         let mut block: monero::Block = deserialize(&blob).map_err(|_| unknown())?;
         block.tx_hashes.clear();
-        let output = block
-            .miner_tx
-            .prefix
-            .outputs
-            .first_mut()
-            .ok_or_else(unknown)?;
+        let output = block.miner_tx.prefix.outputs.first_mut().ok_or_else(unknown)?;
         output.amount = monero::VarInt(reward);
         self.submit(&serialize(&block)).await?;
         Ok(Hash(block.id().0))
@@ -189,9 +162,7 @@ impl RegtestDaemon {
 
     async fn submit(&self, blob: &[u8]) -> Result<(), RegtestError> {
         let params = json!([hex::encode(blob)]);
-        self.client
-            .call::<IgnoredAny>("submit_block", params)
-            .await?;
+        self.client.call::<IgnoredAny>("submit_block", params).await?;
         Ok(())
     }
 }

@@ -112,11 +112,7 @@ impl Process {
         let mut command = Command::new("setpriv");
         command
             .args(["--pdeathsig", "KILL", self.program])
-            .args([
-                "--non-interactive",
-                "--max-concurrency=1",
-                "--disable-rpc-ban",
-            ])
+            .args(["--non-interactive", "--max-concurrency=1", "--disable-rpc-ban"])
             .args(["--rpc-bind-ip=127.0.0.1", "--rpc-ssl=disabled"])
             .arg(format!("--rpc-bind-port={}", self.port))
             .arg(format!("--rpc-login={username}:{password}"))
@@ -142,12 +138,10 @@ impl Drop for Process {
 fn spawn(mut command: Command) -> io::Result<Running> {
     let (started, result) = mpsc::channel();
     let (_parent, released) = mpsc::channel();
-    thread::Builder::new()
-        .name("monero-regtest".to_owned())
-        .spawn(move || {
-            let _ = started.send(command.spawn());
-            let _ = released.recv();
-        })?;
+    thread::Builder::new().name("monero-regtest".to_owned()).spawn(move || {
+        let _ = started.send(command.spawn());
+        let _ = released.recv();
+    })?;
     let child = result.recv().map_err(io::Error::other)??;
     Ok(Running { child, _parent })
 }

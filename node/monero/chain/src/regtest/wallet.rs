@@ -67,9 +67,7 @@ impl RegtestWallet {
         let (process, client) = launch(directory, daemon).await?;
         let params =
             json!({"filename": FILE, "password": "", "seed": seed, "restore_height": height});
-        client
-            .command("restore_deterministic_wallet", params)
-            .await?;
+        client.command("restore_deterministic_wallet", params).await?;
         Self::new(process, client).await
     }
 
@@ -88,11 +86,7 @@ impl RegtestWallet {
     }
 
     async fn new(process: Process, client: Wallet) -> Result<Self, RegtestError> {
-        Ok(Self {
-            address: client.address().await?,
-            process,
-            client,
-        })
+        Ok(Self { address: client.address().await?, process, client })
     }
 
     /// Its URL, without the login.
@@ -159,10 +153,7 @@ impl RegtestWallet {
         address: &str,
     ) -> Result<u64, RegtestError> {
         let params = json!({"txid": id, "tx_key": key, "address": address});
-        Ok(self
-            .client
-            .field("check_tx_key", params, "received")
-            .await?)
+        Ok(self.client.field("check_tx_key", params, "received").await?)
     }
 
     /// Signs a message for the subaddress with this index, or for the primary address with index 0.

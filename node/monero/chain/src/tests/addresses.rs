@@ -11,10 +11,7 @@ use crate::{Address, AddressError, AddressKind, MoneroAddresses, Network, Signat
 use crate::{regtest, verify_signature};
 
 fn text(name: &str) -> String {
-    recorded(name)["request"]["params"]["address"]
-        .as_str()
-        .unwrap()
-        .to_owned()
+    recorded(name)["request"]["params"]["address"].as_str().unwrap().to_owned()
 }
 
 fn encoded(prefix: u8, spend: &[u8], view: &[u8]) -> String {
@@ -31,10 +28,7 @@ fn all_kinds_are_payees() {
         ("10/9", AddressKind::Integrated),
     ] {
         let text = text(name);
-        assert_eq!(
-            Address::parse(&text, Network::Mainnet).unwrap().kind(),
-            kind
-        );
+        assert_eq!(Address::parse(&text, Network::Mainnet).unwrap().kind(), kind);
         let expected = Ok(text.clone());
         assert_eq!(addresses.canonical(&format!(" monero:{text}\n")), expected);
     }
@@ -51,19 +45,10 @@ fn errors_name_the_cause() {
         (String::new(), AddressError::Length(0)),
         (text[..94].to_owned(), AddressError::Length(94)),
         (format!("{}é", &text[..94]), AddressError::Character('é')),
-        (
-            format!("{}{other}{}", &text[..50], &text[51..]),
-            AddressError::Checksum,
-        ),
+        (format!("{}{other}{}", &text[..50], &text[51..]), AddressError::Checksum),
         ("XEL:abc".to_owned(), AddressError::OtherCoin("a XELIS")),
-        (
-            encoded(7, spend, view),
-            AddressError::OtherCoin("another coin's"),
-        ),
-        (
-            encoded(24, spend, view),
-            AddressError::WrongNetwork { found, expected },
-        ),
+        (encoded(7, spend, view), AddressError::OtherCoin("another coin's")),
+        (encoded(24, spend, view), AddressError::WrongNetwork { found, expected }),
         (encoded(19, spend, view), AddressError::Length(95)),
         (encoded(18, &identity, view), AddressError::InvalidKey),
         (encoded(18, spend, &[0; 32]), AddressError::InvalidKey),
@@ -91,15 +76,9 @@ fn only_the_spend_key_proves_ownership() {
         }
         let mismatch = Err(SignatureError::Mismatch);
         assert_eq!(verify_signature(&address, b"other", signature), mismatch);
-        assert_eq!(
-            verify_signature(&regtest::address(1), message, signature),
-            mismatch
-        );
+        assert_eq!(verify_signature(&regtest::address(1), message, signature), mismatch);
         let malformed = Err(SignatureError::Malformed);
-        assert_eq!(
-            verify_signature(&address, message, &signature[..92]),
-            malformed
-        );
+        assert_eq!(verify_signature(&address, message, &signature[..92]), malformed);
     }
     let params = &recorded("14/18")["request"]["params"];
     let field = |name: &str| params[name].as_str().unwrap();
@@ -119,19 +98,13 @@ fn version_1_signs_the_plain_hash() {
     let c = Scalar::from_bytes_mod_order(challenge);
     let bytes = [c.to_bytes(), (nonce - c * secret).to_bytes()].concat();
     let body = base58_monero::encode(&bytes).unwrap();
-    assert_eq!(
-        verify_signature(&address, b"text", &format!("SigV1{body}")),
-        Ok(())
-    );
+    assert_eq!(verify_signature(&address, b"text", &format!("SigV1{body}")), Ok(()));
     assert!(verify_signature(&address, b"text", &format!("SigV2{body}")).is_err());
 }
 
 #[test]
 fn the_coin_survives_the_ledger() {
     let coin = crate::coin();
-    assert_eq!(
-        coin.params.currency.amount(600_000_000_000_u64).to_string(),
-        "0.6 XMR"
-    );
+    assert_eq!(coin.params.currency.amount(600_000_000_000_u64).to_string(), "0.6 XMR");
     assert_eq!(Coin::from_definition(&coin.to_definition()), Some(coin));
 }

@@ -37,60 +37,26 @@ async fn only_the_main_chain_accepts_a_block() {
     let (ours, sibling) = (block("04/5"), block("04/3"));
     let submit =
         async |names: &[&str], block: &Block| daemon(names).submit_block(block).await.unwrap();
-    assert!(matches!(
-        submit(&["03/1", "04/5"], &ours).await,
-        BlockOutcome::Accepted(_)
-    ));
-    assert_eq!(
-        submit(&["03/1", "04/5"], &sibling).await,
-        BlockOutcome::NotInMainChain
-    );
-    assert_eq!(
-        submit(&["03/1", "04/6"], &ours).await,
-        BlockOutcome::NotInMainChain
-    );
-    assert!(matches!(
-        submit(&["03/1"], &ours).await,
-        BlockOutcome::Unverified(_)
-    ));
-    assert!(matches!(
-        submit(&["03/10"], &ours).await,
-        BlockOutcome::Rejected(_)
-    ));
+    assert!(matches!(submit(&["03/1", "04/5"], &ours).await, BlockOutcome::Accepted(_)));
+    assert_eq!(submit(&["03/1", "04/5"], &sibling).await, BlockOutcome::NotInMainChain);
+    assert_eq!(submit(&["03/1", "04/6"], &ours).await, BlockOutcome::NotInMainChain);
+    assert!(matches!(submit(&["03/1"], &ours).await, BlockOutcome::Unverified(_)));
+    assert!(matches!(submit(&["03/10"], &ours).await, BlockOutcome::Rejected(_)));
 }
 
 #[tokio::test]
 async fn headers_must_fit_the_request() {
     let id = block("04/3").id;
-    assert!(
-        daemon(&["04/3"])
-            .header_by_hash(id)
-            .await
-            .unwrap()
-            .is_orphan
-    );
+    assert!(daemon(&["04/3"]).header_by_hash(id).await.unwrap().is_orphan);
     assert!(daemon(&["04/5"]).header_by_hash(id).await.is_err());
     assert!(daemon(&["04/4"]).block_status(id, 1).await.is_err());
-    assert_eq!(
-        daemon(&["04/6"]).block_status(id, 1000).await,
-        Ok(BlockStatus::NotReached)
-    );
+    assert_eq!(daemon(&["04/6"]).block_status(id, 1000).await, Ok(BlockStatus::NotReached));
     assert!(daemon(&["04/5"]).header_by_height(2).await.is_err());
     assert_eq!(daemon(&["04/7"]).headers(0..=3).await.unwrap().len(), 4);
     assert!(daemon(&["04/7"]).headers(0..=4).await.is_err());
     let sum = daemon(&["04/10"]).coinbase_sum(1, 3).await.unwrap();
-    assert_eq!(
-        (sum.emission_atomic, sum.fees_atomic),
-        (105_552_814_276_927, 0)
-    );
-    assert_eq!(
-        daemon(&["01/6"])
-            .fee_estimate()
-            .await
-            .unwrap()
-            .per_weight_atomic,
-        1_200_000
-    );
+    assert_eq!((sum.emission_atomic, sum.fees_atomic), (105_552_814_276_927, 0));
+    assert_eq!(daemon(&["01/6"]).fee_estimate().await.unwrap().per_weight_atomic, 1_200_000);
 }
 
 #[tokio::test]
@@ -98,18 +64,8 @@ async fn a_fork_is_reported_whatever_else_changes() {
     let fork = json!({"result": {"status": "OK", "blocktemplate_blob": "1111"}});
     let daemon = Daemon::new(Script::new("a", [fork, response("02/5")]));
     let address = regtest::address(1);
-    assert_eq!(
-        daemon
-            .block_template(&address)
-            .await
-            .unwrap_err()
-            .unsupported_fork(),
-        Some(17)
-    );
-    assert_eq!(
-        daemon.block_template(&address).await.unwrap_err().code(),
-        Some(-12)
-    );
+    assert_eq!(daemon.block_template(&address).await.unwrap_err().unsupported_fork(), Some(17));
+    assert_eq!(daemon.block_template(&address).await.unwrap_err().code(), Some(-12));
 }
 
 #[tokio::test]
@@ -118,10 +74,7 @@ async fn transactions_are_judged_by_flags_and_state() {
         ("12/3", SendOutcome::Accepted),
         ("12/4", SendOutcome::AlreadyKnown),
         ("12/14", SendOutcome::DoubleSpend),
-        (
-            "16/9",
-            SendOutcome::Rejected(vec![RejectionFlag::InvalidInput]),
-        ),
+        ("16/9", SendOutcome::Rejected(vec![RejectionFlag::InvalidInput])),
         ("19/4", SendOutcome::Rejected(Vec::new())),
     ] {
         assert_eq!(daemon(&[name]).send_raw_transaction(&[]).await, Ok(outcome));
@@ -133,26 +86,12 @@ async fn transactions_are_judged_by_flags_and_state() {
         ("12/11", TransactionStatus::InBlock { height: 92 }),
     ] {
         assert_eq!(daemon(&[name]).transactions(&[id]).await, Ok(vec![status]));
-        assert!(
-            daemon(&[name])
-                .transactions(&[Hash([1; 32])])
-                .await
-                .is_err()
-        );
+        assert!(daemon(&[name]).transactions(&[Hash([1; 32])]).await.is_err());
     }
-    let images = daemon(&["12/11"])
-        .transaction_key_images(id)
-        .await
-        .unwrap()
-        .unwrap();
+    let images = daemon(&["12/11"]).transaction_key_images(id).await.unwrap().unwrap();
     let spent = daemon(&["12/6"]).is_key_image_spent(&images).await;
     assert_eq!(spent, Ok(vec![KeyImageStatus::SpentInPool; 2]));
-    assert!(
-        daemon(&["12/6"])
-            .is_key_image_spent(&images[..1])
-            .await
-            .is_err()
-    );
+    assert!(daemon(&["12/6"]).is_key_image_spent(&images[..1]).await.is_err());
 }
 
 #[tokio::test]
@@ -161,31 +100,14 @@ async fn only_the_clients_own_calls_are_forwarded() {
     for (path, body) in [
         ("/stop_daemon", "{}"),
         ("get_info", "{}"),
-        (
-            "/json_rpc",
-            r#"{"method":"get_info","method":"flush_txpool"}"#,
-        ),
-        (
-            "/json_rpc",
-            r#"{"method":"flush_txpool","params":{"txids":[]}}"#,
-        ),
-        (
-            "/json_rpc",
-            r#"{"method":"flush_txpool","params":{"txids":[7]}}"#,
-        ),
+        ("/json_rpc", r#"{"method":"get_info","method":"flush_txpool"}"#),
+        ("/json_rpc", r#"{"method":"flush_txpool","params":{"txids":[]}}"#),
+        ("/json_rpc", r#"{"method":"flush_txpool","params":{"txids":[7]}}"#),
         ("/json_rpc", "["),
     ] {
-        assert!(
-            daemon.forward(path, body.as_bytes()).await.is_err(),
-            "{path} {body}"
-        );
+        assert!(daemon.forward(path, body.as_bytes()).await.is_err(), "{path} {body}");
     }
-    assert!(
-        daemon
-            .forward("/json_rpc", br#"{"method":"get_info"}"#)
-            .await
-            .is_ok()
-    );
+    assert!(daemon.forward("/json_rpc", br#"{"method":"get_info"}"#).await.is_ok());
     assert!(daemon.forward("/get_transactions", b"{}").await.is_ok());
     let flush =
         serde_json::json!({"method": "flush_txpool", "params": {"txids": ["07".repeat(32)]}});
@@ -199,13 +121,7 @@ async fn the_wallet_builds_without_sending() {
     let wallet = Wallet::new(script.clone(), Network::Regtest);
     let build = async |amount_atomic, count| {
         let address = regtest::address(1);
-        let payees = vec![
-            Payee {
-                address,
-                amount_atomic
-            };
-            count
-        ];
+        let payees = vec![Payee { address, amount_atomic }; count];
         wallet.build_transaction(&payees, Priority::Low).await
     };
     let mut built = build(1_000_000_000_000, 3).await.unwrap();
@@ -214,44 +130,20 @@ async fn the_wallet_builds_without_sending() {
     let mut listed: Vec<KeyImage> = serde_json::from_value(listed).unwrap();
     listed.sort();
     built.key_images.sort();
-    assert_eq!(
-        (built.key_images, built.fee_atomic),
-        (listed, 3_423_600_000)
-    );
-    assert!(matches!(
-        build(1, 3).await.unwrap_err().failure,
-        Failure::InvalidResponse(_)
-    ));
-    assert!(matches!(
-        build(1, 16).await.unwrap_err().failure,
-        Failure::InvalidRequest(_)
-    ));
-    assert_eq!(
-        build(1, 1).await.unwrap_err().code(),
-        Some(code::NOT_ENOUGH_UNLOCKED_MONEY)
-    );
+    assert_eq!((built.key_images, built.fee_atomic), (listed, 3_423_600_000));
+    assert!(matches!(build(1, 3).await.unwrap_err().failure, Failure::InvalidResponse(_)));
+    assert!(matches!(build(1, 16).await.unwrap_err().failure, Failure::InvalidRequest(_)));
+    assert_eq!(build(1, 1).await.unwrap_err().code(), Some(code::NOT_ENOUGH_UNLOCKED_MONEY));
 }
 
 #[tokio::test]
 async fn the_wallet_reports_its_state() {
     let names = ["10/1", "10/15", "10/17", "10/18", "13/1", "13/18"];
     let wallet = Wallet::new(Script::new("w", names.map(response)), Network::Regtest);
-    assert_eq!(
-        wallet.balance().await.unwrap_err().code(),
-        Some(code::NOT_OPEN)
-    );
-    assert_eq!(
-        wallet.balance().await.unwrap().unlocked_atomic,
-        70_368_609_960_000
-    );
+    assert_eq!(wallet.balance().await.unwrap_err().code(), Some(code::NOT_OPEN));
+    assert_eq!(wallet.balance().await.unwrap().unlocked_atomic, 70_368_609_960_000);
     assert_eq!(wallet.tip_height().await, Ok(91));
     assert_eq!(wallet.unspent_outputs().await.unwrap()[1].height, 2);
-    assert_eq!(
-        wallet.transfers(92..=92).await.unwrap()[0].kind,
-        TransferKind::Out
-    );
-    assert_eq!(
-        wallet.transfers(61..=61).await.unwrap()[0].kind,
-        TransferKind::Block
-    );
+    assert_eq!(wallet.transfers(92..=92).await.unwrap()[0].kind, TransferKind::Out);
+    assert_eq!(wallet.transfers(61..=61).await.unwrap()[0].kind, TransferKind::Block);
 }

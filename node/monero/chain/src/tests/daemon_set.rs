@@ -36,29 +36,16 @@ async fn queries_go_to_healthy_members_by_height_and_preference() {
         ("alone", json!({"outgoing_connections_count": 0})),
         ("lagging", json!({"height": 97})),
         ("behind", json!({"height": 99})),
-        (
-            "restricted",
-            json!({"outgoing_connections_count": 0, "restricted": true}),
-        ),
+        ("restricted", json!({"outgoing_connections_count": 0, "restricted": true})),
         ("good", json!({})),
     ]
     .map(|(name, changes)| Script::new(name, [info(changes)]));
     let set = polled(&scripts).await;
-    let health = || {
-        set.statuses()
-            .into_iter()
-            .map(|member| member.health)
-            .collect::<Vec<_>>()
-    };
+    let health = || set.statuses().into_iter().map(|member| member.health).collect::<Vec<_>>();
     let foreign = Health::WrongNetwork(Network::Stagenet);
     assert_eq!(
         health()[..4],
-        [
-            foreign,
-            Health::NotSynchronized,
-            Health::NoPeers,
-            Health::Lagging(3)
-        ]
+        [foreign, Health::NotSynchronized, Health::NoPeers, Health::Lagging(3)]
     );
     let healthy = set.healthy();
     let names: Vec<_> = healthy.iter().map(|(daemon, _)| daemon.name()).collect();
@@ -69,17 +56,11 @@ async fn queries_go_to_healthy_members_by_height_and_preference() {
     assert!(set.query(fees).await.is_ok());
 
     let changes = set.subscribe();
-    set.set_members(vec![
-        Daemon::new(scripts[3].clone()),
-        Daemon::new(Script::new("new", [])),
-    ]);
+    set.set_members(vec![Daemon::new(scripts[3].clone()), Daemon::new(Script::new("new", []))]);
     assert!(changes.has_changed().unwrap());
     assert_eq!(health(), [Health::Healthy, Health::Unchecked]);
     set.poll().await;
-    assert!(matches!(
-        set.query(fees).await.unwrap_err().failure,
-        Failure::Unhealthy(_)
-    ));
+    assert!(matches!(set.query(fees).await.unwrap_err().failure, Failure::Unhealthy(_)));
 }
 
 /// A payout must not be abandoned while any daemon may have its transaction.
@@ -100,14 +81,8 @@ async fn an_unknown_outcome_beats_a_rejection() {
         outcome.map_err(|error| error.may_have_executed())
     };
     assert_eq!(send(["16/9", "lost", "down"]).await, Err(true));
-    assert_eq!(
-        send(["16/9", "lost", "12/3"]).await,
-        Ok(SendOutcome::Accepted)
-    );
-    assert_eq!(
-        send(["down", "12/14", "down"]).await,
-        Ok(SendOutcome::DoubleSpend)
-    );
+    assert_eq!(send(["16/9", "lost", "12/3"]).await, Ok(SendOutcome::Accepted));
+    assert_eq!(send(["down", "12/14", "down"]).await, Ok(SendOutcome::DoubleSpend));
     assert_eq!(send(["down", "06/4", "16/9"]).await, Err(false));
 }
 

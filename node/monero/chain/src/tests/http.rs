@@ -24,19 +24,13 @@ async fn errors_say_whether_the_request_may_have_been_executed() -> anyhow::Resu
     let router = Router::new()
         .route("/xmr/json_rpc", post(|| async { "{}" }))
         .route("/silent", post(silent))
-        .route(
-            "/large",
-            post(|| async { vec![0_u8; RESPONSE_BYTES_MAX + 1] }),
-        )
+        .route("/large", post(|| async { vec![0_u8; RESPONSE_BYTES_MAX + 1] }))
         .route("/proxy", post(|| async { StatusCode::GATEWAY_TIMEOUT }))
         .route("/login", post(|| async { StatusCode::UNAUTHORIZED }));
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let url = format!("http://{}", listener.local_addr()?);
     tokio::spawn(async { axum::serve(listener, router).await });
-    assert_eq!(
-        call(&format!("{url}/xmr/json_rpc"), "/json_rpc").await?,
-        "{}"
-    );
+    assert_eq!(call(&format!("{url}/xmr/json_rpc"), "/json_rpc").await?, "{}");
     assert_eq!(call(&url, "/login").await, Err(TransportError::Denied));
     for path in ["/large", "/proxy", "/silent"] {
         let error = call(&url, path).await.unwrap_err();
@@ -54,16 +48,8 @@ async fn errors_say_whether_the_request_may_have_been_executed() -> anyhow::Resu
 #[test]
 fn passwords_are_never_shown() {
     let new = |url| HttpTransport::new(url, None, Duration::ZERO);
-    assert_eq!(
-        new("http://pool:secret@[::1]:18081/").unwrap().name(),
-        "[::1]:18081"
-    );
-    for url in [
-        "",
-        "pool:secret@node:1",
-        "ftp://pool:secret@node",
-        "http://pool:secret@node/?a",
-    ] {
+    assert_eq!(new("http://pool:secret@[::1]:18081/").unwrap().name(), "[::1]:18081");
+    for url in ["", "pool:secret@node:1", "ftp://pool:secret@node", "http://pool:secret@node/?a"] {
         let error = new(url).err().expect(url);
         assert!(!format!("{error} {error:?}").contains("secret"));
     }

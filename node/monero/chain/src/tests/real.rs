@@ -16,10 +16,8 @@ async fn the_real_daemon_and_wallet_mine_sign_pay_and_reorganize() -> Result<()>
     let mut chain = RegtestDaemon::start(&directory.path().join("daemon")).await?;
     // The first block initializes RandomX, which takes about as long as creating the wallet.
     let (path, other) = (directory.path().join("wallet"), regtest::address(0));
-    let (mut wallet, _) = tokio::try_join!(
-        RegtestWallet::start(&path, &chain),
-        chain.generate(1, &other)
-    )?;
+    let (mut wallet, _) =
+        tokio::try_join!(RegtestWallet::start(&path, &chain), chain.generate(1, &other))?;
     chain.generate(BLOCKS_FOR_RINGS, wallet.address()).await?;
 
     check_login(&chain).await?;
@@ -40,18 +38,12 @@ async fn the_real_daemon_and_wallet_mine_sign_pay_and_reorganize() -> Result<()>
     tokio::try_join!(wallet.restart(), chain.restart_with_difficulty(500))?;
     assert!(!wallet.client().is_frozen(output).await?);
     let template = chain.client().block_template(&other).await?;
-    assert_eq!(
-        (template.prev_hash, template.difficulty.get()),
-        (tip.hash, 500)
-    );
+    assert_eq!((template.prev_hash, template.difficulty.get()), (tip.hash, 500));
     Ok(())
 }
 
 async fn check_login(chain: &RegtestDaemon) -> Result<()> {
-    let wrong = Login {
-        password: "wrong".to_owned(),
-        ..chain.login().clone()
-    };
+    let wrong = Login { password: "wrong".to_owned(), ..chain.login().clone() };
     for login in [None, Some(wrong)] {
         let transport = HttpTransport::new(&chain.url(), login, Duration::from_secs(30))?;
         let error = Daemon::new(Arc::new(transport)).info().await.unwrap_err();
@@ -65,19 +57,12 @@ async fn check_login(chain: &RegtestDaemon) -> Result<()> {
 async fn check_signatures(wallet: &RegtestWallet) -> Result<()> {
     // Long enough for a length of two bytes.
     let message = "Grüße\n".repeat(20);
-    for (index, address) in [
-        (0, wallet.address()),
-        (1, &wallet.create_subaddress().await?),
-    ] {
-        for (key, expected) in [
-            (SigningKey::Spend, Ok(())),
-            (SigningKey::View, Err(SignatureError::ViewKey)),
-        ] {
+    for (index, address) in [(0, wallet.address()), (1, &wallet.create_subaddress().await?)] {
+        for (key, expected) in
+            [(SigningKey::Spend, Ok(())), (SigningKey::View, Err(SignatureError::ViewKey))]
+        {
             let signature = wallet.sign(&message, index, key).await?;
-            assert_eq!(
-                verify_signature(address, message.as_bytes(), &signature),
-                expected
-            );
+            assert_eq!(verify_signature(address, message.as_bytes(), &signature), expected);
         }
     }
     Ok(())
@@ -93,36 +78,21 @@ async fn pay(chain: &RegtestDaemon, wallet: &RegtestWallet) -> Result<SignedTran
     for output in &unlocked[1..] {
         wallet.freeze(output.key_image).await?;
     }
-    assert_eq!(
-        wallet.balance().await?.unlocked_atomic,
-        unlocked[0].amount_atomic
-    );
-    let payees = [Payee {
-        address: regtest::address(1),
-        amount_atomic: 1_000_000_000_000,
-    }];
+    assert_eq!(wallet.balance().await?.unlocked_atomic, unlocked[0].amount_atomic);
+    let payees = [Payee { address: regtest::address(1), amount_atomic: 1_000_000_000_000 }];
     let first = wallet.build_transaction(&payees, Priority::Low).await?;
     let second = wallet.build_transaction(&payees, Priority::Low).await?;
     assert_eq!(first.key_images, [unlocked[0].key_image]);
     for output in &unlocked[1..] {
         wallet.thaw(output.key_image).await?;
     }
-    assert_eq!(
-        daemon.transactions(&[first.id]).await?,
-        [TransactionStatus::Unknown]
-    );
+    assert_eq!(daemon.transactions(&[first.id]).await?, [TransactionStatus::Unknown]);
 
     let set = DaemonSet::new(Network::Regtest, vec![daemon.clone()]);
     set.poll().await;
-    assert_eq!(
-        set.send_raw_transaction(&first.blob).await.outcome()?,
-        SendOutcome::Accepted
-    );
+    assert_eq!(set.send_raw_transaction(&first.blob).await.outcome()?, SendOutcome::Accepted);
     chain.wait_until_relayed(first.id).await?;
-    assert_eq!(
-        set.send_raw_transaction(&second.blob).await.outcome()?,
-        SendOutcome::DoubleSpend
-    );
+    assert_eq!(set.send_raw_transaction(&second.blob).await.outcome()?, SendOutcome::DoubleSpend);
     Ok(first)
 }
 
@@ -149,27 +119,15 @@ async fn mine_and_reorganize(
     );
     wallet.client().refresh().await?;
     let transfers = wallet.client().transfers(height..=height).await?;
-    let found: Vec<_> = transfers
-        .iter()
-        .map(|found| (found.kind, found.id))
-        .collect();
+    let found: Vec<_> = transfers.iter().map(|found| (found.kind, found.id)).collect();
     assert_eq!(
         found,
-        [
-            (TransferKind::Block, header.miner_tx_hash),
-            (TransferKind::Out, transaction.id)
-        ]
+        [(TransferKind::Block, header.miner_tx_hash), (TransferKind::Out, transaction.id)]
     );
 
     chain.reorganize(2, &regtest::address(0)).await?;
-    assert!(matches!(
-        daemon.block_status(block.id, height).await?,
-        BlockStatus::Displaced(_)
-    ));
-    assert_eq!(
-        daemon.submit_block(&block).await?,
-        BlockOutcome::NotInMainChain
-    );
+    assert!(matches!(daemon.block_status(block.id, height).await?, BlockStatus::Displaced(_)));
+    assert_eq!(daemon.submit_block(&block).await?, BlockOutcome::NotInMainChain);
     let spent = daemon.is_key_image_spent(&transaction.key_images).await?;
     assert_eq!(spent, [KeyImageStatus::SpentInPool]);
     Ok(())

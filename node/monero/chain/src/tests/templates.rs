@@ -29,10 +29,7 @@ fn a_block_has_the_id_that_the_daemon_gave_it() {
     let template = BlockTemplate::new(&with_block(&deserialize(&blank).unwrap())).unwrap();
     let block = template.block(&extra_nonce, submitted[39..43].try_into().unwrap());
     assert_eq!((template.nonce_offset(), &block.blob), (39, &submitted));
-    assert_eq!(
-        response("03/2")["result"]["block_header"]["hash"],
-        block.id.to_string()
-    );
+    assert_eq!(response("03/2")["result"]["block_header"]["hash"], block.id.to_string());
 }
 
 #[test]
@@ -45,10 +42,7 @@ fn work_matches_a_full_encoding_for_any_number_of_transactions() {
         let (extra_nonce, nonce) = ([count; EXTRA_NONCE_BYTES], [1, 2, 3, count]);
         let solved = template.block(&extra_nonce, nonce);
         let full: monero::Block = deserialize(&solved.blob).unwrap();
-        assert_eq!(
-            template.work(&extra_nonce).hashing_blob(nonce),
-            full.serialize_hashable()
-        );
+        assert_eq!(template.work(&extra_nonce).hashing_blob(nonce), full.serialize_hashable());
         assert_eq!(solved.id.0, full.id().0);
         block.tx_hashes.push(monero::Hash([count; 32]));
     }

@@ -60,13 +60,8 @@ impl Endpoint {
         }
         let login = login.or(in_url);
         let needs_quoting = |c: char| c.is_control() || c == '"' || c == '\\';
-        if login
-            .iter()
-            .any(|login| login.username.contains(needs_quoting))
-        {
-            return Err(invalid(
-                "the user name must not contain quotes or backslashes",
-            ));
+        if login.iter().any(|login| login.username.contains(needs_quoting)) {
+            return Err(invalid("the user name must not contain quotes or backslashes"));
         }
         let path = url.path().trim_end_matches('/');
         Ok(Self {

@@ -144,10 +144,7 @@ impl Connection {
         let (sender, driver) = opened.map_err(std::io::Error::other)?;
         // It ends when the sender is dropped, and its errors reach the request that they affect.
         tokio::spawn(driver);
-        Ok(Self {
-            sender,
-            challenge: None,
-        })
+        Ok(Self { sender, challenge: None })
     }
 
     async fn send(

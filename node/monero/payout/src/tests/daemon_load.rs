@@ -92,12 +92,7 @@ impl Scene {
         }
         let daemons = DaemonSet::new(Network::Regtest, vec![Daemon::new(chain.clone())]);
         daemons.poll().await;
-        Self {
-            chain,
-            daemons,
-            ledger,
-            cache: KeyImageCache::default(),
-        }
+        Self { chain, daemons, ledger, cache: KeyImageCache::default() }
     }
 
     async fn status(&self, number: u8) -> Option<KeyImageStatus> {
@@ -143,9 +138,6 @@ async fn a_call_that_timed_out_is_repeated_only_after_the_next_block() {
         assert_eq!(scene.status(number).await, None);
     }
     assert_eq!(scene.calls(), 1);
-    *scene.chain.0.lock() = State {
-        tip: 1,
-        ..State::default()
-    };
+    *scene.chain.0.lock() = State { tip: 1, ..State::default() };
     assert_eq!(scene.status(1).await, Some(SpentInChain));
 }

@@ -60,11 +60,7 @@ impl Ledger {
             reason: "test".into(),
         };
         for body in [
-            Body::FinalizeVersion(FinalizeVersion {
-                version,
-                reason: "test".into(),
-                term: 1,
-            }),
+            Body::FinalizeVersion(FinalizeVersion { version, reason: "test".into(), term: 1 }),
             change_settings(sample_settings()),
             Body::AddCoin(add),
         ] {
@@ -82,10 +78,8 @@ impl Ledger {
             now_ms: self.now_ms().into(),
             credits: self.credits.load(Relaxed).into(),
         };
-        restored.done(Body::BeginAnew(BeginAnew {
-            version: COMMAND_VERSION,
-            reason: "test".into(),
-        }));
+        restored
+            .done(Body::BeginAnew(BeginAnew { version: COMMAND_VERSION, reason: "test".into() }));
         Arc::new(restored)
     }
 
@@ -98,10 +92,8 @@ impl Ledger {
     }
 
     fn propose(&self, body: Body) -> Outcome {
-        let command = Command {
-            coin: coin().params.id.field(),
-            ..compose("test", self.now_ms(), body)
-        };
+        let command =
+            Command { coin: coin().params.id.field(), ..compose("test", self.now_ms(), body) };
         self.memory.propose_now(command).unwrap().outcome
     }
 
@@ -174,8 +166,7 @@ impl Ledger {
     pub(super) fn elect(&self) -> u64 {
         let leadership = self.memory.leadership();
         let term = leadership.term + 1;
-        self.memory
-            .set_leadership(Leadership { term, ..leadership });
+        self.memory.set_leadership(Leadership { term, ..leadership });
         term
     }
 }

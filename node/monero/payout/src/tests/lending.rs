@@ -116,10 +116,7 @@ async fn only_the_leader_may_probe_a_payee_that_is_in_no_payout() {
         let wallet = LocalWallet::new(Wallet::new(Arc::new(Denying), Network::Regtest));
         let server = WalletServer::new(wallet, ledger.cluster());
         let link = Link::Peer(2, Arc::new(Lender(from_node, server)));
-        let error = link
-            .call::<()>(Call::Probe(order.clone()))
-            .await
-            .unwrap_err();
+        let error = link.call::<()>(Call::Probe(order.clone())).await.unwrap_err();
         assert_eq!(error.kind == WalletErrorKind::Denied(401), reaches_wallet);
     }
 }
@@ -133,17 +130,10 @@ async fn the_borrower_accepts_only_a_transaction_that_pays_the_payout() {
     let ledger = with_payout(&pool, &parse(&built[3]["payees"][0][0]));
     let view_key = ViewKey::parse(data["view_key"].as_str().unwrap(), &pool).unwrap();
     // The right one, another ID, another payee, and an additional payee.
-    for (index, id, is_accepted) in [
-        (3_usize, 3_usize, true),
-        (3, 1, false),
-        (1, 1, false),
-        (2, 2, false),
-    ] {
-        let (id, blob, key) = (
-            &built[id]["id"],
-            &built[index]["blob"],
-            &built[index]["key"],
-        );
+    for (index, id, is_accepted) in
+        [(3_usize, 3_usize, true), (3, 1, false), (1, 1, false), (2, 2, false)]
+    {
+        let (id, blob, key) = (&built[id]["id"], &built[index]["blob"], &built[index]["key"]);
         let response = json!({"id": id, "blob": blob, "key": key, "height": 80});
         let payouts = MoneroPayouts {
             daemons: DaemonSet::new(Network::Regtest, Vec::new()),

@@ -124,10 +124,7 @@ async fn cancel_a_payout_and_pause_for_an_unknown_spend(world: &mut World) -> Re
     let payout = ledger.view(|view| view.payout(id)).unwrap();
     assert!(matches!(payout.status, PayoutStatus::Released { .. }));
 
-    let transfer = Payee {
-        address: regtest::address(2),
-        amount_atomic: XMR,
-    };
+    let transfer = Payee { address: regtest::address(2), amount_atomic: XMR };
     let wallet = world.pool.client();
     let spend = wallet.build_transaction(&[transfer], Priority::Low).await?;
     let daemon = world.chain.client();
@@ -149,9 +146,7 @@ async fn credit_a_fee_recipient(world: &mut World) -> Result<()> {
     let (recipient, ledger) = (regtest::address(3).to_string(), world.ledger.clone());
     let fees_atomic = ledger.view(|view| view.pool_fees()).available_atomic;
     ledger.change_settings(|settings| {
-        settings
-            .fee_recipients_bps
-            .insert(recipient.clone(), 10_000);
+        settings.fee_recipients_bps.insert(recipient.clone(), 10_000);
     });
     let miner = || ledger.view(|view| view.miner(&recipient));
     let is_credited = async |_: &World| Ok(miner().is_some());

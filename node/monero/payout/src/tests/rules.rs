@@ -41,11 +41,7 @@ fn only_stable_outputs_are_chosen_whether_frozen_or_not() {
     let mut outputs = [output(1, 10, 80), output(2, 90, 81), output(3, 90, 50)];
     (outputs[0].is_frozen, outputs[2].is_unlocked) = (true, false);
     let taken = BTreeSet::new();
-    let request = InputRequest {
-        amount_atomic: 11,
-        anchor: None,
-        taken: &taken,
-    };
+    let request = InputRequest { amount_atomic: 11, anchor: None, taken: &taken };
     let spendable_atomic = 10;
     let short = Selection::Short { spendable_atomic };
     assert_eq!(select(request, &outputs, 100), short);

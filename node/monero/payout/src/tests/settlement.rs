@@ -98,19 +98,10 @@ impl Leader {
             registry: prometheus::Registry::new(),
             step_hook: None,
         };
-        let config = PayoutConfig {
-            sighting_gap: Duration::ZERO,
-            ..PayoutConfig::default()
-        };
+        let config = PayoutConfig { sighting_gap: Duration::ZERO, ..PayoutConfig::default() };
         let ctx = Arc::new(Context::new(config, parts).unwrap());
         let alarms = Arc::new(alarms_of("blocks", &ctx));
-        Self {
-            ledger,
-            daemons,
-            peer,
-            settler: BlockSettler::new(ctx, alarms.clone()),
-            alarms,
-        }
+        Self { ledger, daemons, peer, settler: BlockSettler::new(ctx, alarms.clone()), alarms }
     }
 
     /// Works, and checks that the block waits with this alarm, or is orphaned without any.

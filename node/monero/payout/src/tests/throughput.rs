@@ -141,10 +141,7 @@ impl Daemon for Simulated {
     }
     fn execution(&self, tx: [u8; 32]) -> BoxFuture<'_, Result<Option<Execution>, DaemonError>> {
         let height = self.0.lock().executed.get(&tx).copied();
-        ok(height.map(|topoheight| Execution {
-            block_hash: tx,
-            topoheight,
-        }))
+        ok(height.map(|topoheight| Execution { block_hash: tx, topoheight }))
     }
     fn is_pending(&self, tx: [u8; 32]) -> BoxFuture<'_, Result<bool, DaemonError>> {
         ok(self.0.lock().pending.contains(&tx))

@@ -79,11 +79,7 @@ impl Leader {
         };
         let ctx = Arc::new(Context::new(config, parts)?);
         let alarms = Arc::new(alarms_of("payouts", &ctx));
-        Ok(Self {
-            driver: PayoutDriver::new(ctx, alarms.clone()),
-            alarms,
-            ledger: ledger.clone(),
-        })
+        Ok(Self { driver: PayoutDriver::new(ctx, alarms.clone()), alarms, ledger: ledger.clone() })
     }
 
     /// Sends the next payout and confirms it.
@@ -101,11 +97,9 @@ impl Leader {
         chain.generate(blocks, &regtest::address(0)).await?;
         let step = self.driver.step().await;
         match self.ledger.view(|it| it.payouts(None, 1)).remove(0).status {
-            PayoutStatus::Confirmed { topoheight, .. } => Ok(HistoryEntry {
-                kind: EntryKind::Spend,
-                hash: variant.tx_hash,
-                topoheight,
-            }),
+            PayoutStatus::Confirmed { topoheight, .. } => {
+                Ok(HistoryEntry { kind: EntryKind::Spend, hash: variant.tx_hash, topoheight })
+            }
             _ => bail!("the payout was not confirmed: {step}"),
         }
     }
@@ -143,9 +137,7 @@ async fn a_lost_first_payout_is_found_and_a_wallet_from_too_recent_a_height_is_n
     let complete = RegtestWallet::start(&directory.path().join("complete"), &chain).await?;
     chain.generate(1, &regtest::address(0)).await?;
     let block = chain.generate(1, complete.address()).await?[0];
-    chain
-        .generate(BLOCKS_FOR_RINGS, &regtest::address(0))
-        .await?;
+    chain.generate(BLOCKS_FOR_RINGS, &regtest::address(0)).await?;
     let ledger = Ledger::new(complete.address());
     let at_creation = ledger.restored();
     let mut leader = Leader::new(&chain, &ledger, &complete, None).await?;
@@ -170,11 +162,7 @@ async fn a_lost_first_payout_is_found_and_a_wallet_from_too_recent_a_height_is_n
         assert!(found.problems.is_empty(), "{found:?}");
     }
 
-    let reward = HistoryEntry {
-        kind: EntryKind::Reward,
-        hash: block.0,
-        topoheight: 2,
-    };
+    let reward = HistoryEntry { kind: EntryKind::Reward, hash: block.0, topoheight: 2 };
     for (wallet, is_complete) in [(&complete, true), (&late, false)] {
         let wallet = coin(&chain, &ledger, wallet, None).await.wallet.unwrap();
         for entry in [reward, payout] {

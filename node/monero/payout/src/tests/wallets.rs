@@ -105,13 +105,7 @@ async fn a_peer_builds_at_the_estimated_priority_or_at_the_highest_within_the_bu
 fn an_order_of_a_released_leader_has_the_lowest_priority() {
     let order = json!({"payout_id": 1, "transfers": [], "inputs": [], "fee_budget_atomic": 5});
     let call = serde_json::from_value(json!({"Build": order})).unwrap();
-    assert!(matches!(
-        call,
-        Call::Build(Order {
-            priority: Priority::Low,
-            ..
-        })
-    ));
+    assert!(matches!(call, Call::Build(Order { priority: Priority::Low, .. })));
 }
 
 #[tokio::test]

@@ -252,10 +252,7 @@ impl World {
         }
         // The status shows only the oldest open payout, and this shows why no other one is opened.
         let next = self.service().queries().simulate().await;
-        Ok(format!(
-            "{text}next: {next:?}\nkills: {:?}",
-            self.kills.lock()
-        ))
+        Ok(format!("{text}next: {next:?}\nkills: {:?}", self.kills.lock()))
     }
 
     /// Waits until nobody is payable, and the next block would hold a variant of each open payout.
@@ -312,9 +309,8 @@ impl World {
         assert_eq!(paid.len(), addresses);
         assert!(self.ledger.view(|view| view.verify()).is_empty());
         let payouts = self.ledger.view(|view| view.payouts(None, 99));
-        let confirmed = payouts
-            .iter()
-            .filter(|it| matches!(it.status, PayoutStatus::Confirmed { .. }));
+        let confirmed =
+            payouts.iter().filter(|it| matches!(it.status, PayoutStatus::Confirmed { .. }));
         self.pool.client().refresh().await?;
         let wallet = self.wallet.execute(crate::link::Call::Spends(0)).await?;
         assert_eq!(wallet.as_array().map(Vec::len), Some(confirmed.count()));
@@ -335,9 +331,7 @@ impl World {
                 with_additional_keys += usize::from(is_executed && key.len() > 32);
                 let key = hex::encode(key);
                 for payee in &payout.payees {
-                    let check = self
-                        .payees
-                        .check_tx_key(Hash(tx_hash), &key, &payee.address);
+                    let check = self.payees.check_tx_key(Hash(tx_hash), &key, &payee.address);
                     let expected = payee.transfer_atomic * u64::from(is_executed);
                     assert_eq!(check.await?, expected, "{}", payee.address);
                 }

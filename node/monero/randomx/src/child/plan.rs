@@ -42,9 +42,7 @@ pub(super) fn next_step(
     memory: Memory,
     can_build: bool,
 ) -> Option<Step> {
-    let is_low = memory
-        .available_bytes
-        .is_some_and(|bytes| bytes < PRESSURE_BYTES);
+    let is_low = memory.available_bytes.is_some_and(|bytes| bytes < PRESSURE_BYTES);
     let surplus = slots.iter().rposition(|slot| {
         let is_expired =
             slot.role == Role::Previous && slot.time_in_role >= PREVIOUS_DATASET_LIFETIME;
@@ -96,26 +94,15 @@ mod tests {
     use crate::seeds::Role::{Current, Next, Previous};
 
     fn light(role: Role) -> Slot {
-        Slot {
-            role,
-            time_in_role: Duration::ZERO,
-            has_cache: true,
-            dataset: None,
-        }
+        Slot { role, time_in_role: Duration::ZERO, has_cache: true, dataset: None }
     }
 
     fn fast(role: Role) -> Slot {
-        Slot {
-            dataset: Some(Normal),
-            ..light(role)
-        }
+        Slot { dataset: Some(Normal), ..light(role) }
     }
 
     fn step(mode: Mode, slots: &[Slot], available_mib: u64) -> Option<Step> {
-        let memory = Memory {
-            available_bytes: Some(available_mib * MIB),
-            huge_bytes: 0,
-        };
+        let memory = Memory { available_bytes: Some(available_mib * MIB), huge_bytes: 0 };
         next_step(mode, slots, memory, true)
     }
 
@@ -128,33 +115,18 @@ mod tests {
         assert_eq!(step(Light, &slots, 64_000), None);
 
         assert_eq!(next_step(Auto, &slots, Memory::default(), true), None);
-        let huge = Memory {
-            available_bytes: Some(500 * MIB),
-            huge_bytes: DATASET_BYTES,
-        };
+        let huge = Memory { available_bytes: Some(500 * MIB), huge_bytes: DATASET_BYTES };
         assert_eq!(next_step(Auto, &slots, huge, true), Some(Build(0, Huge)));
         assert_eq!(next_step(Auto, &slots, huge, false), None);
-        let without_cache = [
-            Slot {
-                has_cache: false,
-                ..light(Current)
-            },
-            light(Next),
-        ];
+        let without_cache = [Slot { has_cache: false, ..light(Current) }, light(Next)];
         assert_eq!(step(Auto, &without_cache, 64_000), None);
     }
 
     #[test]
     fn with_room_for_two_datasets_the_next_is_built_in_advance() {
-        assert_eq!(
-            step(Auto, &[fast(Current), light(Next)], 3000),
-            Some(Build(1, Normal))
-        );
+        assert_eq!(step(Auto, &[fast(Current), light(Next)], 3000), Some(Build(1, Normal)));
         assert_eq!(step(Auto, &[fast(Current), fast(Previous)], 900), None);
-        let expired = Slot {
-            time_in_role: PREVIOUS_DATASET_LIFETIME,
-            ..fast(Previous)
-        };
+        let expired = Slot { time_in_role: PREVIOUS_DATASET_LIFETIME, ..fast(Previous) };
         assert_eq!(step(Auto, &[fast(Current), expired], 900), Some(Release(1)));
         assert_eq!(step(Auto, &[fast(Current), light(Previous)], 64_000), None);
     }
@@ -163,10 +135,7 @@ mod tests {
     fn with_room_for_one_dataset_it_is_replaced_at_the_seed_change() {
         for mode in [Auto, Fast] {
             assert_eq!(step(mode, &[fast(Current), light(Next)], 800), None);
-            assert_eq!(
-                step(mode, &[light(Current), fast(Previous)], 800),
-                Some(Release(1))
-            );
+            assert_eq!(step(mode, &[light(Current), fast(Previous)], 800), Some(Release(1)));
             let released = [light(Current), light(Previous)];
             assert_eq!(step(mode, &released, 2880), Some(Build(0, Normal)));
         }
@@ -174,10 +143,7 @@ mod tests {
 
     #[test]
     fn memory_pressure_releases_the_least_important_dataset_without_rebuilding_it() {
-        assert_eq!(
-            step(Fast, &[fast(Current), fast(Next)], 255),
-            Some(Release(1))
-        );
+        assert_eq!(step(Fast, &[fast(Current), fast(Next)], 255), Some(Release(1)));
         assert_eq!(step(Fast, &[fast(Current)], 255), None);
         assert_eq!(step(Auto, &[fast(Current)], 256), None);
         assert_eq!(step(Auto, &[fast(Current)], 255), Some(Release(0)));

@@ -142,30 +142,18 @@ impl Store {
     }
 
     pub(super) fn report(&self) -> Report {
-        let current = self
-            .entries
-            .iter()
-            .find(|entry| entry.role == Role::Current);
-        let pages = current
-            .and_then(Entry::fastest)
-            .map(|engine| engine.pages());
+        let current = self.entries.iter().find(|entry| entry.role == Role::Current);
+        let pages = current.and_then(Entry::fastest).map(|engine| engine.pages());
         Report {
             process_id: std::process::id(),
             is_self_tested: self.is_self_tested,
             is_jit: self.is_jit,
-            ready_seeds: self
-                .engines()
-                .iter()
-                .map(|(seed, _)| seed.to_vec())
-                .collect(),
+            ready_seeds: self.engines().iter().map(|(seed, _)| seed.to_vec()).collect(),
             is_fast: current.is_some_and(|entry| entry.fast.is_some()),
             is_building_dataset: self.is_building_dataset,
             has_huge_pages: pages == Some(Pages::Huge),
             resident_bytes: memory::resident_bytes(),
-            dataset_error: self
-                .dataset_failure
-                .as_ref()
-                .map(|(_, error)| error.clone()),
+            dataset_error: self.dataset_failure.as_ref().map(|(_, error)| error.clone()),
         }
     }
 

@@ -23,10 +23,8 @@ impl Metrics {
             "raftpool_hasher_restarts_total",
             "Restarts of the RandomX hasher after a failure",
         )?;
-        let requests = Opts::new(
-            "raftpool_hasher_requests_total",
-            "RandomX hash requests, by result",
-        );
+        let requests =
+            Opts::new("raftpool_hasher_requests_total", "RandomX hash requests, by result");
         Ok(Self {
             up: gauge(
                 "raftpool_hasher_up",
@@ -58,8 +56,7 @@ impl Metrics {
         self.fast_mode.set(status.is_fast.into());
         self.jit.set(status.is_jit.into());
         self.seeds_ready.set(status.ready_seeds.len() as i64);
-        self.resident_bytes
-            .set(status.resident_bytes.try_into().unwrap_or(i64::MAX));
+        self.resident_bytes.set(status.resident_bytes.try_into().unwrap_or(i64::MAX));
     }
 
     pub(super) fn count(&self, result: &Result<Hash, HashError>) {

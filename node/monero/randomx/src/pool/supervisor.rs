@@ -62,17 +62,9 @@ pub(super) fn run(shared: &Shared, mut launcher: Launcher) {
             Err(error) => (Failure::Launch(error), None),
         };
         let (was_up, has_timed_out) = disconnect(shared);
-        let failure = if has_timed_out {
-            Failure::Hung
-        } else {
-            failure
-        };
+        let failure = if has_timed_out { Failure::Hung } else { failure };
         let error = reap(child, &failure);
-        failed_starts = if was_up {
-            0
-        } else {
-            failed_starts.wrapping_add(1)
-        };
+        failed_starts = if was_up { 0 } else { failed_starts.wrapping_add(1) };
         if started.elapsed() >= STABLE_AFTER {
             delay = RESTART_DELAY_MIN;
         }
@@ -82,9 +74,7 @@ pub(super) fn run(shared: &Shared, mut launcher: Launcher) {
             tracing::warn!(%error, ?delay, "the RandomX hasher failed; restarting it");
         }
         state.last_error = Some(error);
-        shared
-            .changed
-            .wait_while_for(&mut state, |state| !state.is_stopping, delay);
+        shared.changed.wait_while_for(&mut state, |state| !state.is_stopping, delay);
         if state.is_stopping {
             return;
         }
@@ -168,11 +158,7 @@ fn replace_report(shared: &Shared, report: Report) -> Report {
 
 fn log_changes(mode: Mode, old: &Report, new: &Report) {
     if new.is_self_tested && !old.is_self_tested {
-        tracing::info!(
-            process_id = new.process_id,
-            ?mode,
-            "the RandomX hasher started"
-        );
+        tracing::info!(process_id = new.process_id, ?mode, "the RandomX hasher started");
         if !new.is_jit {
             tracing::warn!(
                 "the RandomX hasher cannot run generated code and uses the interpreter, which is \

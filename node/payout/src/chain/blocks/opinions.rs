@@ -42,11 +42,7 @@ impl Chain {
                     agreeing += 1;
                     continue;
                 }
-                BlockFate::Settle {
-                    amount_atomic,
-                    topoheight,
-                    ..
-                } => format!(
+                BlockFate::Settle { amount_atomic, topoheight, .. } => format!(
                     "it pays {} at {} {topoheight}",
                     self.currency.amount(amount_atomic),
                     self.coin.position_name()
@@ -66,11 +62,7 @@ impl Chain {
             return BlockFate::Disagreement { daemon, detail };
         }
         // The first of them is the one that has spoken already.
-        if agreeing > 1 {
-            fate
-        } else {
-            fate.of_one_daemon(self.coin.unverified_fees_max_atomic())
-        }
+        if agreeing > 1 { fate } else { fate.of_one_daemon(self.coin.unverified_fees_max_atomic()) }
     }
 
     /// The fate when no daemon knows the block, or orders it, and all could be asked.
@@ -85,10 +77,7 @@ impl Chain {
         }
         let hash = block.hash;
         for daemon in self.coin.opinions() {
-            let seen = daemon
-                .block(hash)
-                .await
-                .map_err(Obstacle::daemon("block"))?;
+            let seen = daemon.block(hash).await.map_err(Obstacle::daemon("block"))?;
             let opinion = rules.fate_of(block, seen.as_ref());
             if !matches!(opinion, BlockFate::Orphan { .. }) {
                 return Err(Obstacle::Inconsistent(format!(
@@ -122,10 +111,7 @@ impl Chain {
         if info.network != self.coin.network() || self.is_behind(&tip, rules.tip) {
             return None;
         }
-        let rules = Rules {
-            tip: Stable::of(&tip),
-            ..*rules
-        };
+        let rules = Rules { tip: Stable::of(&tip), ..*rules };
         Some(rules.fate_of(block, seen.as_ref()))
     }
 

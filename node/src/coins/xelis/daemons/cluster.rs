@@ -153,9 +153,7 @@ fn always<T>(_: &T) -> bool {
 
 /// Never happens: this node's own daemons are always among the recipients.
 fn nobody() -> ChainError {
-    ChainError::NoHealthyDaemon {
-        problems: Vec::new(),
-    }
+    ChainError::NoHealthyDaemon { problems: Vec::new() }
 }
 
 impl ChainReader for ClusterDaemons {
@@ -165,9 +163,8 @@ impl ChainReader for ClusterDaemons {
 
     fn info(&self) -> BoxFuture<'_, Result<ChainInfo, ChainError>> {
         Box::pin(async {
-            let read = self.read(Kind::INFO, always, |daemon| {
-                Box::pin(async move { daemon.info().await })
-            });
+            let read = self
+                .read(Kind::INFO, always, |daemon| Box::pin(async move { daemon.info().await }));
             Ok(read.await?.1)
         })
     }
@@ -218,11 +215,9 @@ impl PayoutDaemon for ClusterDaemons {
     ) -> BoxFuture<'_, Result<Vec<ChainBlock>, ChainError>> {
         Box::pin(async move {
             let read = self.read(Kind::ORDERED_BLOCKS, always, |daemon| {
-                Box::pin(async move {
-                    daemon
-                        .ordered_blocks(first_topoheight, last_topoheight)
-                        .await
-                })
+                Box::pin(
+                    async move { daemon.ordered_blocks(first_topoheight, last_topoheight).await },
+                )
             });
             Ok(read.await?.1)
         })

@@ -17,10 +17,7 @@ use raftpool_proto::node::{
 const TEXT_CHARS_MAX: usize = 1_000;
 
 pub(super) fn write_error(error: &ChainError) -> wire::DaemonError {
-    wire::DaemonError {
-        text: shortened(&error.with_causes()),
-        is_ambiguous: error.is_ambiguous(),
-    }
+    wire::DaemonError { text: shortened(&error.with_causes()), is_ambiguous: error.is_ambiguous() }
 }
 
 pub(super) fn write_info(info: ChainInfo) -> wire::ChainInfo {
@@ -41,10 +38,7 @@ pub(super) fn write_info(info: ChainInfo) -> wire::ChainInfo {
 
 pub(super) fn read_info(info: wire::ChainInfo) -> Result<ChainInfo, String> {
     Ok(ChainInfo {
-        network: info
-            .network
-            .parse::<Network>()
-            .map_err(|error| shortened(&error.to_string()))?,
+        network: info.network.parse::<Network>().map_err(|error| shortened(&error.to_string()))?,
         height: info.height,
         topoheight: info.topoheight,
         stable_height: info.stable_height,
@@ -92,10 +86,7 @@ pub(super) fn read_template(template: wire::Template, pool: &Address) -> Result<
     }
     Ok(Template {
         work_hash: header.work_hash(),
-        algorithm: template
-            .algorithm
-            .parse()
-            .map_err(|error| format!("{error}"))?,
+        algorithm: template.algorithm.parse().map_err(|error| format!("{error}"))?,
         height: header.height,
         topoheight: template.topoheight,
         difficulty: difficulty(&template.difficulty)?,
@@ -111,9 +102,7 @@ pub(super) fn write_submit_block(answer: SubmitBlockAnswer) -> wire::SubmitBlock
         SubmitBlockAnswer::AlreadyInChain => Wire::AlreadyInChain(Nothing {}),
         SubmitBlockAnswer::Refused { kind, message } => Wire::Refused(Refusal { kind, message }),
     };
-    wire::SubmitBlockAnswer {
-        result: Some(result),
-    }
+    wire::SubmitBlockAnswer { result: Some(result) }
 }
 
 pub(super) fn read_submit_block(
@@ -143,9 +132,7 @@ pub(super) fn write_submit_transaction(
         Answer::TryLater { kind, message } => Wire::TryLater(Refusal { kind, message }),
         Answer::Refused { kind, message } => Wire::Refused(Refusal { kind, message }),
     };
-    wire::SubmitTransactionAnswer {
-        result: Some(result),
-    }
+    wire::SubmitTransactionAnswer { result: Some(result) }
 }
 
 pub(super) fn read_submit_transaction(
@@ -175,9 +162,7 @@ pub(super) fn read_submit_transaction(
 pub(super) fn write_block(block: Option<ChainBlock>) -> wire::BlockAnswer {
     use block_answer::Result as Wire;
     let known = |block: ChainBlock| Wire::Known(write_chain_block(block));
-    wire::BlockAnswer {
-        result: Some(block.map_or(Wire::Unknown(Nothing {}), known)),
-    }
+    wire::BlockAnswer { result: Some(block.map_or(Wire::Unknown(Nothing {}), known)) }
 }
 
 /// `asked` is the hash that was asked for.
@@ -198,9 +183,7 @@ pub(super) fn read_block(
 
 pub(super) fn write_ordered_blocks(blocks: Vec<ChainBlock>) -> wire::OrderedBlocks {
     let blocks = blocks.into_iter().map(write_chain_block);
-    wire::OrderedBlocks {
-        blocks: blocks.collect(),
-    }
+    wire::OrderedBlocks { blocks: blocks.collect() }
 }
 
 /// All blocks from `first_topoheight` to `last_topoheight`, or the problem.
@@ -210,14 +193,9 @@ pub(super) fn read_ordered_blocks(
     last_topoheight: u64,
 ) -> Result<Vec<ChainBlock>, String> {
     let asked = first_topoheight..=last_topoheight;
-    let blocks: Vec<ChainBlock> = answer
-        .blocks
-        .into_iter()
-        .map(read_chain_block)
-        .collect::<Result<_, _>>()?;
-    let found = blocks
-        .iter()
-        .map(|block| block.ordered.map(|ordered| ordered.topoheight));
+    let blocks: Vec<ChainBlock> =
+        answer.blocks.into_iter().map(read_chain_block).collect::<Result<_, _>>()?;
+    let found = blocks.iter().map(|block| block.ordered.map(|ordered| ordered.topoheight));
     if !found.eq(asked.map(Some)) {
         return Err(format!(
             "expected the blocks from topoheight {first_topoheight} to {last_topoheight}"
@@ -280,21 +258,15 @@ pub(super) fn read_execution(answer: wire::ExecutionAnswer) -> Result<Option<Exe
 }
 
 pub(super) fn hash(bytes: &[u8]) -> Result<Hash, String> {
-    let bytes = bytes.try_into().map_err(|_| {
-        format!(
-            "invalid hash length: expected 32 bytes, got {}",
-            bytes.len()
-        )
-    })?;
+    let bytes = bytes
+        .try_into()
+        .map_err(|_| format!("invalid hash length: expected 32 bytes, got {}", bytes.len()))?;
     Ok(Hash(bytes))
 }
 
 /// The beginning of a text, on one line.
 pub(super) fn shortened(text: &str) -> String {
-    text.chars()
-        .filter(|character| !character.is_control())
-        .take(TEXT_CHARS_MAX)
-        .collect()
+    text.chars().filter(|character| !character.is_control()).take(TEXT_CHARS_MAX).collect()
 }
 
 fn difficulty(bytes: &[u8]) -> Result<Difficulty, String> {

@@ -28,14 +28,9 @@ pub(super) struct Kind {
 impl Kind {
     pub(super) const INFO: Self = Self::read("info");
     pub(super) const SYNC_STATUS: Self = Self::read("sync_status");
-    pub(super) const TEMPLATE: Self = Self {
-        timeout: TEMPLATE,
-        ..Self::read("template")
-    };
-    pub(super) const SUBMIT_BLOCK: Self = Self {
-        timeout: SUBMIT_BLOCK,
-        ..Self::submission("submit_block")
-    };
+    pub(super) const TEMPLATE: Self = Self { timeout: TEMPLATE, ..Self::read("template") };
+    pub(super) const SUBMIT_BLOCK: Self =
+        Self { timeout: SUBMIT_BLOCK, ..Self::submission("submit_block") };
     pub(super) const BLOCK: Self = Self::read("block");
     pub(super) const NONCE: Self = Self::read("nonce");
     pub(super) const STABLE_NONCE: Self = Self::read("stable_nonce");
@@ -54,18 +49,11 @@ impl Kind {
     }
 
     const fn read(method: &'static str) -> Self {
-        Self {
-            method,
-            timeout: OTHERS,
-            is_read: true,
-        }
+        Self { method, timeout: OTHERS, is_read: true }
     }
 
     const fn submission(method: &'static str) -> Self {
-        Self {
-            is_read: false,
-            ..Self::read(method)
-        }
+        Self { is_read: false, ..Self::read(method) }
     }
 }
 

@@ -24,11 +24,7 @@ pub(super) struct Others {
 
 impl Others {
     pub(super) fn new(peers: Arc<dyn AskPeers>, network: Network) -> Self {
-        Self {
-            peers,
-            network,
-            standing: Arc::default(),
-        }
+        Self { peers, network, standing: Arc::default() }
     }
 
     /// The other members as of now, in the order in which they are asked.

@@ -40,12 +40,7 @@ impl PeerDaemon {
         peers: Arc<dyn AskPeers>,
         standing: Arc<Standing>,
     ) -> Self {
-        Self {
-            node_id,
-            network,
-            peers,
-            standing,
-        }
+        Self { node_id, network, peers, standing }
     }
 
     /// Sends a call, and reads the answer with `read`, which says what is wrong with it.
@@ -66,9 +61,7 @@ impl PeerDaemon {
 
     async fn send_and_read<T>(
         &self,
-        Kind {
-            method, timeout, ..
-        }: Kind,
+        Kind { method, timeout, .. }: Kind,
         request: Bytes,
         read: impl FnOnce(Answer) -> Result<T, String>,
     ) -> Result<T, ChainError> {
@@ -91,12 +84,7 @@ impl PeerDaemon {
     }
 
     fn failed(&self, method: &'static str, problem: String, is_ambiguous: bool) -> ChainError {
-        ChainError::OtherNode {
-            endpoint: self.name(),
-            method,
-            problem,
-            is_ambiguous,
-        }
+        ChainError::OtherNode { endpoint: self.name(), method, problem, is_ambiguous }
     }
 }
 
@@ -108,18 +96,17 @@ fn may_be_carried_out(error: &AskError) -> bool {
 }
 
 fn encode(call: Call) -> Bytes {
-    let request = NodeRequest {
-        request: Some(Request::Daemon(DaemonRequest { call: Some(call) })),
-    };
+    let request =
+        NodeRequest { request: Some(Request::Daemon(DaemonRequest { call: Some(call) })) };
     request.encode_to_vec().into()
 }
 
 fn decode(response: Bytes) -> Result<Answer, String> {
     let response = NodeResponse::decode(response).map_err(|error| error.to_string())?;
     match response.response {
-        Some(Response::Daemon(response)) => response
-            .answer
-            .ok_or("the response contains no result".into()),
+        Some(Response::Daemon(response)) => {
+            response.answer.ok_or("the response contains no result".into())
+        }
         _ => Err("the response is not a daemon response".into()),
     }
 }
@@ -195,10 +182,7 @@ impl PayoutDaemon for PeerDaemon {
             let blocks = of_kind!(answer, OrderedBlocks)?;
             codec::read_ordered_blocks(blocks, first_topoheight, last_topoheight)
         };
-        let range = TopoheightRange {
-            first_topoheight,
-            last_topoheight,
-        };
+        let range = TopoheightRange { first_topoheight, last_topoheight };
         Box::pin(self.call(Call::OrderedBlocks(range), read))
     }
 

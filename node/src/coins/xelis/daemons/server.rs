@@ -40,11 +40,7 @@ pub struct DaemonServer {
 impl DaemonServer {
     /// A server before this node's own daemons, which are on `network`.
     pub fn new(local: Arc<DaemonSet>, network: Network) -> Self {
-        Self {
-            local,
-            network,
-            taken: Mutex::default(),
-        }
+        Self { local, network, taken: Mutex::default() }
     }
 
     /// Answers a request of another node. What the daemons could not do is an answer, too.
@@ -67,9 +63,7 @@ impl DaemonServer {
             // A submission goes on by itself, and may yet arrive.
             Err(_) => Answer::Error(codec::write_error(&kind.timed_out(&*self.local))),
         };
-        Ok(DaemonResponse {
-            answer: Some(answer),
-        })
+        Ok(DaemonResponse { answer: Some(answer) })
     }
 
     async fn carry_out(&self, call: Call) -> Result<Answer, Failure> {
@@ -86,9 +80,7 @@ impl DaemonServer {
             Call::SubmitBlock(header) => {
                 let header = BlockHeader::decode(&header)
                     .map_err(|error| Failure::Unreadable(format!("invalid block: {error}")))?;
-                Answer::SubmitBlock(codec::write_submit_block(
-                    local.submit_block(&header).await?,
-                ))
+                Answer::SubmitBlock(codec::write_submit_block(local.submit_block(&header).await?))
             }
             Call::Block(hash) => {
                 Answer::Block(codec::write_block(local.block(read_hash(&hash)?).await?))
@@ -102,9 +94,9 @@ impl DaemonServer {
                 let answer = local.submit_transaction(&tx).await?;
                 Answer::SubmitTransaction(codec::write_submit_transaction(answer))
             }
-            Call::Execution(tx) => Answer::Execution(codec::write_execution(
-                local.execution(read_hash(&tx)?).await?,
-            )),
+            Call::Execution(tx) => {
+                Answer::Execution(codec::write_execution(local.execution(read_hash(&tx)?).await?))
+            }
             Call::OrderedBlocks(range) => {
                 check_range(&range)?;
                 let (first, last) = (range.first_topoheight, range.last_topoheight);
@@ -130,10 +122,7 @@ impl DaemonServer {
             ));
         }
         taken.insert(node_id, of_node + 1);
-        Ok(Place {
-            server: self,
-            node_id,
-        })
+        Ok(Place { server: self, node_id })
     }
 }
 
@@ -173,9 +162,7 @@ fn check_range(range: &TopoheightRange) -> Result<(), Failure> {
     let (first, last) = (range.first_topoheight, range.last_topoheight);
     if last < first || last - first >= ORDERED_BLOCKS_MAX {
         let problem = format!("a range must contain 1 to {ORDERED_BLOCKS_MAX} blocks");
-        return Err(Failure::Unreadable(format!(
-            "{problem}, got {first} to {last}"
-        )));
+        return Err(Failure::Unreadable(format!("{problem}, got {first} to {last}")));
     }
     Ok(())
 }

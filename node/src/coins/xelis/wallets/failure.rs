@@ -29,23 +29,9 @@ pub(super) fn encode(error: ChainError) -> Result<Refusal, String> {
 pub(super) fn decode(endpoint: String, method: &'static str, refusal: Refusal) -> ChainError {
     let Refusal { kind, message } = refusal;
     match kind.as_str() {
-        NO_RESPONSE => ChainError::ConnectionLost {
-            endpoint,
-            method,
-            source: message.into(),
-        },
-        UNREACHABLE => ChainError::Unreachable {
-            endpoint,
-            method,
-            source: message.into(),
-        },
-        _ => ChainError::Rpc {
-            endpoint,
-            method,
-            code: REJECTED,
-            kind,
-            message,
-        },
+        NO_RESPONSE => ChainError::ConnectionLost { endpoint, method, source: message.into() },
+        UNREACHABLE => ChainError::Unreachable { endpoint, method, source: message.into() },
+        _ => ChainError::Rpc { endpoint, method, code: REJECTED, kind, message },
     }
 }
 

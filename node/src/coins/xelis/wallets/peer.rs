@@ -54,9 +54,8 @@ impl PeerWallet {
             Call::Build(_) | Call::Probe(_) | Call::EstimateFee(_) => BUILD_TIMEOUT,
             _ => READ_TIMEOUT,
         };
-        let request = NodeRequest {
-            request: Some(Request::Wallet(WalletRequest { call: Some(call) })),
-        };
+        let request =
+            NodeRequest { request: Some(Request::Wallet(WalletRequest { call: Some(call) })) };
         Box::pin(async move {
             let request = request.encode_to_vec().into();
             let response = self.peers.ask(self.node_id, request, timeout).await;
@@ -76,11 +75,9 @@ impl PeerWallet {
     /// A wallet that hangs can outlast the request to its node.
     fn not_answered(&self, method: &'static str, error: AskError) -> ChainError {
         match error {
-            AskError::NoAnswer(problem) => ChainError::ConnectionLost {
-                endpoint: self.name(),
-                method,
-                source: problem.into(),
-            },
+            AskError::NoAnswer(problem) => {
+                ChainError::ConnectionLost { endpoint: self.name(), method, source: problem.into() }
+            }
             error => self.failed(method, &error.to_string()),
         }
     }
@@ -110,25 +107,17 @@ impl Wallet for PeerWallet {
     }
 
     fn address(&self) -> BoxFuture<'_, Result<String, ChainError>> {
-        self.call(
-            "get_address",
-            Call::Address(Nothing {}),
-            |answer| match answer {
-                Answer::Address(address) => Some(address),
-                _ => None,
-            },
-        )
+        self.call("get_address", Call::Address(Nothing {}), |answer| match answer {
+            Answer::Address(address) => Some(address),
+            _ => None,
+        })
     }
 
     fn is_online(&self) -> BoxFuture<'_, Result<bool, ChainError>> {
-        self.call(
-            "is_online",
-            Call::IsOnline(Nothing {}),
-            |answer| match answer {
-                Answer::IsOnline(is_online) => Some(is_online),
-                _ => None,
-            },
-        )
+        self.call("is_online", Call::IsOnline(Nothing {}), |answer| match answer {
+            Answer::IsOnline(is_online) => Some(is_online),
+            _ => None,
+        })
     }
 
     fn reconnect(&self) -> BoxFuture<'_, Result<(), ChainError>> {
@@ -168,9 +157,7 @@ impl Wallet for PeerWallet {
 
     fn clear_transaction_cache(&self) -> BoxFuture<'_, Result<(), ChainError>> {
         let call = Call::ClearTransactionCache(Nothing {});
-        self.call("clear_tx_cache", call, |answer| {
-            matches!(answer, Answer::Done(_)).then_some(())
-        })
+        self.call("clear_tx_cache", call, |answer| matches!(answer, Answer::Done(_)).then_some(()))
     }
 
     fn probe<'a>(
@@ -179,11 +166,7 @@ impl Wallet for PeerWallet {
         nonce: u64,
         fee_atomic: u64,
     ) -> BoxFuture<'a, Result<(), ChainError>> {
-        let call = Call::Probe(WalletBuild {
-            transfers: write(transfers),
-            nonce,
-            fee_atomic,
-        });
+        let call = Call::Probe(WalletBuild { transfers: write(transfers), nonce, fee_atomic });
         self.call("build_transaction", call, |answer| {
             matches!(answer, Answer::Done(_)).then_some(())
         })
@@ -195,11 +178,7 @@ impl Wallet for PeerWallet {
         nonce: u64,
         fee_atomic: u64,
     ) -> BoxFuture<'a, Result<BuiltTransaction, ChainError>> {
-        let call = Call::Build(WalletBuild {
-            transfers: write(transfers),
-            nonce,
-            fee_atomic,
-        });
+        let call = Call::Build(WalletBuild { transfers: write(transfers), nonce, fee_atomic });
         self.call("build_transaction", call, |answer| match answer {
             Answer::Built(built) => read_built(built),
             _ => None,
@@ -227,9 +206,7 @@ fn read_built(built: WalletBuilt) -> Option<BuiltTransaction> {
         source: built.source,
         nonce: built.nonce,
         fee_atomic: built.fee_atomic,
-        transfers: transfers
-            .map(|each| (each.address, each.amount_atomic))
-            .collect(),
+        transfers: transfers.map(|each| (each.address, each.amount_atomic)).collect(),
         reference_topoheight: built.reference_topoheight,
     })
 }

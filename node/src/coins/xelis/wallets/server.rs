@@ -34,13 +34,7 @@ impl WalletServer {
         network: Network,
         payees_max: u32,
     ) -> Self {
-        Self {
-            wallet,
-            cluster,
-            network,
-            payees_max,
-            places: Semaphore::new(REQUESTS_MAX),
-        }
+        Self { wallet, cluster, network, payees_max, places: Semaphore::new(REQUESTS_MAX) }
     }
 
     /// # Errors
@@ -51,14 +45,9 @@ impl WalletServer {
         request: WalletRequest,
     ) -> Result<WalletResponse, String> {
         let call = request.call.ok_or("the request is empty")?;
-        let _place = self
-            .places
-            .try_acquire()
-            .map_err(|_| "the wallet is busy")?;
-        let is_reserved = matches!(
-            call,
-            Call::Build(_) | Call::Probe(_) | Call::ClearTransactionCache(_)
-        );
+        let _place = self.places.try_acquire().map_err(|_| "the wallet is busy")?;
+        let is_reserved =
+            matches!(call, Call::Build(_) | Call::Probe(_) | Call::ClearTransactionCache(_));
         if is_reserved && self.cluster.leadership().leader_id != Some(from_node) {
             return Err(format!("node {from_node} is not the leader"));
         }
@@ -91,14 +80,8 @@ impl WalletServer {
             Call::Build(build) => {
                 self.check_recorded(&build).await?;
                 let transfers = self.transfers(&build.transfers)?;
-                tracing::info!(
-                    from_node,
-                    nonce = build.nonce,
-                    "signing a payout for the leader"
-                );
-                let built = wallet
-                    .build(&transfers, build.nonce, build.fee_atomic)
-                    .await;
+                tracing::info!(from_node, nonce = build.nonce, "signing a payout for the leader");
+                let built = wallet.build(&transfers, build.nonce, build.fee_atomic).await;
                 built.map(write_built)
             }
         };
@@ -106,9 +89,7 @@ impl WalletServer {
             Ok(answer) => answer,
             Err(error) => Answer::Rejected(failure::encode(error)?),
         };
-        Ok(WalletResponse {
-            answer: Some(answer),
-        })
+        Ok(WalletResponse { answer: Some(answer) })
     }
 
     async fn check_recorded(&self, build: &WalletBuild) -> Result<(), String> {
@@ -152,9 +133,7 @@ fn write_built(built: BuiltTransaction) -> Answer {
     let transfers = built.transfers.iter();
     Answer::Built(WalletBuilt {
         hash: built.hash.0.to_vec(),
-        transfers: transfers
-            .map(|(address, amount)| on_wire(address, *amount))
-            .collect(),
+        transfers: transfers.map(|(address, amount)| on_wire(address, *amount)).collect(),
         tx: built.bytes,
         source: built.source,
         nonce: built.nonce,
@@ -192,10 +171,7 @@ mod tests {
             reserved_height: 0,
         };
         let build = |payees: &[(&str, u64)], nonce, fee_atomic| WalletBuild {
-            transfers: payees
-                .iter()
-                .map(|(to, amount)| on_wire(to, *amount))
-                .collect(),
+            transfers: payees.iter().map(|(to, amount)| on_wire(to, *amount)).collect(),
             nonce,
             fee_atomic,
         };
@@ -210,10 +186,7 @@ mod tests {
         ] {
             assert!(!is_signable(&open, &wrong), "{wrong:?}");
         }
-        let unapproved = Payout {
-            needs_approval: true,
-            ..open
-        };
+        let unapproved = Payout { needs_approval: true, ..open };
         assert!(!is_signable(&unapproved, &right));
     }
 }

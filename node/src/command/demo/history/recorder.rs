@@ -177,11 +177,7 @@ impl Recorder {
         let shares = shares.map(|(worker, work)| share(worker, *work, batch));
         let command = CreditShares {
             // A node's own epochs are timestamps, and thus higher.
-            batch: Some(BatchId {
-                node_id: NODES[0],
-                epoch: 1,
-                sequence,
-            }),
+            batch: Some(BatchId { node_id: NODES[0], epoch: 1, sequence }),
             shares: shares.collect(),
             workers: Vec::new(),
         };

@@ -142,10 +142,7 @@ mod tests {
     const END_MS: u64 = 1_800_000_123_456;
 
     fn week(hashes_per_second: f64, load: u8) -> Vec<Batch> {
-        let speed = Speed {
-            hashes_per_second,
-            load,
-        };
+        let speed = Speed { hashes_per_second, load };
         Schedule::new(speed, END_MS).collect()
     }
 

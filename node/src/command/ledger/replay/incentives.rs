@@ -61,26 +61,14 @@ impl Recount {
         match row {
             ExportRow::Head { unfinished_day, .. } => self.unfinished_day = *unfinished_day,
             ExportRow::Rules(rules) => self.rules.push(rules.clone()),
-            ExportRow::Entry {
-                kind,
-                time_ms,
-                day,
-                amounts,
-                ..
-            } => {
+            ExportRow::Entry { kind, time_ms, day, amounts, .. } => {
                 self.day = day.unwrap_or(day_of(*time_ms));
                 if kind == entry_kind_name(RebatesPaid) {
                     let sums = self.days.entry(self.day).or_default();
                     grow(&mut sums.in_pot, gain(amounts, Account::Bonus));
                 }
             }
-            ExportRow::Line {
-                kind,
-                miner,
-                amounts,
-                fee_atomic,
-                ..
-            } => {
+            ExportRow::Line { kind, miner, amounts, fee_atomic, .. } => {
                 if let Some(fee) = fee_atomic {
                     let fees = &mut self.miners.entry(miner.clone()).or_default().fees;
                     grow(fees.entry(self.day).or_default(), fee.0);
@@ -137,10 +125,9 @@ impl Recount {
         let (miner, day, fee) = (credit.miner.as_str(), credit.day, credit.fee_atomic.0);
         self.credits += 1;
         self.problems.extend(self.work.problem(credit));
-        for (kind, due) in [
-            (RebatesPaid, credit.rebate_atomic.0),
-            (CommissionsPaid, credit.commission_atomic.0),
-        ] {
+        for (kind, due) in
+            [(RebatesPaid, credit.rebate_atomic.0), (CommissionsPaid, credit.commission_atomic.0)]
+        {
             let paid = self.take_paid(miner, day, kind);
             self.compare(miner, day, entry_kind_name(kind), paid, due);
         }
@@ -174,9 +161,7 @@ impl Recount {
 
     /// All that were in force on a day: the books do not keep at which moment of it a run began.
     fn rules_on(&self, day: u64) -> &[RulesRow] {
-        let until = self
-            .rules
-            .partition_point(|each| day_of(each.time_ms) <= day);
+        let until = self.rules.partition_point(|each| day_of(each.time_ms) <= day);
         let rules = &self.rules[..until];
         let earlier = rules.partition_point(|each| day_of(each.time_ms) < day);
         &rules[earlier.saturating_sub(1)..]

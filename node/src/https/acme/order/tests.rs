@@ -83,15 +83,9 @@ fn problem() -> Value {
 async fn new_order(validation: Validation) -> (AcmeSection, Order) {
     let section = json!({"names": [NAME], "agrees_to_terms": true});
     let section: AcmeSection = serde_json::from_value(section).unwrap();
-    let ca = FakeCa {
-        validation,
-        has_failed: AtomicBool::new(false),
-    };
-    let new_account = NewAccount {
-        contact: &[],
-        terms_of_service_agreed: true,
-        only_return_existing: false,
-    };
+    let ca = FakeCa { validation, has_failed: AtomicBool::new(false) };
+    let new_account =
+        NewAccount { contact: &[], terms_of_service_agreed: true, only_return_existing: false };
     let builder = Account::builder_with_http(Box::new(ca));
     let created = builder.create(&new_account, format!("{CA}/directory"), None);
     let (account, _) = created.await.unwrap();

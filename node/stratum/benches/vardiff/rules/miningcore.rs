@@ -20,13 +20,7 @@ pub(crate) struct Miningcore {
 
 impl Miningcore {
     pub(crate) fn new(target_s: f64, difficulty: f64) -> Self {
-        Self {
-            target_s,
-            difficulty,
-            gaps_s: Vec::new(),
-            last_s: None,
-            last_change_s: 0.0,
-        }
+        Self { target_s, difficulty, gaps_s: Vec::new(), last_s: None, last_change_s: 0.0 }
     }
 
     fn mean_with(&self, gap_s: f64) -> f64 {

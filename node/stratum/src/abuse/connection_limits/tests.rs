@@ -126,10 +126,7 @@ fn who_has_shown_least_for_longest_makes_room() {
     let stranger = come();
     assert!(is_dismissed(&places[0]), "the oldest of the known ones");
     stranger.ticket().note_work();
-    assert_eq!(
-        (evicted(&limits, Rank::New), evicted(&limits, Rank::Known)),
-        (2, 1)
-    );
+    assert_eq!((evicted(&limits, Rank::New), evicted(&limits, Rank::Known)), (2, 1));
     assert!(!is_dismissed(&places[2]));
     drop(places);
     assert_eq!(limits.open(), 3);
@@ -142,9 +139,7 @@ fn the_last_places_are_kept_for_known_workers_and_strangers_do_not_count_as_new_
     let limits = limits(|config| {
         (config.connections_max, config.reserve_for_known_percent) = (10, 50);
     });
-    let all: Vec<_> = (0..10)
-        .map(|_| admit(&limits, "127.0.0.1").ok().unwrap())
-        .collect();
+    let all: Vec<_> = (0..10).map(|_| admit(&limits, "127.0.0.1").ok().unwrap()).collect();
     let settled = all.iter().take_while(|place| place.ticket().settle(false));
     assert_eq!(settled.count(), 5);
     assert!(all[6].ticket().settle(true));

@@ -7,11 +7,7 @@ use tokio::time::Instant;
 use super::*;
 use crate::difficulty::vardiff::{Aim, Vardiff};
 
-const AIM: Aim = Aim {
-    interval_ms: 5_000,
-    minimum: 100,
-    maximum: 1_000_000_000_000,
-};
+const AIM: Aim = Aim { interval_ms: 5_000, minimum: 100, maximum: 1_000_000_000_000 };
 const START: u64 = 10_000;
 const CAPACITY_PER_S: f64 = 200.0;
 const QUEUE_MAX: f64 = 500.0;
@@ -78,10 +74,7 @@ impl Node {
             self.mine(&mut outcome);
             self.second += 1;
             let (now, has_job) = (self.now(), self.second.is_multiple_of(JOB_EVERY_S));
-            let demands = self
-                .workers
-                .iter_mut()
-                .flat_map(|it| it.vardiff.demand(now));
+            let demands = self.workers.iter_mut().flat_map(|it| it.vardiff.demand(now));
             let interval = self.regulator.decide(&Vec::from_iter(demands), 1.0);
             outcome.changes += u32::from(interval != self.interval);
             self.interval = interval;
@@ -131,10 +124,7 @@ fn five_times_too_many_workers_lose_no_work_after_half_a_minute() {
         let outcome = node.run(600);
         let case = format!("{hashes_per_s} H/s, fixed: {is_fixed}: {outcome:?}");
         assert!(outcome.rejected < 0.001 * outcome.credited, "{case}");
-        assert!(
-            (outcome.credited / outcome.hashed - 1.0).abs() < 0.03,
-            "{case}"
-        );
+        assert!((outcome.credited / outcome.hashed - 1.0).abs() < 0.03, "{case}");
 
         let steady = node.run(600);
         let utilization = steady.shares / 600.0 / CAPACITY_PER_S;
@@ -165,11 +155,7 @@ fn one_fast_worker_with_a_low_fixed_difficulty_is_raised_and_nobody_else() {
     assert!(outcome.rejected == 0.0, "{outcome:?}");
     let (fast, others) = node.workers.split_last().unwrap();
     assert!(fast.job_difficulty > 10 * START && fast.vardiff.difficulty() == START);
-    assert!(
-        others
-            .iter()
-            .all(|it| it.job_difficulty == it.vardiff.difficulty())
-    );
+    assert!(others.iter().all(|it| it.job_difficulty == it.vardiff.difficulty()));
 }
 
 #[test]
@@ -187,11 +173,7 @@ fn sessions_that_send_nothing_stop_counting() {
 fn no_claim_raises_the_interval_beyond_its_bound_or_is_stored() {
     let mut regulator = Regulator::new(1, LONGEST);
     regulator.note_hashes(100, 1.0);
-    let lie = Demand {
-        wanted_per_s: 0.2,
-        expected_per_s: 0.001,
-        shares: u32::MAX,
-    };
+    let lie = Demand { wanted_per_s: 0.2, expected_per_s: 0.001, shares: u32::MAX };
     assert_eq!(regulator.decide(&[lie; 1_000], 1.0), LONGEST);
 
     let now = Instant::now();

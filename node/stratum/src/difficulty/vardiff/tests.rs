@@ -11,11 +11,7 @@ mod ours;
 #[path = "../../../benches/vardiff/simulation.rs"]
 mod simulation;
 
-const AIM: Aim = Aim {
-    interval_ms: 5_000,
-    minimum: 10,
-    maximum: 1_000_000_000,
-};
+const AIM: Aim = Aim { interval_ms: 5_000, minimum: 10, maximum: 1_000_000_000 };
 
 /// A worker of 1,000 hashes per second, whose ideal difficulty hence is 5,000.
 fn worker(seed: u64, start: u64) -> Worker<Ours> {
@@ -72,16 +68,9 @@ fn a_steady_worker_keeps_its_difficulty() {
     for seed in 1..=20 {
         let mut worker = worker(seed, 5_000);
         run(&mut worker, 1_000.0, 4 * 3_600);
-        assert!(
-            worker.changes <= 8,
-            "{} changes in four hours",
-            worker.changes
-        );
+        assert!(worker.changes <= 8, "{} changes in four hours", worker.changes);
         let mean_gap_s = f64::from(4 * 3_600) / worker.shares as f64;
-        assert!(
-            (3.5..7.0).contains(&mean_gap_s),
-            "{mean_gap_s} s between shares"
-        );
+        assert!((3.5..7.0).contains(&mean_gap_s), "{mean_gap_s} s between shares");
     }
 }
 
@@ -92,10 +81,7 @@ fn a_start_that_is_far_off_is_corrected_both_ways() {
             let mut worker = worker(seed, start);
             run(&mut worker, 1_000.0, 300);
             let difficulty = worker.difficulty;
-            assert!(
-                (1_000.0..25_000.0).contains(&difficulty),
-                "from {start} to {difficulty}"
-            );
+            assert!((1_000.0..25_000.0).contains(&difficulty), "from {start} to {difficulty}");
         }
     }
 }
@@ -184,10 +170,7 @@ fn a_share_of_a_much_harder_job_is_one_share() {
 fn a_silent_worker_is_lowered_to_the_minimum_and_no_further() {
     let mut now = Instant::now();
     let mut vardiff = Vardiff::new(AIM, 100_000, false, now);
-    assert!(
-        !vardiff.tick(now + Duration::from_secs(3_600)),
-        "no job was sent yet"
-    );
+    assert!(!vardiff.tick(now + Duration::from_secs(3_600)), "no job was sent yet");
     vardiff.applied(now);
     assert!(!vardiff.tick(now + Duration::from_secs(20)));
     for _ in 0..100 {
@@ -225,11 +208,7 @@ fn nothing_more_is_decided_until_a_change_was_sent() {
     for step in 1..=50 {
         vardiff.record(100, now + Duration::from_millis(step));
     }
-    assert_eq!(
-        vardiff.difficulty(),
-        6_400,
-        "one bounded step, however many shares came"
-    );
+    assert_eq!(vardiff.difficulty(), 6_400, "one bounded step, however many shares came");
 }
 
 #[test]

@@ -41,9 +41,7 @@ fn element(bytes: &mut &[u8], depth_left: usize, has_u128: &mut bool) -> Option<
     }
     let (count, depth_left) = (byte(bytes)?, depth_left.checked_sub(1)?);
     match kind {
-        ARRAY => (0..count)
-            .map(|_| element(bytes, depth_left, has_u128))
-            .collect(),
+        ARRAY => (0..count).map(|_| element(bytes, depth_left, has_u128)).collect(),
         FIELDS => {
             let mut fields = Map::new();
             for _ in 0..count {
@@ -52,10 +50,7 @@ fn element(bytes: &mut &[u8], depth_left: usize, has_u128: &mut bool) -> Option<
                     Value::Array(_) => return None,
                     other => other.to_string(),
                 };
-                if fields
-                    .insert(key, element(bytes, depth_left, has_u128)?)
-                    .is_some()
-                {
+                if fields.insert(key, element(bytes, depth_left, has_u128)?).is_some() {
                     return None;
                 }
             }
@@ -69,10 +64,7 @@ fn value(bytes: &mut &[u8], has_u128: &mut bool) -> Option<Value> {
     let kind = byte(bytes)?;
     *has_u128 |= kind == U128;
     Some(match kind {
-        BOOL => [false, true]
-            .get(usize::from(byte(bytes)?))
-            .copied()?
-            .into(),
+        BOOL => [false, true].get(usize::from(byte(bytes)?)).copied()?.into(),
         STRING => {
             let length = byte(bytes)?.into();
             str::from_utf8(bytes.split_off(..length)?).ok()?.into()

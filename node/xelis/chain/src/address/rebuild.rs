@@ -104,12 +104,7 @@ mod tests {
     #[test]
     fn only_booleans_and_ordinary_texts_have_one_encoding() {
         assert!([json!(false), json!("4711")].iter().all(has_one_encoding));
-        let others = [
-            json!(7),
-            json!("ab".repeat(32)),
-            json!([]),
-            json!({"1": "a"}),
-        ];
+        let others = [json!(7), json!("ab".repeat(32)), json!([]), json!({"1": "a"})];
         assert!(!others.iter().any(has_one_encoding));
     }
 }

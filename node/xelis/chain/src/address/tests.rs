@@ -122,10 +122,7 @@ fn an_integrated_address_of_the_official_wallet_keeps_its_key_and_data() -> anyh
         "hello": "world",
         "words": ["Hello", "World", "from", "XELIS"],
     });
-    assert_eq!(
-        (address.as_str(), address.data_json()),
-        (&**text, Some(data))
-    );
+    assert_eq!((address.as_str(), address.data_json()), (&**text, Some(data)));
     let plain = Address::from_key(*address.public_key(), Network::Testnet)?;
     assert_ne!(plain, address);
     assert_eq!(plain.key_prefix(), address.key_prefix());
@@ -143,28 +140,16 @@ fn the_longest_integrated_address_fits_the_ledger_and_a_longer_one_is_named() ->
     };
     let longest = with_blob(data::BYTES_MAX)?;
     assert!(longest.as_str().len() <= 512);
-    assert_eq!(
-        Address::parse_payee(longest.as_str(), Network::Mainnet)?,
-        longest
-    );
-    assert_eq!(
-        with_blob(data::BYTES_MAX + 1),
-        Err(AddressError::DataTooLong)
-    );
+    assert_eq!(Address::parse_payee(longest.as_str(), Network::Mainnet)?, longest);
+    assert_eq!(with_blob(data::BYTES_MAX + 1), Err(AddressError::DataTooLong));
     Ok(())
 }
 
 #[test]
 fn the_empty_key_is_refused() -> anyhow::Result<()> {
-    assert_eq!(
-        Address::from_key([0; 32], Network::Mainnet),
-        Err(AddressError::ZeroKey)
-    );
+    assert_eq!(Address::from_key([0; 32], Network::Mainnet), Err(AddressError::ZeroKey));
     let text = bech32::encode::<Bech32>(Hrp::parse("xel")?, &[0; 33])?.replacen('1', ":", 1);
-    assert_eq!(
-        Address::parse(&text, Network::Mainnet),
-        Err(AddressError::ZeroKey)
-    );
+    assert_eq!(Address::parse(&text, Network::Mainnet), Err(AddressError::ZeroKey));
     Ok(())
 }
 

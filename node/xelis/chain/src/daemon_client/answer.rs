@@ -57,10 +57,7 @@ impl P2pAnswer {
         let best = self.best_topoheight;
         Ok(SyncStatus {
             our_topoheight: self.our_topoheight,
-            best_topoheight: Some(
-                self.median_topoheight
-                    .map_or(best, |median| best.min(median)),
-            ),
+            best_topoheight: Some(self.median_topoheight.map_or(best, |median| best.min(median))),
             peers: self.peer_count,
         })
     }
@@ -124,21 +121,14 @@ impl BlockAnswer {
         let block = self.describe()?;
         match block.ordered {
             Some(ordered) if ordered.topoheight == topoheight => Ok(block),
-            _ => Err(format!(
-                "block {} is not ordered at topoheight {topoheight}",
-                block.hash
-            )),
+            _ => Err(format!("block {} is not ordered at topoheight {topoheight}", block.hash)),
         }
     }
 
     fn describe(self) -> Result<ChainBlock, String> {
         let ordered = match (self.topoheight, self.miner_reward, self.total_fees) {
             (Some(topoheight), Some(miner_reward_atomic), Some(total_fees_atomic)) => {
-                Some(OrderedBlock {
-                    topoheight,
-                    miner_reward_atomic,
-                    total_fees_atomic,
-                })
+                Some(OrderedBlock { topoheight, miner_reward_atomic, total_fees_atomic })
             }
             (None, None, None) => None,
             _ => return Err("some fields of an ordered block are missing".to_owned()),
@@ -189,10 +179,7 @@ impl NonceAnswer {
             }
             (found, asked) => found.or(asked).ok_or("the entry has no topoheight")?,
         };
-        if self
-            .previous_topoheight
-            .is_some_and(|previous| previous >= topoheight)
-        {
+        if self.previous_topoheight.is_some_and(|previous| previous >= topoheight) {
             return Err("the previous entry is not older".to_owned());
         }
         Ok(NonceEntry {
@@ -211,10 +198,7 @@ pub(super) struct ExecutorAnswer {
 
 impl From<ExecutorAnswer> for Execution {
     fn from(answer: ExecutorAnswer) -> Self {
-        Self {
-            block_hash: answer.block_hash,
-            topoheight: answer.block_topoheight,
-        }
+        Self { block_hash: answer.block_hash, topoheight: answer.block_topoheight }
     }
 }
 
@@ -228,11 +212,7 @@ pub(super) struct TransactionAnswer {
 
 impl TransactionAnswer {
     pub(super) fn check(self, asked: Hash) -> Result<Self, String> {
-        if self.hash == asked {
-            Ok(self)
-        } else {
-            Err(format!("received {} instead", self.hash))
-        }
+        if self.hash == asked { Ok(self) } else { Err(format!("received {} instead", self.hash)) }
     }
 }
 

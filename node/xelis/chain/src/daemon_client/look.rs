@@ -51,10 +51,7 @@ impl DaemonClient {
         };
         let block = self.find_block(block_hash).await?;
         // A block that has left the order executes nothing any more.
-        Ok(block.ordered.map(|ordered| Execution {
-            block_hash,
-            topoheight: ordered.topoheight,
-        }))
+        Ok(block.ordered.map(|ordered| Execution { block_hash, topoheight: ordered.topoheight }))
     }
 
     pub(super) async fn read_is_pending(&self, tx: Hash) -> Result<bool, ChainError> {

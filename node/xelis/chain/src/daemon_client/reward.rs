@@ -22,8 +22,7 @@ impl LastReward {
     /// The reward in atomic units, when it is not older than `age_max`.
     pub(super) fn known_for(&self, age_max: Duration) -> Option<u64> {
         let said = *self.said.lock();
-        said.filter(|(_, at)| at.elapsed() <= age_max)
-            .map(|(reward_atomic, _)| reward_atomic)
+        said.filter(|(_, at)| at.elapsed() <= age_max).map(|(reward_atomic, _)| reward_atomic)
     }
 }
 

@@ -48,19 +48,14 @@ async fn info_is_read_and_the_network_checked() -> anyhow::Result<()> {
     assert_eq!((info.height, info.topoheight), (8, 8));
     assert_eq!((info.stable_height, info.stable_topoheight), (0, 0));
     assert_eq!(info.difficulty.to_string(), "10000");
-    assert_eq!(
-        (info.block_time_target_ms, info.miner_reward_atomic),
-        (5000, 43_869_008)
-    );
+    assert_eq!((info.block_time_target_ms, info.miner_reward_atomic), (5000, 43_869_008));
     assert_eq!(info.version, "1.23.0-8a75b219");
     assert_eq!(endpoint.requests()[0].get("params"), None);
 
     let mainnet = DaemonClient::new(&endpoint.url, Network::Mainnet, TIMEOUT)?;
     let error = mainnet.info().await.expect_err("another network");
-    let expected = format!(
-        "daemon {} is on devnet, but the pool is configured for mainnet",
-        mainnet.name()
-    );
+    let expected =
+        format!("daemon {} is on devnet, but the pool is configured for mainnet", mainnet.name());
     assert_eq!(error.to_string(), expected);
     Ok(())
 }
@@ -69,21 +64,15 @@ async fn info_is_read_and_the_network_checked() -> anyhow::Result<()> {
 async fn sync_status_knows_p2p_off_from_other_errors() -> anyhow::Result<()> {
     let mut off = exchange("daemon", "p2p_status", "");
     let topoheight = exchange("daemon", "get_topoheight", "");
-    let alone = SyncStatus {
-        our_topoheight: 8,
-        best_topoheight: None,
-        peers: 0,
-    };
+    let alone = SyncStatus { our_topoheight: 8, best_topoheight: None, peers: 0 };
     for answer in [off.response.clone(), in_other_words(&off.response)] {
         off.response = answer;
         let (_endpoint, client) = replay(&[&off, &topoheight]).await;
         assert_eq!(client.sync_status().await?, alone);
     }
-    for (code, kind) in [
-        (-32603, "INTERNAL_ERROR"),
-        (-32004, "POISON_ERROR"),
-        (-32601, "METHOD_NOT_FOUND"),
-    ] {
+    for (code, kind) in
+        [(-32603, "INTERNAL_ERROR"), (-32004, "POISON_ERROR"), (-32601, "METHOD_NOT_FOUND")]
+    {
         let (_endpoint, client) = answering(Reply::error(code, kind, "P2p is not running")).await;
         assert!(client.sync_status().await.is_err());
     }
@@ -92,11 +81,9 @@ async fn sync_status_knows_p2p_off_from_other_errors() -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn one_peer_cannot_make_the_daemon_look_behind() -> anyhow::Result<()> {
-    for (best, median, expected) in [
-        (1_000_000, Some(120), 120),
-        (120, Some(130), 120),
-        (120, None, 120),
-    ] {
+    for (best, median, expected) in
+        [(1_000_000, Some(120), 120), (120, Some(130), 120), (120, None, 120)]
+    {
         let (_endpoint, client) = answering(Reply::result(json!({
             "peer_count": 9, "max_peers": 32, "tag": null, "peer_id": 1,
             "our_topoheight": 119, "best_topoheight": best, "median_topoheight": median,
@@ -105,11 +92,7 @@ async fn one_peer_cannot_make_the_daemon_look_behind() -> anyhow::Result<()> {
         let status = client.sync_status().await?;
         assert_eq!(
             status,
-            SyncStatus {
-                our_topoheight: 119,
-                best_topoheight: Some(expected),
-                peers: 9
-            }
+            SyncStatus { our_topoheight: 119, best_topoheight: Some(expected), peers: 9 }
         );
     }
     Ok(())
@@ -156,10 +139,7 @@ async fn a_template_that_does_not_fit_is_refused() {
         "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca",
         Network::Devnet,
     );
-    let error = client
-        .template(&own.expect("an address"))
-        .await
-        .expect_err("another key");
+    let error = client.template(&own.expect("an address")).await.expect_err("another key");
     assert_says(&error, "pays a different miner key");
 }
 
@@ -184,10 +164,7 @@ async fn every_recorded_block_submission_gets_its_meaning() -> anyhow::Result<()
         let (endpoint, client) = replay(&[&recorded]).await;
         let answer = client.submit_block(&header).await?;
         let sent = &endpoint.requests()[0]["params"];
-        assert_eq!(
-            *sent,
-            json!({"block_template": recorded.param("block_template")})
-        );
+        assert_eq!(*sent, json!({"block_template": recorded.param("block_template")}));
         let error = &recorded.response["error"];
         match answer {
             SubmitBlockAnswer::Accepted => {
@@ -199,10 +176,7 @@ async fn every_recorded_block_submission_gets_its_meaning() -> anyhow::Result<()
                 seen[1] += 1;
             }
             SubmitBlockAnswer::Refused { kind, message } => {
-                assert_eq!(
-                    (&error["kind"], &error["message"]),
-                    (&json!(kind), &json!(message))
-                );
+                assert_eq!((&error["kind"], &error["message"]), (&json!(kind), &json!(message)));
                 seen[2] += 1;
             }
         }
@@ -217,10 +191,9 @@ async fn a_refused_block_that_the_daemon_has_is_in_chain() -> anyhow::Result<()>
     let refused = Reply::error(-32004, "UNSPECIFIED", "Computer says no");
     let mut known = exchange("daemon", "get_block_by_hash", "").response;
     known["result"]["hash"] = json!(header.block_hash());
-    for (look_up, is_in_chain) in [
-        (Reply::Rpc(known), true),
-        (Reply::error(-32004, "UNSPECIFIED", "no"), false),
-    ] {
+    for (look_up, is_in_chain) in
+        [(Reply::Rpc(known), true), (Reply::error(-32004, "UNSPECIFIED", "no"), false)]
+    {
         let refused = refused.clone();
         let endpoint = FakeEndpoint::start(move |request| match request["method"].as_str() {
             Some("submit_block") => refused.clone(),
@@ -228,11 +201,7 @@ async fn a_refused_block_that_the_daemon_has_is_in_chain() -> anyhow::Result<()>
         })
         .await;
         let answer = client(&endpoint).submit_block(&header).await?;
-        assert_eq!(
-            answer == SubmitBlockAnswer::AlreadyInChain,
-            is_in_chain,
-            "{answer:?}"
-        );
+        assert_eq!(answer == SubmitBlockAnswer::AlreadyInChain, is_in_chain, "{answer:?}");
     }
     Ok(())
 }
@@ -242,14 +211,8 @@ async fn what_is_no_judgement_about_a_block_is_an_error() -> anyhow::Result<()> 
     let header = client_header().await?;
     for (reply, is_ambiguous) in [
         (Reply::result(json!(false)), true),
-        (
-            Reply::error(-32601, "METHOD_NOT_FOUND", "getwork is off"),
-            false,
-        ),
-        (
-            Reply::error(-32004, "DATABASE_ERROR", "the disk is full"),
-            false,
-        ),
+        (Reply::error(-32601, "METHOD_NOT_FOUND", "getwork is off"), false),
+        (Reply::error(-32004, "DATABASE_ERROR", "the disk is full"), false),
     ] {
         let (_endpoint, client) = answering(reply).await;
         let error = client.submit_block(&header).await.expect_err("no answer");
@@ -277,12 +240,8 @@ async fn an_account_without_nonce_has_zero() -> anyhow::Result<()> {
 #[tokio::test]
 async fn recorded_nonces_are_read() -> anyhow::Result<()> {
     let present = exchange("daemon", "has_nonce", "");
-    for (note, expected) in [
-        ("", 0),
-        ("one pending", 0),
-        ("executed", 1),
-        ("after the rewind", 2),
-    ] {
+    for (note, expected) in [("", 0), ("one pending", 0), ("executed", 1), ("after the rewind", 2)]
+    {
         let (_endpoint, client) = replay(&[&present, &exchange("daemon", "get_nonce", note)]).await;
         assert_eq!(client.nonce(&pool()).await?, expected, "{note}");
     }
@@ -298,11 +257,7 @@ async fn stable_nonce(
     info.response["result"]["stable_topoheight"] = json!(stable_topoheight);
     let mut script = vec![info, exchange("daemon", "has_nonce", "")];
     for (index, (nonce, topoheight, previous)) in changes.iter().enumerate() {
-        let method = if index == 0 {
-            "get_nonce"
-        } else {
-            "get_nonce_at_topoheight"
-        };
+        let method = if index == 0 { "get_nonce" } else { "get_nonce_at_topoheight" };
         let result =
             json!({"nonce": nonce, "topoheight": topoheight, "previous_topoheight": previous});
         script.push(Exchange::made_up(method, json!({"result": result})));
@@ -314,20 +269,11 @@ async fn stable_nonce(
 
 #[tokio::test]
 async fn the_stable_nonce_is_found_by_walking_back() -> anyhow::Result<()> {
-    let changes = [
-        (3, Some(73), Some(46)),
-        (2, Some(46), Some(45)),
-        (1, None, Some(1)),
-        (0, Some(1), None),
-    ];
-    for (stable_topoheight, expected, steps) in [
-        (80, 3, 0),
-        (73, 3, 0),
-        (72, 2, 1),
-        (46, 2, 1),
-        (45, 1, 2),
-        (20, 0, 3),
-    ] {
+    let changes =
+        [(3, Some(73), Some(46)), (2, Some(46), Some(45)), (1, None, Some(1)), (0, Some(1), None)];
+    for (stable_topoheight, expected, steps) in
+        [(80, 3, 0), (73, 3, 0), (72, 2, 1), (46, 2, 1), (45, 1, 2), (20, 0, 3)]
+    {
         let (endpoint, nonce) = stable_nonce(stable_topoheight, &changes).await;
         assert_eq!(nonce?, expected, "stable at {stable_topoheight}");
         assert_eq!(endpoint.count("get_nonce_at_topoheight"), steps);

@@ -41,10 +41,7 @@ impl Default for HealthSettings {
 impl HealthSettings {
     /// The usual limits on a network.
     pub fn on(network: Network) -> Self {
-        Self {
-            peers_needed: PeersNeeded::on(network),
-            ..Self::default()
-        }
+        Self { peers_needed: PeersNeeded::on(network), ..Self::default() }
     }
 }
 
@@ -90,29 +87,20 @@ pub(super) struct Board {
 impl Board {
     pub(super) fn new(names: Vec<String>, behind_max: u64) -> Self {
         let observations = watch::Sender::new(vec![Observation::Unchecked; names.len()]);
-        Self {
-            names,
-            behind_max,
-            observations,
-        }
+        Self { names, behind_max, observations }
     }
 
     /// Ends after the first round of checks, whose deadline bounds it.
     pub(super) async fn wait_until_checked(&self) {
         let mut observations = self.observations.subscribe();
         // Fails only when the sender is gone, which `self` owns.
-        let _ = observations
-            .wait_for(|all| !all.contains(&Observation::Unchecked))
-            .await;
+        let _ = observations.wait_for(|all| !all.contains(&Observation::Unchecked)).await;
     }
 
     pub(super) fn healthy(&self) -> Vec<usize> {
         let problems = judge(&self.observations.borrow(), self.behind_max);
         let indexed = problems.iter().enumerate();
-        indexed
-            .filter(|(_, problem)| problem.is_none())
-            .map(|(index, _)| index)
-            .collect()
+        indexed.filter(|(_, problem)| problem.is_none()).map(|(index, _)| index).collect()
     }
 
     /// All but those known to be on another network.
@@ -146,9 +134,7 @@ impl Board {
                 .map(|health| {
                     (
                         health.name,
-                        health
-                            .problem
-                            .unwrap_or_else(|| "its last request failed".into()),
+                        health.problem.unwrap_or_else(|| "its last request failed".into()),
                     )
                 })
                 .collect(),
@@ -199,12 +185,10 @@ impl Observation {
 
 /// Each daemon's problem, None for the healthy ones.
 fn judge(observations: &[Observation], behind_max: u64) -> Vec<Option<String>> {
-    let topoheights = observations
-        .iter()
-        .filter_map(|observation| match observation {
-            Observation::Answering { topoheight, .. } => Some(*topoheight),
-            _ => None,
-        });
+    let topoheights = observations.iter().filter_map(|observation| match observation {
+        Observation::Answering { topoheight, .. } => Some(*topoheight),
+        _ => None,
+    });
     let best = topoheights.max().unwrap_or(0);
     let problem = |observation: &Observation| match observation {
         Observation::Unchecked => Some("not checked yet".to_owned()),
@@ -214,16 +198,14 @@ fn judge(observations: &[Observation], behind_max: u64) -> Vec<Option<String>> {
         Observation::Answering { topoheight, .. } if best - topoheight > behind_max => Some(
             format!("it is at topoheight {topoheight}, but another configured daemon is at {best}"),
         ),
-        Observation::Answering {
-            topoheight,
-            peers_topoheight: Some(peers),
-            ..
-        } if peers.saturating_sub(*topoheight) > behind_max => Some(format!(
-            "it is still syncing: it is at topoheight {topoheight}, and its peers are at {peers}"
-        )),
-        Observation::Answering {
-            is_cut_off: true, ..
-        } => Some(
+        Observation::Answering { topoheight, peers_topoheight: Some(peers), .. }
+            if peers.saturating_sub(*topoheight) > behind_max =>
+        {
+            Some(format!(
+                "it is still syncing: it is at topoheight {topoheight}, and its peers are at {peers}"
+            ))
+        }
+        Observation::Answering { is_cut_off: true, .. } => Some(
             "it has no peers: it may be isolated, or running an outdated version on a dead chain"
                 .to_owned(),
         ),
@@ -278,10 +260,5 @@ async fn check(
         Err(error) => return Err(error),
     };
     let (height, topoheight) = (info.height, info.topoheight);
-    Ok(Observation::Answering {
-        height,
-        topoheight,
-        peers_topoheight,
-        is_cut_off,
-    })
+    Ok(Observation::Answering { height, topoheight, peers_topoheight, is_cut_off })
 }

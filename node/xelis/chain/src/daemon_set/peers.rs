@@ -49,11 +49,7 @@ pub(super) struct Company {
 
 impl Company {
     pub(super) fn new(needed: PeersNeeded, alone_max: Duration) -> Self {
-        Self {
-            needed,
-            alone_max,
-            alone_since: None,
-        }
+        Self { needed, alone_max, alone_since: None }
     }
 
     /// Takes note of a new status; true when it has been alone for too long.

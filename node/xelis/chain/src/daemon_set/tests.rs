@@ -25,10 +25,7 @@ const QUICK: HealthSettings = HealthSettings {
     alone_max: Duration::ZERO,
 };
 /// Checks once and then not again within a test.
-const ONCE: HealthSettings = HealthSettings {
-    interval: DEADLINE,
-    ..QUICK
-};
+const ONCE: HealthSettings = HealthSettings { interval: DEADLINE, ..QUICK };
 
 fn client(url: &str, timeout: Duration) -> Arc<dyn Daemon> {
     Arc::new(DaemonClient::new(url, Network::Devnet, timeout).expect("a plain URL"))
@@ -108,11 +105,7 @@ async fn a_call_that_hangs_or_babbles_fails_over_and_is_remembered() {
         assert_eq!(nonce(&set).await, 2);
         let asked = first.endpoint.requests().len();
         assert_eq!(nonce(&set).await, 2);
-        assert_eq!(
-            first.endpoint.requests().len(),
-            asked,
-            "the next call knows"
-        );
+        assert_eq!(first.endpoint.requests().len(), asked, "the next call knows");
     }
 }
 
@@ -141,15 +134,9 @@ async fn another_network_is_named_and_never_used() {
         set.health()[0].name
     );
     assert_eq!(problem(&set, 0), expected);
-    assert_eq!(
-        is_healthy(&set),
-        [false, true],
-        "its height is no measure for others"
-    );
+    assert_eq!(is_healthy(&set), [false, true], "its height is no measure for others");
     let template = template(&set).await;
-    set.submit_block(&template.header)
-        .await
-        .expect("the right one");
+    set.submit_block(&template.header).await.expect("the right one");
     set.submit_transaction(&[1]).await.expect("the right one");
     assert_eq!(wrong.endpoint.methods(), ["get_info"]);
 }
@@ -159,14 +146,8 @@ async fn a_trait_object_on_another_network_is_refused_too() {
     let fake = FakeDaemon::start().await;
     let daemon = client(&fake.endpoint.url, DEADLINE);
     let set = DaemonSet::start_with(vec![daemon], Network::Mainnet, ONCE);
-    let error = set
-        .info()
-        .await
-        .expect_err("the client is for devnet, the set for mainnet");
-    assert_says(
-        &error,
-        "is on devnet, but the pool is configured for mainnet",
-    );
+    let error = set.info().await.expect_err("the client is for devnet, the set for mainnet");
+    assert_says(&error, "is on devnet, but the pool is configured for mainnet");
 }
 
 #[tokio::test]
@@ -235,11 +216,7 @@ async fn a_daemon_may_stand_alone_on_a_network_of_its_own_or_where_it_was_told_t
         (PeersNeeded::on(Network::Testnet), [false, true]),
         (PeersNeeded::on(Network::Mainnet), [false, false]),
     ] {
-        let settings = HealthSettings {
-            peers_needed,
-            behind_max: u64::MAX,
-            ..ONCE
-        };
+        let settings = HealthSettings { peers_needed, behind_max: u64::MAX, ..ONCE };
         let set = start(&urls, settings).await;
         assert_eq!(is_healthy(&set), expected, "{peers_needed:?}");
     }
@@ -251,13 +228,8 @@ async fn without_a_healthy_daemon_every_problem_is_listed() {
     let syncing = FakeDaemon::start().await;
     syncing.set(|state| state.peers_topoheight = Some(5000));
     let set = start(&[&refused, &syncing.endpoint.url], ONCE).await;
-    let error = set
-        .execution(Hash([1; 32]))
-        .await
-        .expect_err("nobody to ask");
-    let ChainError::NoHealthyDaemon { problems } = &error else {
-        panic!("{error:?}")
-    };
+    let error = set.execution(Hash([1; 32])).await.expect_err("nobody to ask");
+    let ChainError::NoHealthyDaemon { problems } = &error else { panic!("{error:?}") };
     assert_eq!(problems.len(), 2);
     assert_says(&error, "cannot reach");
     assert_says(&error, "refused");
@@ -320,10 +292,7 @@ async fn a_lost_answer_to_a_block_is_open() {
     let template = template(&set).await;
     first.set(|state| state.submit = Reply::Raw(200, Vec::new()));
     second.set(|state| state.submit = Reply::error(-32004, "INVALID_TIPS", "no such tip"));
-    let error = set
-        .submit_block(&template.header)
-        .await
-        .expect_err("one answer is lost");
+    let error = set.submit_block(&template.header).await.expect_err("one answer is lost");
     assert!(error.is_ambiguous(), "{error:?}");
 }
 
@@ -370,20 +339,11 @@ async fn a_transaction_goes_to_all_and_healthy_daemons_are_believed() {
     health_becomes(&set, &[true, false], "the second lags").await;
     first.set(|state| state.submit = Reply::error(-32004, "INVALID_TX_FEE", "too low"));
     let answer = set.submit_transaction(&[7]).await.expect("an answer");
-    assert!(
-        matches!(answer, SubmitTransactionAnswer::Refused { .. }),
-        "{answer:?}"
-    );
+    assert!(matches!(answer, SubmitTransactionAnswer::Refused { .. }), "{answer:?}");
 
     second.set(|state| state.submit = Reply::Never);
-    let answer = set
-        .submit_transaction(&[7])
-        .await
-        .expect("not hidden by the one that hangs");
-    assert!(
-        matches!(answer, SubmitTransactionAnswer::Refused { .. }),
-        "{answer:?}"
-    );
+    let answer = set.submit_transaction(&[7]).await.expect("not hidden by the one that hangs");
+    assert!(matches!(answer, SubmitTransactionAnswer::Refused { .. }), "{answer:?}");
 }
 
 #[tokio::test]

@@ -73,10 +73,7 @@ fn hashes_of_blocks_submitted_to_the_daemon_are_the_daemons_hashes() -> anyhow::
             seen += usize::from(submitted.contains(&block["hash"]));
         }
     }
-    assert!(
-        seen >= 3,
-        "only {seen} of the submitted blocks were recognised"
-    );
+    assert!(seen >= 3, "only {seen} of the submitted blocks were recognised");
     Ok(())
 }
 
@@ -86,33 +83,15 @@ fn broken_headers_are_refused_by_name() {
     let bytes = header.encode();
     let decode = |bytes: &[u8]| BlockHeader::decode(bytes).expect_err("refused");
     for (field, length) in [("version", 0), ("miner key", bytes.len() - 1)] {
-        let truncated = CodecError::Truncated {
-            field,
-            bytes: length,
-        };
+        let truncated = CodecError::Truncated { field, bytes: length };
         assert_eq!(decode(&bytes[..length]), truncated);
     }
-    assert_eq!(
-        decode(&[bytes.as_slice(), &[0]].concat()),
-        CodecError::TrailingBytes { bytes: 1 }
-    );
+    assert_eq!(decode(&[bytes.as_slice(), &[0]].concat()), CodecError::TrailingBytes { bytes: 1 });
     let tips = (1..=4).map(|byte| Hash([byte; 32])).collect();
-    let too_many = BlockHeader {
-        tips,
-        ..header.clone()
-    };
-    assert_eq!(
-        decode(&too_many.encode()),
-        CodecError::TooManyTips {
-            count: 4,
-            max: TIPS_MAX
-        }
-    );
+    let too_many = BlockHeader { tips, ..header.clone() };
+    assert_eq!(decode(&too_many.encode()), CodecError::TooManyTips { count: 4, max: TIPS_MAX });
     let tip = Hash([9; 32]);
-    let repeated = BlockHeader {
-        tips: vec![tip, Hash([1; 32]), tip],
-        ..header
-    };
+    let repeated = BlockHeader { tips: vec![tip, Hash([1; 32]), tip], ..header };
     assert_eq!(decode(&repeated.encode()), CodecError::RepeatedTip { tip });
 }
 

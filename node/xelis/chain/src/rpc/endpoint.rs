@@ -80,9 +80,7 @@ impl Endpoint {
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let builder = ClientConfig::builder_with_provider(provider);
         let builder = builder.with_safe_default_protocol_versions()?;
-        Ok(Arc::new(
-            builder.with_root_certificates(roots).with_no_client_auth(),
-        ))
+        Ok(Arc::new(builder.with_root_certificates(roots).with_no_client_auth()))
     }
 }
 
@@ -121,26 +119,10 @@ mod tests {
     #[test]
     fn urls_get_the_rpc_path() -> anyhow::Result<()> {
         for (given, full, authority_text) in [
-            (
-                "http://127.0.0.1:8080",
-                "http://127.0.0.1:8080/json_rpc",
-                "127.0.0.1:8080",
-            ),
-            (
-                "http://node.example/",
-                "http://node.example/json_rpc",
-                "node.example:80",
-            ),
-            (
-                "http://[::1]:1/json_rpc",
-                "http://[::1]:1/json_rpc",
-                "[::1]:1",
-            ),
-            (
-                "http://node:2/xelis/",
-                "http://node:2/xelis/json_rpc",
-                "node:2",
-            ),
+            ("http://127.0.0.1:8080", "http://127.0.0.1:8080/json_rpc", "127.0.0.1:8080"),
+            ("http://node.example/", "http://node.example/json_rpc", "node.example:80"),
+            ("http://[::1]:1/json_rpc", "http://[::1]:1/json_rpc", "[::1]:1"),
+            ("http://node:2/xelis/", "http://node:2/xelis/json_rpc", "node:2"),
             ("ws://node:2/json_rpc", "http://node:2/json_rpc", "node:2"),
             ("wss://node", "https://node/json_rpc", "node:443"),
         ] {
@@ -176,10 +158,7 @@ mod tests {
             "pool:secret@node:8080",
         ] {
             let error = Endpoint::parse(url).map(drop).expect_err(url);
-            assert!(
-                !format!("{error} {error:?}").contains("secret"),
-                "{error:?}"
-            );
+            assert!(!format!("{error} {error:?}").contains("secret"), "{error:?}");
         }
     }
 }

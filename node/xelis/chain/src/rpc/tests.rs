@@ -15,19 +15,13 @@ fn client(url: &str, timeout: Duration) -> RpcClient {
 async fn error_of(url: &str, timeout: Duration) -> ChainError {
     let client = client(url, timeout);
     let call = client.call::<Value>("get_info", Value::Null);
-    soon("a failing call", call)
-        .await
-        .expect_err("the call fails")
+    soon("a failing call", call).await.expect_err("the call fails")
 }
 
 async fn error_for(reply: Reply) -> ChainError {
     let endpoint = FakeEndpoint::start(move |_| reply.clone()).await;
     let error = error_of(&endpoint.url, LONG).await;
-    assert_eq!(
-        endpoint.requests().len(),
-        1,
-        "nothing is repeated behind the caller's back"
-    );
+    assert_eq!(endpoint.requests().len(), 1, "nothing is repeated behind the caller's back");
     error
 }
 
@@ -38,9 +32,7 @@ async fn methods_without_parameters_are_called_without_params() -> anyhow::Resul
     let client = client(&endpoint.url, LONG);
     let nonce: u64 = client.call("get_height", Value::Null).await?;
     assert_eq!(nonce, u64::MAX);
-    client
-        .call::<Value>("get_nonce", json!({"address": "a"}))
-        .await?;
+    client.call::<Value>("get_nonce", json!({"address": "a"})).await?;
     assert_eq!(
         endpoint.requests(),
         [
@@ -58,10 +50,7 @@ async fn a_refused_connection_is_clear() {
     assert!(matches!(error, ChainError::Unreachable { .. }), "{error:?}");
     assert!(!error.is_ambiguous());
     let authority = url.trim_start_matches("http://");
-    assert_eq!(
-        error.to_string(),
-        format!("cannot reach daemon {authority} to call get_info")
-    );
+    assert_eq!(error.to_string(), format!("cannot reach daemon {authority} to call get_info"));
 }
 
 #[tokio::test]
@@ -73,16 +62,7 @@ async fn a_time_out_after_the_request_was_read_is_ambiguous() {
     })
     .await;
     let error = error_of(&endpoint.url, LONG).await;
-    assert!(
-        matches!(
-            error,
-            ChainError::TimedOut {
-                timeout_ms: 10_000,
-                ..
-            }
-        ),
-        "{error:?}"
-    );
+    assert!(matches!(error, ChainError::TimedOut { timeout_ms: 10_000, .. }), "{error:?}");
     assert!(error.is_ambiguous());
     assert_eq!(endpoint.requests().len(), 1, "it was read");
 }
@@ -105,10 +85,7 @@ async fn a_connection_that_breaks_or_babbles_is_ambiguous() -> anyhow::Result<()
             socket.write_all(answer).await
         });
         let error = error_of(&url, LONG).await;
-        assert!(
-            matches!(error, ChainError::ConnectionLost { .. }),
-            "{error:?}"
-        );
+        assert!(matches!(error, ChainError::ConnectionLost { .. }), "{error:?}");
         assert!(error.is_ambiguous());
         server.await??;
     }
@@ -120,36 +97,19 @@ async fn an_oversize_answer_is_cut_off() {
     let mut body = br#"{"jsonrpc":"2.0","id":1,"result":""#.to_vec();
     body.resize(ANSWER_SIZE_MAX + 1, b'a');
     let error = error_for(Reply::Raw(200, body)).await;
-    assert!(
-        matches!(error, ChainError::AnswerTooLarge { .. }),
-        "{error:?}"
-    );
+    assert!(matches!(error, ChainError::AnswerTooLarge { .. }), "{error:?}");
     assert!(error.is_ambiguous());
 }
 
 #[tokio::test]
 async fn garbage_is_named_and_shortened() {
     let long = format!("<html>\u{7}{}", "x".repeat(10_000));
-    for body in [
-        "",
-        "null",
-        "[]",
-        "{}",
-        "true",
-        r#"{"id":1,"jsonrpc":"2.0"}"#,
-        &long,
-    ] {
+    for body in ["", "null", "[]", "{}", "true", r#"{"id":1,"jsonrpc":"2.0"}"#, &long] {
         let error = error_for(Reply::Raw(200, body.as_bytes().to_vec())).await;
-        assert!(
-            matches!(error, ChainError::UnexpectedAnswer { .. }),
-            "{error:?}"
-        );
+        assert!(matches!(error, ChainError::UnexpectedAnswer { .. }), "{error:?}");
         assert!(error.is_ambiguous());
         let text = error.to_string();
-        assert!(
-            text.chars().count() < 600 && !text.contains('\u{7}'),
-            "{text}"
-        );
+        assert!(text.chars().count() < 600 && !text.contains('\u{7}'), "{text}");
         assert!(text.contains("get_info"), "{text}");
     }
 }
@@ -164,48 +124,28 @@ async fn the_answer_to_another_request_is_not_taken() {
 #[tokio::test]
 async fn other_http_statuses_are_errors() {
     let refused = error_for(Reply::Raw(401, Vec::new())).await;
-    assert!(
-        matches!(refused, ChainError::HttpStatus { status: 401, .. }),
-        "{refused:?}"
-    );
+    assert!(matches!(refused, ChainError::HttpStatus { status: 401, .. }), "{refused:?}");
     assert!(!refused.is_ambiguous());
-    assert!(
-        error_for(Reply::Raw(502, b"bad gateway".to_vec()))
-            .await
-            .is_ambiguous()
-    );
+    assert!(error_for(Reply::Raw(502, b"bad gateway".to_vec())).await.is_ambiguous());
     let redirect = error_for(Reply::Raw(307, Vec::new())).await;
-    assert!(
-        matches!(redirect, ChainError::HttpStatus { status: 307, .. }),
-        "{redirect:?}"
-    );
+    assert!(matches!(redirect, ChainError::HttpStatus { status: 307, .. }), "{redirect:?}");
 }
 
 #[tokio::test]
 async fn recorded_error_objects_keep_code_kind_and_text() {
-    let errors: Vec<Exchange> = recorded()
-        .into_iter()
-        .filter(|exchange| exchange.response["error"].is_object())
-        .collect();
+    let errors: Vec<Exchange> =
+        recorded().into_iter().filter(|exchange| exchange.response["error"].is_object()).collect();
     assert!(errors.len() > 20);
     for exchange in errors {
         let body = exchange.response.to_string().into_bytes();
         let endpoint = FakeEndpoint::start(move |_| Reply::Raw(200, body.clone())).await;
         let error = error_of(&endpoint.url, LONG).await;
-        let ChainError::Rpc {
-            code,
-            kind,
-            message,
-            ..
-        } = error
-        else {
+        let ChainError::Rpc { code, kind, message, .. } = error else {
             panic!("{error:?}");
         };
         assert_eq!(exchange.response["error"]["code"], code);
         assert_eq!(exchange.response["error"]["kind"], kind);
-        let recorded = exchange.response["error"]["message"]
-            .as_str()
-            .unwrap_or_default();
+        let recorded = exchange.response["error"]["message"].as_str().unwrap_or_default();
         assert_eq!(excerpt(recorded), message);
     }
 }
@@ -214,38 +154,19 @@ async fn recorded_error_objects_keep_code_kind_and_text() {
 async fn an_error_without_kind_is_unspecified_and_an_internal_one_is_open() {
     let reply = json!({"jsonrpc": "2.0", "error": {"code": -32603, "message": "broken pipe"}});
     let error = error_for(Reply::Rpc(reply)).await;
-    assert!(
-        matches!(&error, ChainError::Rpc { kind, .. } if kind == UNSPECIFIED),
-        "{error:?}"
-    );
+    assert!(matches!(&error, ChainError::Rpc { kind, .. } if kind == UNSPECIFIED), "{error:?}");
     assert!(error.is_ambiguous());
-    assert!(
-        !error_for(Reply::error(-32004, "INVALID_NONCE", "no"))
-            .await
-            .is_ambiguous()
-    );
+    assert!(!error_for(Reply::error(-32004, "INVALID_NONCE", "no")).await.is_ambiguous());
 }
 
 #[tokio::test]
 async fn credentials_are_sent_but_never_shown() -> anyhow::Result<()> {
     let endpoint = FakeEndpoint::start(|_| Reply::Raw(401, b"no".to_vec())).await;
-    let credentials = Credentials {
-        username: "pool".into(),
-        password: "s3cret".into(),
-    };
+    let credentials = Credentials { username: "pool".into(), password: "s3cret".into() };
     let client = RpcClient::new("wallet", &endpoint.url, Some(credentials), LONG)?;
-    let error = client
-        .call::<Value>("get_address", Value::Null)
-        .await
-        .expect_err("401");
+    let error = client.call::<Value>("get_address", Value::Null).await.expect_err("401");
     let shown = format!("{client:?} {error:?} {error}");
-    assert!(
-        !shown.contains("s3cret") && !shown.contains("cG9vbDpzM2NyZXQ"),
-        "{shown}"
-    );
-    assert_eq!(
-        endpoint.authorizations(),
-        [Some("Basic cG9vbDpzM2NyZXQ=".to_owned())]
-    );
+    assert!(!shown.contains("s3cret") && !shown.contains("cG9vbDpzM2NyZXQ"), "{shown}");
+    assert_eq!(endpoint.authorizations(), [Some("Basic cG9vbDpzM2NyZXQ=".to_owned())]);
     Ok(())
 }

@@ -34,10 +34,7 @@ async fn daemons(fake: &FakeDaemon) -> Arc<DaemonSet> {
 async fn daemons_checked_every(interval: Duration, fake: &FakeDaemon) -> Arc<DaemonSet> {
     let client = DaemonClient::new(&fake.endpoint.url, Network::Devnet, Duration::from_secs(5));
     let daemon: Arc<dyn Daemon> = Arc::new(client.expect("a plain URL"));
-    let settings = HealthSettings {
-        interval,
-        ..HealthSettings::default()
-    };
+    let settings = HealthSettings { interval, ..HealthSettings::default() };
     DaemonSet::start_with(vec![daemon], Network::Devnet, settings)
 }
 
@@ -47,10 +44,7 @@ fn newest_height(receiver: &Receiver) -> Option<u64> {
 
 async fn height_reached(receiver: &mut Receiver, height: u64) -> Arc<Template> {
     let reached = receiver.wait_for(|newest| newest.as_ref().is_some_and(|it| it.height == height));
-    let newest = soon("the template", reached)
-        .await
-        .expect("the feed lives")
-        .clone();
+    let newest = soon("the template", reached).await.expect("the feed lives").clone();
     newest.expect("waited for")
 }
 
@@ -100,12 +94,7 @@ impl FakeEvents {
                 });
             }
         });
-        Self {
-            url,
-            events,
-            subscriptions,
-            connections,
-        }
+        Self { url, events, subscriptions, connections }
     }
 
     /// A feed that has subscribed here and has its first template.
@@ -125,9 +114,7 @@ impl FakeEvents {
 
     fn announce(&self, event: &str) {
         let message = json!({"jsonrpc": "2.0", "id": 1, "result": {"event": event, "height": 1}});
-        self.events
-            .send(Some(message.to_string()))
-            .expect("somebody listens");
+        self.events.send(Some(message.to_string())).expect("somebody listens");
     }
 }
 
@@ -148,9 +135,7 @@ async fn every_poll_gives_a_fresh_template_of_the_same_work() {
     let mut receiver = TemplateFeed::start(daemons(&fake).await, Vec::new(), pool(), OFTEN);
     let first = height_reached(&mut receiver, 101).await;
     receiver.mark_unchanged();
-    soon("the next poll", receiver.changed())
-        .await
-        .expect("the feed lives");
+    soon("the next poll", receiver.changed()).await.expect("the feed lives");
     let second = receiver.borrow().clone().expect("a template");
     assert_eq!(second.work_hash, first.work_hash);
     assert!(!Arc::ptr_eq(&second, &first));
@@ -200,10 +185,7 @@ async fn the_last_template_stays_while_the_daemon_is_down() {
     height_reached(&mut receiver, 101).await;
     fake.set(|state| state.trouble = Some(Reply::Raw(503, Vec::new())));
     let asked = fake.endpoint.requests().len();
-    eventually("it went on asking", || {
-        fake.endpoint.requests().len() > asked + 2
-    })
-    .await;
+    eventually("it went on asking", || fake.endpoint.requests().len() > asked + 2).await;
     assert_eq!(newest_height(&receiver), Some(101));
     fake.set(|state| {
         state.trouble = None;
@@ -220,19 +202,10 @@ async fn everything_ends_with_the_last_receiver() {
     let set = daemons(&fake).await;
     let mut receiver = TemplateFeed::start(set.clone(), urls, pool(), NEVER);
     height_reached(&mut receiver, 101).await;
-    assert_eq!(
-        soon("a connection", events.connections.recv()).await,
-        Some("open")
-    );
+    assert_eq!(soon("a connection", events.connections.recv()).await, Some("open"));
     drop(receiver);
-    assert_eq!(
-        soon("the end", events.connections.recv()).await,
-        Some("closed")
-    );
-    eventually("the feed let the daemons go", || {
-        Arc::strong_count(&set) == 1
-    })
-    .await;
+    assert_eq!(soon("the end", events.connections.recv()).await, Some("closed"));
+    eventually("the feed let the daemons go", || Arc::strong_count(&set) == 1).await;
 }
 
 #[tokio::test]
@@ -240,13 +213,7 @@ async fn a_lower_template_is_believed_only_when_it_stays() {
     let fake = FakeDaemon::start().await;
     let set = daemons(&fake).await;
     let (newest, receiver) = watch::channel(None);
-    let mut feed = Feed {
-        daemons: set.clone(),
-        pool: pool(),
-        newest,
-        lower: 0,
-        is_failing: false,
-    };
+    let mut feed = Feed { daemons: set.clone(), pool: pool(), newest, lower: 0, is_failing: false };
     let at = async |height: u64| {
         fake.set(|state| state.height = height);
         set.template(&pool()).await.expect("a template")

@@ -119,11 +119,7 @@ struct OutgoingTransfer {
 
 impl HistoryEntry {
     fn read(entry: RawEntry) -> Result<Self, String> {
-        let RawEntry {
-            hash,
-            topoheight,
-            mut rest,
-        } = entry;
+        let RawEntry { hash, topoheight, mut rest } = entry;
         let spend = match rest.remove("outgoing") {
             Some(outgoing) => Some(transfers_of(hash, topoheight, &outgoing)?),
             // What has a nonce was sent by the wallet; all else came to it, whatever was asked for.
@@ -138,20 +134,13 @@ impl HistoryEntry {
                 })
             }),
         };
-        Ok(Self {
-            hash,
-            topoheight,
-            spend,
-        })
+        Ok(Self { hash, topoheight, spend })
     }
 }
 
 fn transfers_of(hash: Hash, topoheight: u64, outgoing: &Value) -> Result<WalletSpend, String> {
-    let Outgoing {
-        transfers,
-        fee,
-        nonce,
-    } = Outgoing::deserialize(outgoing).map_err(|error| format!("{hash}: {error}"))?;
+    let Outgoing { transfers, fee, nonce } =
+        Outgoing::deserialize(outgoing).map_err(|error| format!("{hash}: {error}"))?;
     let of_coin = transfers.into_iter();
     let of_coin = of_coin.filter(|transfer| transfer.asset == NATIVE_ASSET);
     Ok(WalletSpend {

@@ -20,12 +20,7 @@ fn any(method: &str) -> Exchange {
 
 /// What happens before building, then this answer.
 fn before(build: Exchange) -> Vec<Exchange> {
-    vec![
-        any("get_network"),
-        any("get_address"),
-        any("clear_tx_cache"),
-        build,
-    ]
+    vec![any("get_network"), any("get_address"), any("clear_tx_cache"), build]
 }
 
 fn transfers(recorded: &Exchange) -> Vec<Transfer> {
@@ -38,15 +33,11 @@ fn transfers(recorded: &Exchange) -> Vec<Transfer> {
 }
 
 fn nonce(recorded: &Exchange) -> u64 {
-    recorded.request["params"]["nonce"]
-        .as_u64()
-        .unwrap_or_default()
+    recorded.request["params"]["nonce"].as_u64().unwrap_or_default()
 }
 
 fn fee(recorded: &Exchange) -> u64 {
-    recorded.response["result"]["fee"]
-        .as_u64()
-        .unwrap_or_default()
+    recorded.response["result"]["fee"].as_u64().unwrap_or_default()
 }
 
 #[tokio::test]
@@ -65,17 +56,9 @@ async fn recorded_facts_are_read_with_authentication() -> anyhow::Result<()> {
     assert_eq!(client.topoheight().await?, 44);
     assert_eq!(client.balance_atomic().await?, 1_930_235_666);
     client.clear_transaction_cache().await?;
-    assert!(
-        endpoint
-            .authorizations()
-            .iter()
-            .all(|header| header.as_deref() == Some("Basic dTpw"))
-    );
+    assert!(endpoint.authorizations().iter().all(|header| header.as_deref() == Some("Basic dTpw")));
     assert_eq!(endpoint.requests()[0].get("params"), None);
-    assert_eq!(
-        endpoint.requests()[4]["params"],
-        json!({"asset": "0".repeat(64)})
-    );
+    assert_eq!(endpoint.requests()[4]["params"], json!({"asset": "0".repeat(64)}));
     assert!(!format!("{client:?}").contains("\"p\""));
     Ok(())
 }
@@ -132,28 +115,17 @@ fn entries(spends: u64, coinbases: u64) -> Vec<Value> {
     let mut entries = Vec::new();
     let mut add = |kind: &str, content: Value| {
         topoheight += 1;
-        entries.push(
-            json!({"hash": format!("{topoheight:064x}"), "topoheight": topoheight,
-            "timestamp": 0, kind: content}),
-        );
+        entries.push(json!({"hash": format!("{topoheight:064x}"), "topoheight": topoheight,
+            "timestamp": 0, kind: content}));
     };
     for nonce in 0..spends {
         for _ in 0..coinbases {
             add("coinbase", json!({"reward": 1}));
         }
-        add(
-            "incoming_blob",
-            json!({"from": POOL, "destinations": [], "data": null}),
-        );
+        add("incoming_blob", json!({"from": POOL, "destinations": [], "data": null}));
         match nonce % 5 {
-            4 => add(
-                "burn",
-                json!({"asset": NATIVE_ASSET, "amount": 1, "fee": 1, "nonce": nonce}),
-            ),
-            _ => add(
-                "outgoing",
-                json!({"transfers": [], "fee": 1, "nonce": nonce}),
-            ),
+            4 => add("burn", json!({"asset": NATIVE_ASSET, "amount": 1, "fee": 1, "nonce": nonce})),
+            _ => add("outgoing", json!({"transfers": [], "fee": 1, "nonce": nonce})),
         }
     }
     entries.reverse();
@@ -211,10 +183,7 @@ async fn every_spend_of_a_mining_wallet_is_read_whatever_the_wallet_makes_of_a_p
 #[tokio::test]
 async fn a_long_history_is_read_only_back_to_the_nonce_that_is_asked_for() -> anyhow::Result<()> {
     let (nonces, requests) = read_nonces(Habit::Official, (250, 3), 240).await?;
-    assert_eq!(
-        nonces[..10],
-        [249, 248, 247, 246, 245, 244, 243, 242, 241, 240]
-    );
+    assert_eq!(nonces[..10], [249, 248, 247, 246, 245, 244, 243, 242, 241, 240]);
     // Half of each page is blobs that the wallet has received.
     assert_eq!(requests, 2);
     Ok(())
@@ -244,12 +213,8 @@ async fn what_used_a_nonce_without_paying_anybody_is_told_by_its_name() -> anyho
         move |request: &Value| Reply::result(list(&entries, &request["params"], Habit::Official));
     let endpoint = FakeEndpoint::start(answer).await;
     let client = client(&endpoint);
-    let uses: Vec<Option<String>> = client
-        .spends(3)
-        .await?
-        .into_iter()
-        .map(|s| s.other_use)
-        .collect();
+    let uses: Vec<Option<String>> =
+        client.spends(3).await?.into_iter().map(|s| s.other_use).collect();
     assert_eq!(uses[..2], [Some("burn".to_owned()), None]);
     Ok(())
 }
@@ -258,10 +223,7 @@ async fn what_used_a_nonce_without_paying_anybody_is_told_by_its_name() -> anyho
 async fn recorded_fee_estimate_is_read() -> anyhow::Result<()> {
     let recorded = any("estimate_fees");
     let (endpoint, client) = replay(vec![recorded.clone()]).await;
-    assert_eq!(
-        client.estimate_fee_atomic(&transfers(&recorded)).await?,
-        230_000
-    );
+    assert_eq!(client.estimate_fee_atomic(&transfers(&recorded)).await?, 230_000);
     assert_eq!(endpoint.requests()[0]["params"], recorded.request["params"]);
     Ok(())
 }
@@ -275,28 +237,20 @@ async fn every_recorded_build_passes_the_checks() -> anyhow::Result<()> {
         }
         let asked = transfers(&recorded);
         let (endpoint, client) = replay(before(recorded.clone())).await;
-        let transaction = client
-            .build(&asked, nonce(&recorded), fee(&recorded))
-            .await?;
+        let transaction = client.build(&asked, nonce(&recorded), fee(&recorded)).await?;
         let result = &recorded.response["result"];
         assert_eq!(transaction.hash.to_string(), result["hash"]);
         assert_eq!(transaction.bytes.len(), result["size"]);
         assert_eq!(transaction.source, POOL);
         assert_eq!(transaction.fee_atomic, result["fee"]);
-        assert_eq!(
-            transaction.reference_topoheight,
-            result["reference"]["topoheight"]
-        );
+        assert_eq!(transaction.reference_topoheight, result["reference"]["topoheight"]);
         let expected: Vec<(String, u64)> = asked
             .iter()
             .map(|transfer| (transfer.destination.to_string(), transfer.amount_atomic))
             .collect();
         assert_eq!(transaction.transfers, expected);
         let sent = &endpoint.requests()[3]["params"];
-        assert_eq!(
-            (&sent["broadcast"], &sent["tx_as_hex"]),
-            (&json!(false), &json!(true))
-        );
+        assert_eq!((&sent["broadcast"], &sent["tx_as_hex"]), (&json!(false), &json!(true)));
         assert_eq!(sent["nonce"], json!(nonce(&recorded)));
         assert_eq!(sent["transfers"], recorded.request["params"]["transfers"]);
         // The chain may take no more than that either.
@@ -315,17 +269,10 @@ async fn every_recorded_build_passes_the_checks() -> anyhow::Result<()> {
 async fn the_cache_is_cleared_before_every_build() -> anyhow::Result<()> {
     let recorded = exchange("wallet", "build_transaction", FIRST_PAYOUT);
     let (endpoint, client) = replay(before(recorded.clone())).await;
-    client
-        .build(&transfers(&recorded), 0, fee(&recorded))
-        .await?;
+    client.build(&transfers(&recorded), 0, fee(&recorded)).await?;
     assert_eq!(
         endpoint.methods(),
-        [
-            "get_network",
-            "get_address",
-            "clear_tx_cache",
-            "build_transaction"
-        ]
+        ["get_network", "get_address", "clear_tx_cache", "build_transaction"]
     );
     Ok(())
 }
@@ -354,10 +301,7 @@ async fn a_build_that_differs_from_the_order_is_refused() {
         let mut exchange = good.clone();
         *exchange.response["result"].pointer_mut(field).expect(field) = value;
         let (_endpoint, client) = replay(before(exchange)).await;
-        let error = client
-            .build(&asked, 0, fee(&good))
-            .await
-            .expect_err(expected);
+        let error = client.build(&asked, 0, fee(&good)).await.expect_err(expected);
         assert!(format!("{error:?}").starts_with(expected), "{error:?}");
         assert_says(&error, "wallet 127.0.0.1:");
     }
@@ -373,9 +317,7 @@ async fn recorded_refusals_to_build_say_why() {
         let (_endpoint, client) = replay(before(recorded.clone())).await;
         let error = client.build(&[], 2, 1).await.expect_err("refused");
         assert!(!error.is_ambiguous());
-        let kind = recorded.response["error"]["kind"]
-            .as_str()
-            .unwrap_or_default();
+        let kind = recorded.response["error"]["kind"].as_str().unwrap_or_default();
         assert_says(&error, kind);
         seen += 1;
     }
@@ -395,9 +337,7 @@ async fn missing_credentials_and_another_network_are_named() -> anyhow::Result<(
     let client = WalletClient::new(&endpoint.url, "u", "p", Network::Testnet, TIMEOUT)?;
     let error = client.build(&[], 0, 1).await.expect_err("another network");
     assert!(
-        error
-            .to_string()
-            .ends_with("is on devnet, but the pool is configured for testnet"),
+        error.to_string().ends_with("is on devnet, but the pool is configured for testnet"),
         "{error}"
     );
     assert_eq!(endpoint.count("build_transaction"), 0);

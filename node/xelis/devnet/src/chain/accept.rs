@@ -161,10 +161,7 @@ impl Chain {
             return Err(BlockRefusal::InvalidTipsOrder);
         }
         let difficulty = |tip: &Hash| self.blocks.get(tip).map_or(0, |block| block.difficulty);
-        if tips[1..]
-            .iter()
-            .any(|tip| !template::is_near(difficulty(tip), difficulty(&tips[0])))
-        {
+        if tips[1..].iter().any(|tip| !template::is_near(difficulty(tip), difficulty(&tips[0]))) {
             return Err(BlockRefusal::InvalidTipsDifficulty);
         }
         Ok(())
@@ -191,10 +188,7 @@ impl Chain {
         }
         let (timestamp_ms, now_ms) = (header.timestamp_ms, self.now_ms());
         if timestamp_ms > now_ms.saturating_add(TIMESTAMP_IN_FUTURE_LIMIT_MS) {
-            return Err(BlockRefusal::TimestampInFuture {
-                timestamp_ms,
-                now_ms,
-            });
+            return Err(BlockRefusal::TimestampInFuture { timestamp_ms, now_ms });
         }
         if timestamp_ms < self.newest_timestamp_ms(&header.tips) {
             return Err(BlockRefusal::TimestampLessThanParent { timestamp_ms });
@@ -202,14 +196,10 @@ impl Chain {
         if raftpool_chain::Address::from_key(header.miner_key, self.rules.network).is_err() {
             return Err(BlockRefusal::InvalidMinerKey);
         }
-        match header
-            .transactions
-            .iter()
-            .find(|hash| !self.transactions.contains_key(*hash))
-        {
-            Some(transaction) => Err(BlockRefusal::UnknownTransaction {
-                transaction: *transaction,
-            }),
+        match header.transactions.iter().find(|hash| !self.transactions.contains_key(*hash)) {
+            Some(transaction) => {
+                Err(BlockRefusal::UnknownTransaction { transaction: *transaction })
+            }
             None => Ok(()),
         }
     }

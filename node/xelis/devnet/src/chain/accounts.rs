@@ -71,9 +71,9 @@ impl Accounts {
     /// Balance after the block at `topoheight`, in atomic units.
     #[must_use]
     pub fn balance_at(&self, key: &[u8; 32], topoheight: u64) -> u64 {
-        self.by_key.get(key).map_or(0, |account| {
-            value_at(&account.balances, topoheight).unwrap_or(0)
-        })
+        self.by_key
+            .get(key)
+            .map_or(0, |account| value_at(&account.balances, topoheight).unwrap_or(0))
     }
 
     /// Whether the account existed after the block at `topoheight`.
@@ -95,9 +95,7 @@ impl Accounts {
 
     /// Every account: key, next nonce, balance.
     pub fn iter(&self) -> impl Iterator<Item = ([u8; 32], u64, u64)> {
-        self.by_key
-            .keys()
-            .map(|key| (*key, self.next_nonce(key), self.balance_atomic(key)))
+        self.by_key.keys().map(|key| (*key, self.next_nonce(key), self.balance_atomic(key)))
     }
 
     /// Number of accounts.
@@ -188,11 +186,7 @@ fn value_at(history: &[(u64, u64)], topoheight: u64) -> Option<u64> {
 fn version_at(history: &[(u64, u64)], index: usize) -> Option<NonceVersion> {
     let (topoheight, nonce) = *history.get(index)?;
     let previous_topoheight = index.checked_sub(1).map(|before| history[before].0);
-    Some(NonceVersion {
-        nonce,
-        topoheight,
-        previous_topoheight,
-    })
+    Some(NonceVersion { nonce, topoheight, previous_topoheight })
 }
 
 #[cfg(test)]
@@ -210,26 +204,16 @@ mod tests {
         accounts.spend(KEY, 30, 9);
         let version = accounts.nonce(&KEY).unwrap();
         assert_eq!(
-            (
-                version.nonce,
-                version.topoheight,
-                version.previous_topoheight
-            ),
+            (version.nonce, version.topoheight, version.previous_topoheight),
             (2, 9, Some(7))
         );
         let version = accounts.nonce_at(&KEY, 7).unwrap();
         assert_eq!((version.nonce, version.previous_topoheight), (1, Some(1)));
         assert_eq!(accounts.nonce_at(&KEY, 8), None);
-        assert_eq!(
-            (accounts.balance_at(&KEY, 6), accounts.balance_atomic(&KEY)),
-            (200, 140)
-        );
+        assert_eq!((accounts.balance_at(&KEY, 6), accounts.balance_atomic(&KEY)), (200, 140));
 
         accounts.undo_from(&KEY, 9);
-        assert_eq!(
-            (accounts.next_nonce(&KEY), accounts.balance_atomic(&KEY)),
-            (1, 170)
-        );
+        assert_eq!((accounts.next_nonce(&KEY), accounts.balance_atomic(&KEY)), (1, 170));
         accounts.undo_from(&KEY, 1);
         assert_eq!(accounts.len(), 0);
         assert!(!accounts.is_registered_at(&KEY, 100));

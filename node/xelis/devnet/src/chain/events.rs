@@ -83,10 +83,7 @@ impl Chain {
             || now.top != before.top
             || now.height != before.height
         {
-            self.tell(
-                "new_topo_height",
-                json!({ "new_topoheight": now.topoheight }),
-            );
+            self.tell("new_topo_height", json!({ "new_topoheight": now.topoheight }));
         }
         if now.stable_height != before.stable_height {
             self.tell(

@@ -120,10 +120,7 @@ impl Chain {
         let burned_atomic = fees::burned_atomic(beyond_usual_atomic);
         placed.fees_atomic += fee_paid_atomic - burned_atomic;
         placed.burned_atomic += burned_atomic;
-        placed.executed.push(Execution {
-            hash,
-            fee_paid_atomic,
-        });
+        placed.executed.push(Execution { hash, fee_paid_atomic });
         self.executed_in.insert(hash, placed.hash);
         self.mempool.remove(&hash);
         let fields =

@@ -28,21 +28,13 @@ impl Production {
     /// So many blocks with whatever waits, of a miner whose clock is right.
     #[must_use]
     pub fn of(count: u64, miner_key: [u8; 32]) -> Self {
-        Self {
-            count,
-            miner_key,
-            with_transactions: true,
-            ahead_ms: 0,
-        }
+        Self { count, miner_key, with_transactions: true, ahead_ms: 0 }
     }
 
     /// The same blocks, without transactions.
     #[must_use]
     pub fn empty(self) -> Self {
-        Self {
-            with_transactions: false,
-            ..self
-        }
+        Self { with_transactions: false, ..self }
     }
 }
 
@@ -152,9 +144,7 @@ impl Chain {
         hash: Hash,
         miner_key: [u8; 32],
     ) -> Result<Vec<Hash>, ManipulationError> {
-        let block = self
-            .block(&hash)
-            .ok_or(ManipulationError::UnknownBlock(hash))?;
+        let block = self.block(&hash).ok_or(ManipulationError::UnknownBlock(hash))?;
         let (height, tips) = (block.header.height, block.header.tips.clone());
         if height <= self.stable_height() {
             return Err(ManipulationError::Stable(hash));
@@ -220,12 +210,8 @@ impl Chain {
     ) -> Result<Hash, ManipulationError> {
         let nonce = self.accounts.next_nonce(&source);
         let available_atomic = self.accounts.balance_atomic(&source);
-        let transaction = self.write(
-            (source, nonce),
-            available_atomic,
-            Purpose::Transfers,
-            payment,
-        )?;
+        let transaction =
+            self.write((source, nonce), available_atomic, Purpose::Transfers, payment)?;
         if let Some(hash) = self.mempool.with_nonce(&source, nonce) {
             self.mempool.remove(&hash);
         }
@@ -262,9 +248,8 @@ impl Chain {
         let size = fees::transaction_bytes(1);
         let fee_atomic = fees::minimum_fee_atomic(size, 1, 1, self.next_base_fee_atomic());
         let reference_topoheight = self.stable_topoheight;
-        let reference_hash = self
-            .placed(reference_topoheight)
-            .map_or(Hash([0; 32]), |placed| placed.hash);
+        let reference_hash =
+            self.placed(reference_topoheight).map_or(Hash([0; 32]), |placed| placed.hash);
         let draft = Draft {
             purpose,
             source,
@@ -277,10 +262,7 @@ impl Chain {
         };
         let required_atomic = draft.reserved_atomic();
         if available_atomic < required_atomic {
-            return Err(ManipulationError::Funds {
-                available_atomic,
-                required_atomic,
-            });
+            return Err(ManipulationError::Funds { available_atomic, required_atomic });
         }
         Ok(Arc::new(Transaction::build(draft, &mut self.random)))
     }
@@ -299,9 +281,7 @@ impl Chain {
     /// Takes over what another daemon has, whose work was checked there.
     pub fn adopt(&mut self, headers: Vec<BlockHeader>, transactions: Vec<Arc<Transaction>>) {
         for transaction in transactions {
-            self.transactions
-                .entry(transaction.hash)
-                .or_insert(transaction);
+            self.transactions.entry(transaction.hash).or_insert(transaction);
         }
         for header in headers {
             // What no longer fits was lost to the faster side, as on a real network.
@@ -315,20 +295,15 @@ impl Chain {
     }
 
     fn add_work(&mut self, work: Work) -> Result<Hash, ManipulationError> {
-        self.add_block(work.header, Proof::Waived)
-            .map_err(ManipulationError::Produce)
+        self.add_block(work.header, Proof::Waived).map_err(ManipulationError::Produce)
     }
 
     /// Marks a block and everything that stands on it; blocks are visited by rising height.
     fn abandon(&mut self, hash: Hash) {
         self.abandoned.insert(hash);
         let from = self.height_of(&hash) + 1;
-        let above: Vec<Hash> = self
-            .by_height
-            .range(from..)
-            .flat_map(|(_, hashes)| hashes)
-            .copied()
-            .collect();
+        let above: Vec<Hash> =
+            self.by_height.range(from..).flat_map(|(_, hashes)| hashes).copied().collect();
         for candidate in above {
             let tips = self.tips_of(&candidate);
             if tips.iter().any(|tip| self.abandoned.contains(tip)) {
@@ -367,14 +342,9 @@ impl Chain {
 
     /// Tips are what nothing stands on; abandoned blocks count as nothing.
     fn find_tips(&mut self) {
-        let living = || {
-            self.blocks
-                .values()
-                .filter(|block| !self.abandoned.contains(&block.hash))
-        };
-        let built_on: std::collections::HashSet<Hash> = living()
-            .flat_map(|block| block.header.tips.iter().copied())
-            .collect();
+        let living = || self.blocks.values().filter(|block| !self.abandoned.contains(&block.hash));
+        let built_on: std::collections::HashSet<Hash> =
+            living().flat_map(|block| block.header.tips.iter().copied()).collect();
         let stable_height = self.stable_height();
         let top = self.top_hash();
         let mut tips: Vec<Hash> = living()

@@ -73,10 +73,7 @@ impl Mempool {
             .entry(transaction.draft.source)
             .or_default()
             .insert(transaction.draft.nonce, transaction.hash);
-        let waiting = Waiting {
-            transaction,
-            first_seen_s,
-        };
+        let waiting = Waiting { transaction, first_seen_s };
         self.by_hash.insert(waiting.transaction.hash, waiting);
     }
 

@@ -24,11 +24,7 @@ pub(super) enum Unexecuted {
 
 impl Unexecuted {
     pub(super) fn of(returns_to_mempool: bool) -> Self {
-        if returns_to_mempool {
-            Self::ReturnToMempool
-        } else {
-            Self::Forget
-        }
+        if returns_to_mempool { Self::ReturnToMempool } else { Self::Forget }
     }
 }
 

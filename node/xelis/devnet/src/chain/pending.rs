@@ -113,8 +113,7 @@ impl Chain {
     /// Lets a transaction wait without any check.
     pub(super) fn add_waiting(&mut self, transaction: Arc<Transaction>) {
         let first_seen_s = self.now_ms() / 1_000;
-        self.transactions
-            .insert(transaction.hash, Arc::clone(&transaction));
+        self.transactions.insert(transaction.hash, Arc::clone(&transaction));
         self.mempool.add(Arc::clone(&transaction), first_seen_s);
         self.tell_added_to_mempool(&transaction, first_seen_s);
         self.tell_new_template();
@@ -147,11 +146,7 @@ impl Chain {
             return if draft.nonce == expected {
                 Ok(())
             } else {
-                Err(TransactionRefusal::InvalidNonce {
-                    hash,
-                    actual: draft.nonce,
-                    expected,
-                })
+                Err(TransactionRefusal::InvalidNonce { hash, actual: draft.nonce, expected })
             };
         };
         if waiting.contains_key(&draft.nonce) {
@@ -171,10 +166,7 @@ impl Chain {
 
     fn check_transaction(&self, transaction: &Transaction) -> Result<(), TransactionRefusal> {
         let draft = &transaction.draft;
-        let pays_itself = draft
-            .payments
-            .iter()
-            .any(|payment| payment.destination == draft.source);
+        let pays_itself = draft.payments.iter().any(|payment| payment.destination == draft.source);
         let is_over_limit = draft.fee_atomic > draft.fee_limit_atomic;
         if draft.payments.is_empty() || pays_itself || is_over_limit {
             return Err(TransactionRefusal::InvalidFormat);
@@ -184,10 +176,7 @@ impl Chain {
         let expected_atomic = self.minimum_fee_atomic(transaction, fees::FEE_PER_KIB_ATOMIC);
         if draft.fee_limit_atomic < expected_atomic {
             let actual_atomic = draft.fee_atomic;
-            return Err(TransactionRefusal::InvalidFee {
-                expected_atomic,
-                actual_atomic,
-            });
+            return Err(TransactionRefusal::InvalidFee { expected_atomic, actual_atomic });
         }
         if !transaction.signature_is_valid() {
             return Err(TransactionRefusal::InvalidSignature);
@@ -214,10 +203,7 @@ impl Chain {
                 .is_some_and(|block| block.header.miner_key == transaction.draft.source)
         };
         if height > stable_height && (self.stable_topoheight + 1..=reference).any(has_mined) {
-            return Err(TransactionRefusal::InvalidReferenceHeight {
-                height,
-                stable_height,
-            });
+            return Err(TransactionRefusal::InvalidReferenceHeight { height, stable_height });
         }
         Ok(())
     }
@@ -236,9 +222,5 @@ impl Chain {
 
 /// An amount as the daemon writes it in texts.
 fn coins(amount_atomic: u64) -> String {
-    format!(
-        "{}.{:08}",
-        amount_atomic / 100_000_000,
-        amount_atomic % 100_000_000
-    )
+    format!("{}.{:08}", amount_atomic / 100_000_000, amount_atomic % 100_000_000)
 }

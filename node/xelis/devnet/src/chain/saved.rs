@@ -132,9 +132,7 @@ impl Chain {
                 .ok()
                 .and_then(|bytes| Transaction::decode(&bytes).ok())
                 .ok_or(SavedError::Transaction(index))?;
-            chain
-                .transactions
-                .insert(transaction.hash, Arc::new(transaction));
+            chain.transactions.insert(transaction.hash, Arc::new(transaction));
         }
         chain.check_references(saved)?;
         for hash in &saved.order {
@@ -157,15 +155,9 @@ impl Chain {
         if let Some(missing) = blocks.find(|hash| !self.blocks.contains_key(*hash)) {
             return Err(SavedError::Missing(*missing));
         }
-        let carried = self
-            .blocks
-            .values()
-            .flat_map(|block| &block.header.transactions);
+        let carried = self.blocks.values().flat_map(|block| &block.header.transactions);
         let waiting = saved.mempool.iter().map(|waiting| &waiting.hash);
-        match carried
-            .chain(waiting)
-            .find(|hash| !self.transactions.contains_key(*hash))
-        {
+        match carried.chain(waiting).find(|hash| !self.transactions.contains_key(*hash)) {
             Some(missing) => Err(SavedError::Missing(*missing)),
             None => Ok(()),
         }
@@ -178,11 +170,7 @@ impl Chain {
             }
         }
         let waiting = &self.mempool;
-        for hash in self
-            .transactions
-            .keys()
-            .filter(|hash| waiting.get(hash).is_none())
-        {
+        for hash in self.transactions.keys().filter(|hash| waiting.get(hash).is_none()) {
             // It was in a block that is gone: still known, in no block.
             self.blocks_of_transaction.entry(*hash).or_default();
         }
@@ -192,20 +180,12 @@ impl Chain {
 impl SavedBlock {
     fn read(&self) -> Option<(BlockHeader, u128, u128)> {
         let header = BlockHeader::decode(&hex::decode(&self.header).ok()?).ok()?;
-        Some((
-            header,
-            self.difficulty.parse().ok()?,
-            self.cumulative_difficulty.parse().ok()?,
-        ))
+        Some((header, self.difficulty.parse().ok()?, self.cumulative_difficulty.parse().ok()?))
     }
 }
 
 fn check_network(rules: &Rules, saved: &SavedChain) -> Result<(), SavedError> {
     let wanted = format!("{} with {}", rules.network, rules.algorithm);
     let saved = format!("{} with {}", saved.network, saved.algorithm);
-    if saved == wanted {
-        Ok(())
-    } else {
-        Err(SavedError::OtherNetwork { saved, wanted })
-    }
+    if saved == wanted { Ok(()) } else { Err(SavedError::OtherNetwork { saved, wanted }) }
 }

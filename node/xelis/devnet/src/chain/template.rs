@@ -60,11 +60,8 @@ impl Chain {
     /// others the daemon tells what its clock says, also when a block came from a faster one.
     pub fn next_work(&mut self, miner_key: [u8; 32]) -> Work {
         let tips = self.mergeable_tips();
-        let transactions = if self.execution_is_stalled {
-            Vec::new()
-        } else {
-            self.transactions_to_carry()
-        };
+        let transactions =
+            if self.execution_is_stalled { Vec::new() } else { self.transactions_to_carry() };
         let mut work = self.work_on(tips, transactions, miner_key);
         if std::mem::replace(&mut self.has_given_template, true) {
             work.header.timestamp_ms = self.now_ms();
@@ -215,10 +212,7 @@ impl Chain {
             oldest = parent;
             count += 1;
         }
-        let elapsed_ms = best
-            .header
-            .timestamp_ms
-            .saturating_sub(oldest.header.timestamp_ms);
+        let elapsed_ms = best.header.timestamp_ms.saturating_sub(oldest.header.timestamp_ms);
         let work = best.cumulative_difficulty - oldest.cumulative_difficulty;
         if count == 0 {
             return best.difficulty;
@@ -226,10 +220,7 @@ impl Chain {
         let wanted =
             work.saturating_mul(self.rules.block_time_ms.into()) / u128::from(elapsed_ms.max(1));
         let step = (best.difficulty / 10).max(1);
-        wanted.clamp(
-            best.difficulty - step.min(best.difficulty - 1),
-            best.difficulty + step,
-        )
+        wanted.clamp(best.difficulty - step.min(best.difficulty - 1), best.difficulty + step)
     }
 }
 

@@ -73,10 +73,7 @@ fn competing_blocks_are_unordered_until_merged() {
     chain.produce_beside_top(key(3)).unwrap();
     let at_height = chain.blocks_at_height(5).to_vec();
     let types = |chain: &Chain| {
-        let mut types: Vec<&str> = at_height
-            .iter()
-            .map(|hash| chain.block_type(hash))
-            .collect();
+        let mut types: Vec<&str> = at_height.iter().map(|hash| chain.block_type(hash)).collect();
         types.sort_unstable();
         types
     };
@@ -86,10 +83,7 @@ fn competing_blocks_are_unordered_until_merged() {
     let block = chain.block(&merging).unwrap();
     assert_eq!(block.header.tips.len(), 3);
     let tip = chain.block(&block.header.tips[0]).unwrap();
-    assert_eq!(
-        block.cumulative_difficulty,
-        tip.cumulative_difficulty + 3 * tip.difficulty
-    );
+    assert_eq!(block.cumulative_difficulty, tip.cumulative_difficulty + 3 * tip.difficulty);
     assert_eq!((chain.height(), chain.topoheight()), (6, 8));
     assert_consistent(&chain);
 }
@@ -113,21 +107,13 @@ fn orphaned_block_never_returns() {
     let victim = produce(&mut chain, 10, 1)[9];
     chain.take_events();
     chain.orphan(victim, key(2)).unwrap();
-    assert!(
-        chain
-            .take_events()
-            .iter()
-            .any(|event| event.name == "block_orphaned")
-    );
+    assert!(chain.take_events().iter().any(|event| event.name == "block_orphaned"));
     produce(&mut chain, 40, 2);
     assert_eq!(chain.block_type(&victim), "Orphaned");
     assert!(chain.block(&victim).unwrap().header.height < chain.stable_height());
     assert_consistent(&chain);
     let stable = chain.placed(3).unwrap().hash;
-    assert_eq!(
-        chain.orphan(stable, key(2)),
-        Err(ManipulationError::Stable(stable))
-    );
+    assert_eq!(chain.orphan(stable, key(2)), Err(ManipulationError::Stable(stable)));
 }
 
 #[test]
@@ -142,11 +128,7 @@ fn late_block_is_merged_only_when_near() {
         produce(&mut chain, 1, 1);
         assert_eq!(chain.block_type(&hash), wanted, "{late} heights late");
         produce(&mut chain, 60, 1);
-        assert_eq!(
-            chain.block_type(&hash),
-            wanted,
-            "{late} heights late, stable"
-        );
+        assert_eq!(chain.block_type(&hash), wanted, "{late} heights late, stable");
         let again = chain.add_block(work.header, Proof::Waived);
         assert_eq!(again, Err(BlockRefusal::AlreadyInChain));
         assert_consistent(&chain);
@@ -236,10 +218,7 @@ fn rewind_unexecutes_and_the_same_bytes_execute_again() {
     produce(&mut chain, 2, 1);
     assert!(chain.executor_of(&payout.hash).is_some());
     chain.rewind(3, false).unwrap();
-    assert_eq!(
-        (chain.topoheight(), chain.executor_of(&payout.hash)),
-        (69, None)
-    );
+    assert_eq!((chain.topoheight(), chain.executor_of(&payout.hash)), (69, None));
     let shown = chain.transaction_json(&payout.hash).unwrap();
     assert_eq!(shown["blocks"], serde_json::json!([]));
     assert_eq!(shown["in_mempool"], false);
@@ -255,10 +234,7 @@ fn rewind_unexecutes_and_the_same_bytes_execute_again() {
 #[test]
 fn retarget_moves_toward_the_block_time() {
     let mut chain = chain(24);
-    chain.rules.difficulty = DifficultyRule::Retarget {
-        start: 1_000,
-        minimum: 100,
-    };
+    chain.rules.difficulty = DifficultyRule::Retarget { start: 1_000, minimum: 100 };
     // The clock of these tests makes far more than five seconds pass per block.
     produce(&mut chain, 60, 1);
     assert_eq!(chain.next_difficulty(), 100);

@@ -27,10 +27,7 @@ impl Chain {
         let returned = executed
             .into_iter()
             .filter(|transaction| self.rules.returns_to_mempool && self.has_free_nonce(transaction))
-            .map(|transaction| Waiting {
-                transaction,
-                first_seen_s,
-            });
+            .map(|transaction| Waiting { transaction, first_seen_s });
         unannounced.0.extend(returned);
     }
 
@@ -55,9 +52,6 @@ impl Chain {
     pub(super) fn has_free_nonce(&self, transaction: &Transaction) -> bool {
         let draft = &transaction.draft;
         draft.nonce >= self.accounts.next_nonce(&draft.source)
-            && self
-                .mempool
-                .with_nonce(&draft.source, draft.nonce)
-                .is_none()
+            && self.mempool.with_nonce(&draft.source, draft.nonce).is_none()
     }
 }

@@ -93,12 +93,7 @@ struct Switch {
     daemon: usize,
     #[serde(default)]
     wallet: usize,
-    #[serde(
-        alias = "synced",
-        alias = "running",
-        alias = "online",
-        alias = "stalled"
-    )]
+    #[serde(alias = "synced", alias = "running", alias = "online", alias = "stalled")]
     on: bool,
 }
 

@@ -64,9 +64,7 @@ impl Daemon {
             "get_blocks_at_height" => {
                 let params: AtHeight = params.read()?;
                 let blocks = chain.blocks_at_height(params.height).iter();
-                blocks
-                    .map(|hash| show(chain, hash, params.include_txs))
-                    .collect()
+                blocks.map(|hash| show(chain, hash, params.include_txs)).collect()
             }
             "get_block_at_topoheight" => {
                 let params: AtTopoheight = params.read()?;
@@ -93,28 +91,21 @@ impl Daemon {
 
 fn show(chain: &Chain, hash: &Hash, include_transactions: bool) -> Result<Value, RpcError> {
     chain.block_json(hash, include_transactions).ok_or_else(|| {
-        RpcError::invalid_params(format!(
-            "Error while retrieving block by hash: {hash} not found"
-        ))
+        RpcError::invalid_params(format!("Error while retrieving block by hash: {hash} not found"))
     })
 }
 
 fn hash_at(chain: &Chain, topoheight: u64) -> Result<Hash, RpcError> {
-    chain
-        .placed(topoheight)
-        .map(|placed| placed.hash)
-        .ok_or_else(|| {
-            RpcError::unspecified(
-                "Error while retrieving hash at topo height: Data not found on disk: load data",
-            )
-        })
+    chain.placed(topoheight).map(|placed| placed.hash).ok_or_else(|| {
+        RpcError::unspecified(
+            "Error while retrieving hash at topo height: Data not found on disk: load data",
+        )
+    })
 }
 
 fn check(range: &Range, top: u64, limit: u64) -> Result<std::ops::RangeInclusive<u64>, RpcError> {
     let end = range.end_topoheight.unwrap_or(top);
-    let start = range
-        .start_topoheight
-        .unwrap_or_else(|| end.saturating_sub(limit - 1));
+    let start = range.start_topoheight.unwrap_or_else(|| end.saturating_sub(limit - 1));
     if start > end || end > top || end - start >= limit {
         return Err(RpcError::unspecified(format!(
             "Invalid range requested, start: {start}, end: {end}: Invalid JSON request"

@@ -37,9 +37,7 @@ pub(super) async fn connect(
 ) -> Response {
     let refuse = |reason: String| (StatusCode::BAD_REQUEST, reason).into_response();
     if worker.chars().count() > WORKER_LIMIT {
-        return refuse(format!(
-            "Worker name must be less or equal to {WORKER_LIMIT} chars"
-        ));
+        return refuse(format!("Worker name must be less or equal to {WORKER_LIMIT} chars"));
     }
     let key = match Address::parse(&address, daemon.network) {
         Ok(address) => *address.public_key(),
@@ -52,14 +50,7 @@ pub(super) async fn connect(
         Err(_) => return refuse("Invalid miner address for getwork server".to_owned()),
     };
     match upgrade {
-        Ok(upgrade) => upgrade.on_upgrade(move |socket| {
-            Session {
-                daemon,
-                socket,
-                key,
-            }
-            .run()
-        }),
+        Ok(upgrade) => upgrade.on_upgrade(move |socket| Session { daemon, socket, key }.run()),
         Err(rejection) => rejection.into_response(),
     }
 }
@@ -119,16 +110,12 @@ impl Session {
     async fn send_job(&mut self) -> Option<()> {
         let work = self.daemon.with_chain(|chain| chain.next_work(self.key));
         let job = json!({ "new_job": work.to_miner_json() });
-        self.daemon
-            .remember_job(work.header.work_hash(), work.header);
+        self.daemon.remember_job(work.header.work_hash(), work.header);
         self.send(&job).await
     }
 
     async fn send(&mut self, message: &Value) -> Option<()> {
-        self.socket
-            .send(Message::Text(message.to_string().into()))
-            .await
-            .ok()
+        self.socket.send(Message::Text(message.to_string().into())).await.ok()
     }
 }
 

@@ -77,8 +77,7 @@ fn read_template(text: &str) -> Result<BlockHeader, RpcError> {
 
 fn read_work(text: &str) -> Result<MinerWork, RpcError> {
     let bytes = read_hex(text)?;
-    let bytes: [u8; 112] = bytes
-        .try_into()
-        .map_err(|_| RpcError::unspecified("Invalid miner work: Invalid size"))?;
+    let bytes: [u8; 112] =
+        bytes.try_into().map_err(|_| RpcError::unspecified("Invalid miner work: Invalid size"))?;
     Ok(MinerWork::from_bytes(&bytes))
 }

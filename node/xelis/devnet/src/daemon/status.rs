@@ -51,9 +51,7 @@ impl Daemon {
         } else if self.shared.holds(chain) {
             our_topoheight
         } else {
-            self.shared
-                .with(|chain| chain.topoheight())
-                .max(our_topoheight)
+            self.shared.with(|chain| chain.topoheight()).max(our_topoheight)
         };
         // The daemon counts itself in, and is the only one when it has no peers.
         let median_topoheight = best_topoheight.max(our_topoheight);
@@ -115,12 +113,7 @@ fn format_hash_rate(rate: u128) -> String {
         unit += 1;
     }
     let hundredths = rate.saturating_mul(100) / scale;
-    format!(
-        "{}.{:02} {}",
-        hundredths / 100,
-        hundredths % 100,
-        UNITS[unit]
-    )
+    format!("{}.{:02} {}", hundredths / 100, hundredths % 100, UNITS[unit])
 }
 
 fn hard_forks(chain: &Chain) -> Value {

@@ -100,11 +100,7 @@ impl Subscriptions {
         let name = read_event(params)?;
         match self.ids.remove(&name) {
             Some(_) => Ok(json!(true)),
-            None => Err(RpcError::new(
-                -1,
-                "EVENT_NOT_SUBSCRIBED",
-                "Event is not subscribed",
-            )),
+            None => Err(RpcError::new(-1, "EVENT_NOT_SUBSCRIBED", "Event is not subscribed")),
         }
     }
 
@@ -120,10 +116,7 @@ fn read_event(params: Params) -> Result<String, RpcError> {
         return Ok(params.notify);
     }
     let known: Vec<String> = EVENT_NAMES.iter().map(|name| format!("`{name}`")).collect();
-    let reason = format!(
-        "unknown variant `{}`, expected one of {}",
-        params.notify,
-        known.join(", ")
-    );
+    let reason =
+        format!("unknown variant `{}`, expected one of {}", params.notify, known.join(", "));
     Err(RpcError::invalid_params(reason))
 }

@@ -101,11 +101,8 @@ fn show(chain: &Chain, text: &str) -> Result<Value, RpcError> {
 
 fn mempool(chain: &Chain, page: &Page) -> Value {
     let waiting = chain.mempool().iter();
-    let shown = waiting
-        .skip(page.skip.unwrap_or(0))
-        .take(page.maximum.unwrap_or(usize::MAX));
-    let transactions: Vec<Value> = shown
-        .filter_map(|waiting| chain.transaction_json(&waiting.transaction.hash))
-        .collect();
+    let shown = waiting.skip(page.skip.unwrap_or(0)).take(page.maximum.unwrap_or(usize::MAX));
+    let transactions: Vec<Value> =
+        shown.filter_map(|waiting| chain.transaction_json(&waiting.transaction.hash)).collect();
     json!({ "total": chain.mempool().len(), "transactions": transactions })
 }

@@ -24,11 +24,7 @@ pub(crate) struct RpcError {
 
 impl RpcError {
     pub(crate) fn new(code: i64, kind: &str, message: impl Into<String>) -> Self {
-        Self {
-            code,
-            kind: kind.to_owned(),
-            message: message.into(),
-        }
+        Self { code, kind: kind.to_owned(), message: message.into() }
     }
 
     /// The body is no request at all.
@@ -45,11 +41,7 @@ impl RpcError {
     }
 
     pub(crate) fn batch_limit(limit: usize) -> Self {
-        Self::new(
-            -32_600,
-            "BATCH_LIMIT_EXCEEDED",
-            format!("Batch limit of {limit} exceeded"),
-        )
+        Self::new(-32_600, "BATCH_LIMIT_EXCEEDED", format!("Batch limit of {limit} exceeded"))
     }
 
     pub(crate) fn method_not_found(method: &str) -> Self {
@@ -58,19 +50,11 @@ impl RpcError {
     }
 
     pub(crate) fn unexpected_params() -> Self {
-        Self::new(
-            -32_602,
-            "UNEXPECTED_PARAMS",
-            "Unexpected parameters for this method",
-        )
+        Self::new(-32_602, "UNEXPECTED_PARAMS", "Unexpected parameters for this method")
     }
 
     pub(crate) fn invalid_params(reason: impl fmt::Display) -> Self {
-        Self::new(
-            -32_602,
-            "INVALID_PARAMS",
-            format!("Invalid params: {reason}"),
-        )
+        Self::new(-32_602, "INVALID_PARAMS", format!("Invalid params: {reason}"))
     }
 
     /// Something went wrong inside: the official daemon and wallet say so like any refusal.
@@ -94,11 +78,7 @@ impl RpcError {
 
     /// The whole answer, in the words of a dialect.
     pub(crate) fn into_json(self, id: &Value, dialect: Dialect) -> Value {
-        let Self {
-            code,
-            kind,
-            message,
-        } = dialect.word(self);
+        let Self { code, kind, message } = dialect.word(self);
         json!({
             "jsonrpc": "2.0",
             "id": id,

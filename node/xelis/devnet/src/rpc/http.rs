@@ -16,11 +16,9 @@ pub(crate) async fn answer_http<S: Service>(
 ) -> Response {
     match process(service, body).await {
         Outcome::Answer(None) => StatusCode::OK.into_response(),
-        Outcome::Answer(Some(answer)) => (
-            [(header::CONTENT_TYPE, "application/json")],
-            answer.to_string(),
-        )
-            .into_response(),
+        Outcome::Answer(Some(answer)) => {
+            ([(header::CONTENT_TYPE, "application/json")], answer.to_string()).into_response()
+        }
         Outcome::Http500 => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
         Outcome::Broken => {
             connection.break_off();

@@ -27,11 +27,7 @@ impl Params {
 
     /// For methods all of whose parameters are optional.
     pub(crate) fn read_or_default<T: DeserializeOwned + Default>(&self) -> Result<T, RpcError> {
-        if self.0.is_null() {
-            Ok(T::default())
-        } else {
-            self.read()
-        }
+        if self.0.is_null() { Ok(T::default()) } else { self.read() }
     }
 }
 
@@ -51,8 +47,7 @@ pub(crate) fn read_hash(text: &str) -> Result<Hash, RpcError> {
     if text.len() != 64 {
         return Err(RpcError::invalid_params("Invalid hex length"));
     }
-    text.parse()
-        .map_err(|_| RpcError::invalid_params("Invalid hex"))
+    text.parse().map_err(|_| RpcError::invalid_params("Invalid hex"))
 }
 
 /// Bytes in hex.

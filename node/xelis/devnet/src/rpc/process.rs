@@ -76,11 +76,7 @@ pub(crate) fn read_request(request: Value) -> Result<Request, (Value, RpcError)>
     let Some(Value::String(method)) = fields.remove("method") else {
         return Err((id, RpcError::invalid_request()));
     };
-    Ok(Request {
-        id,
-        method,
-        params: Params(fields.remove("params").unwrap_or(Value::Null)),
-    })
+    Ok(Request { id, method, params: Params(fields.remove("params").unwrap_or(Value::Null)) })
 }
 
 async fn process_one<S: Service>(service: &S, request: Value) -> Result<Option<Value>, Outcome> {
@@ -119,10 +115,7 @@ async fn call_with_faults<S: Service>(service: &S, method: &str, params: Params)
             Ok(service.call(method, params).await)
         }
         FaultKind::Refuse => {
-            let message = fault
-                .error_message
-                .as_deref()
-                .unwrap_or("rejected by an injected fault");
+            let message = fault.error_message.as_deref().unwrap_or("rejected by an injected fault");
             Ok(Err(match &fault.error_kind {
                 Some(kind) => RpcError::named(kind, message),
                 None => RpcError::internal(message),
@@ -135,11 +128,7 @@ async fn call_with_faults<S: Service>(service: &S, method: &str, params: Params)
             // The result is what gets lost.
             drop(service.call(method, params).await);
             let is_silent = fault.kind == FaultKind::TimeOutAfterDoing;
-            Err(if is_silent {
-                Outcome::Silent
-            } else {
-                Outcome::Broken
-            })
+            Err(if is_silent { Outcome::Silent } else { Outcome::Broken })
         }
     }
 }

@@ -165,10 +165,7 @@ impl Wallet {
                 format!("Proof generation error: {reason}: {reason}"),
             ));
         };
-        *self.cache.lock() = Some(Cache {
-            next_nonce: draft.nonce + 1,
-            balance_atomic,
-        });
+        *self.cache.lock() = Some(Cache { next_nonce: draft.nonce + 1, balance_atomic });
         Ok(Transaction::build(draft, chain.random()))
     }
 
@@ -204,10 +201,7 @@ impl Wallet {
             let message = "Address is not on the same network as us";
             return Err(RpcError::named("INVALID_NETWORK", message));
         }
-        if let Some(transfer) = transfers
-            .iter()
-            .find(|transfer| transfer.asset != NATIVE_ASSET)
-        {
+        if let Some(transfer) = transfers.iter().find(|transfer| transfer.asset != NATIVE_ASSET) {
             let message = format!("No balance for asset {}", transfer.asset);
             return Err(RpcError::named("BALANCE_NOT_FOUND", message));
         }

@@ -75,10 +75,7 @@ impl Wallet {
     pub(super) fn list_transactions(&self, params: Params) -> Result<Value, RpcError> {
         let wanted: ListParams = params.read_or_default()?;
         Ok(self.with_chain(|chain| {
-            let last = wanted
-                .max_topoheight
-                .unwrap_or(u64::MAX)
-                .min(chain.topoheight());
+            let last = wanted.max_topoheight.unwrap_or(u64::MAX).min(chain.topoheight());
             let first = wanted.min_topoheight.unwrap_or(0);
             (first..=last)
                 .rev()
@@ -94,10 +91,9 @@ impl Wallet {
     pub(super) fn get_transaction(&self, params: Params) -> Result<Value, RpcError> {
         let params: ByHash = params.read()?;
         let hash = read_hash(&params.hash)?;
-        self.with_chain(|chain| self.entry_of(chain, &hash))
-            .ok_or_else(|| {
-                RpcError::unspecified(format!("Transaction {hash} was not found in the wallet"))
-            })
+        self.with_chain(|chain| self.entry_of(chain, &hash)).ok_or_else(|| {
+            RpcError::unspecified(format!("Transaction {hash} was not found in the wallet"))
+        })
     }
 
     pub(super) fn pending_transactions(&self) -> Value {
@@ -132,20 +128,13 @@ impl Wallet {
         };
         let executed = placed.executed.iter().rev();
         let transactions = executed.filter_map(|execution| chain.transaction(&execution.hash));
-        let mut entries: Vec<Entry<'_>> = transactions
-            .filter_map(|transaction| self.entry(transaction))
-            .collect();
-        let miner = chain
-            .block(&placed.hash)
-            .map(|block| block.header.miner_key);
+        let mut entries: Vec<Entry<'_>> =
+            transactions.filter_map(|transaction| self.entry(transaction)).collect();
+        let miner = chain.block(&placed.hash).map(|block| block.header.miner_key);
         if miner == Some(self.key) {
             entries.push(Entry::Coinbase);
         }
-        let at_its_place = |entry| Recorded {
-            placed,
-            topoheight,
-            entry,
-        };
+        let at_its_place = |entry| Recorded { placed, topoheight, entry };
         entries.into_iter().map(at_its_place).collect()
     }
 

@@ -262,11 +262,7 @@ fn within(what: &'static str, value: f64, minimum: f64, maximum: f64) -> Result<
     if (minimum..=maximum).contains(&value) {
         return Ok(());
     }
-    Err(LoadError::OutOfBounds {
-        what,
-        minimum,
-        maximum,
-    })
+    Err(LoadError::OutOfBounds { what, minimum, maximum })
 }
 
 #[cfg(test)]

@@ -47,8 +47,7 @@ mod tests {
         let before = Cost::now();
         let mut kept = vec![1_u8; 8 << 20];
         for round in 0..20_u8 {
-            kept.iter_mut()
-                .for_each(|byte| *byte = byte.wrapping_mul(3) ^ round);
+            kept.iter_mut().for_each(|byte| *byte = byte.wrapping_mul(3) ^ round);
         }
         let after = Cost::now();
         assert!(after.cpu > before.cpu, "{before:?} {after:?}");

@@ -120,16 +120,10 @@ fn take(text: &str, session: &mut Session) -> Result<(), Lost> {
     match said {
         Said::BlockAccepted => session.answer(None, Verdict::Accepted, now),
         Said::BlockRejected(words) => {
-            let verdict = Verdict::Refused {
-                code: None,
-                words: without_numbers(&words),
-            };
+            let verdict = Verdict::Refused { code: None, words: without_numbers(&words) };
             session.answer(None, verdict, now);
         }
-        Said::NewJob(NewJob {
-            miner_work,
-            difficulty,
-        }) => {
+        Said::NewJob(NewJob { miner_work, difficulty }) => {
             session.next_difficulty = difficulty.parse().unwrap_or(1);
             let is_work = miner_work.len() == WORK_DIGITS
                 && miner_work.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -154,11 +148,7 @@ fn lost(error: &Error) -> Lost {
             let words = String::from_utf8_lossy(body);
             // The number is the kind of refusal and must not be lost among the others.
             let status = response.status();
-            Lost(format!(
-                "HTTP {}: {}",
-                status.as_u16(),
-                without_numbers(&words)
-            ))
+            Lost(format!("HTTP {}: {}", status.as_u16(), without_numbers(&words)))
         }
         error => Lost::because(&error.to_string()),
     }
@@ -173,10 +163,7 @@ mod tests {
         let job = r#"{"new_job":{"algorithm":"xel/v3","miner_work":"00ff","height":7,"difficulty":"1","topoheight":7}}"#;
         assert!(matches!(
             serde_json::from_str(job).unwrap(),
-            Said::NewJob(NewJob {
-                miner_work: "00ff",
-                difficulty: "1"
-            })
+            Said::NewJob(NewJob { miner_work: "00ff", difficulty: "1" })
         ));
         assert!(matches!(
             serde_json::from_str(r#""block_accepted""#).unwrap(),

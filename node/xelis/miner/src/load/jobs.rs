@@ -113,11 +113,7 @@ mod tests {
             second.arrived(at(ms));
         }
         let reports = jobs.reports("p");
-        assert_eq!(
-            reports.len(),
-            1,
-            "the first job of a connection tells nothing"
-        );
+        assert_eq!(reports.len(), 1, "the first job of a connection tells nothing");
         let (miners, last) = (reports[0].miners, reports[0].delay.max_ms);
         assert_eq!(miners, 3);
         assert!((39.9..40.1).contains(&last), "{last}");

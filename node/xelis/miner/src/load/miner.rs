@@ -54,14 +54,7 @@ impl Emulated {
         let chance = Chance::new(shared.config.seed, number as u64);
         let speed = 3_f64.powf(2.0 * Chance::new(!shared.config.seed, number as u64).part() - 1.0);
         let pool = number % shared.config.pools.len();
-        Self {
-            shared,
-            number,
-            chance,
-            speed,
-            pool,
-            was_connected: false,
-        }
+        Self { shared, number, chance, speed, pool, was_connected: false }
     }
 
     /// Mines until the load stops.
@@ -141,10 +134,7 @@ impl Emulated {
         let wire = wire::connect(pool, source, self.shared.tls.as_ref()).await?;
         // Miners of one address are not neighbours, so that names are spread over addresses.
         let address = &config.addresses[self.number % config.addresses.len()];
-        let worker = format!(
-            "load{}",
-            self.number / config.addresses.len() % config.workers
-        );
+        let worker = format!("load{}", self.number / config.addresses.len() % config.workers);
         let difficulty = match self.number < config.low_miners() {
             true => config.low_difficulty,
             false => config.difficulty,

@@ -27,10 +27,7 @@ impl Pace {
             let gap = Duration::from_secs_f64(1.0 / rate);
             (gap, Mutex::new(Instant::now()))
         });
-        Self {
-            rate,
-            at_a_time: Semaphore::new(at_a_time),
-        }
+        Self { rate, at_a_time: Semaphore::new(at_a_time) }
     }
 
     /// Waits for a turn.
@@ -38,10 +35,7 @@ impl Pace {
         let Some((gap, next)) = &self.rate else {
             // The semaphore is never closed.
             let permit = self.at_a_time.acquire().await.ok();
-            return Turn {
-                due: Instant::now(),
-                _permit: permit,
-            };
+            return Turn { due: Instant::now(), _permit: permit };
         };
         let due = {
             let mut next = next.lock();

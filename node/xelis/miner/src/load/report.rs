@@ -258,12 +258,7 @@ impl LoadReport {
 
     /// The percentage of the work in these seconds that was lost; `None` when there was none.
     pub fn lost_percent(&self, seconds: std::ops::Range<usize>) -> Option<f64> {
-        let work = || {
-            self.work_by_second
-                .iter()
-                .take(seconds.end)
-                .skip(seconds.start)
-        };
+        let work = || self.work_by_second.iter().take(seconds.end).skip(seconds.start);
         let lost: f64 = work().map(|work| work.lost as f64).sum();
         let all = lost + work().map(|work| work.accepted as f64).sum::<f64>();
         (all > 0.0).then(|| 100.0 * lost / all)

@@ -98,12 +98,7 @@ impl Load {
         for number in 0..shared.config.connections {
             tasks.spawn(Emulated::new(shared.clone(), number).run());
         }
-        Ok(Self {
-            shared,
-            tasks,
-            before,
-            _on_drop: stop.drop_guard(),
-        })
+        Ok(Self { shared, tasks, before, _on_drop: stop.drop_guard() })
     }
 
     /// How many miners are connected at present, with their first job.
@@ -147,9 +142,7 @@ impl Load {
         LoadReport::new(Measured {
             config: &shared.config,
             tally,
-            jobs: pools
-                .flat_map(|(pool, jobs)| jobs.reports(&pool.to_string()))
-                .collect(),
+            jobs: pools.flat_map(|(pool, jobs)| jobs.reports(&pool.to_string())).collect(),
             connecting,
             measured,
             connected,

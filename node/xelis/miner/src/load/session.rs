@@ -114,11 +114,7 @@ impl Session {
         if before.is_some_and(|before| before < job.number) {
             job.arrived(at);
         }
-        let work = Work {
-            job,
-            hex: hex.map(Into::into),
-            difficulty: self.next_difficulty.max(1),
-        };
+        let work = Work { job, hex: hex.map(Into::into), difficulty: self.next_difficulty.max(1) };
         if self.shared.config.mix.stale > 0.0 && !self.is_low {
             let age = self.shared.config.stale_age_jobs;
             let oldest = work.job.number.saturating_sub(age);
@@ -176,12 +172,7 @@ impl Session {
             }
             Kind::Malformed => self.malformed(nonce),
         };
-        self.open.push(Open {
-            id: self.next_id,
-            due,
-            kind,
-            difficulty: self.difficulty(),
-        });
+        self.open.push(Open { id: self.next_id, due, kind, difficulty: self.difficulty() });
         let mut tally = self.shared.tally(self.number);
         *tally.sent.entry(kind).or_default() += 1;
         tally.messages_out += 1;
@@ -245,9 +236,7 @@ impl Session {
             }
             LoadProtocol::Getwork => {
                 let known = work.or(self.newest.as_ref());
-                let hex = known
-                    .and_then(|work| work.hex.as_deref())
-                    .unwrap_or_default();
+                let hex = known.and_then(|work| work.hex.as_deref()).unwrap_or_default();
                 let mut hex = hex.as_bytes().to_vec();
                 if let Some(digits) = hex.get_mut(NONCE_DIGITS) {
                     digits.copy_from_slice(format!("{nonce:016x}").as_bytes());

@@ -20,13 +20,8 @@ pub enum Kind {
 
 impl Kind {
     /// All kinds, in the order of their numbers.
-    pub const ALL: [Self; 5] = [
-        Self::Valid,
-        Self::Stale,
-        Self::Duplicate,
-        Self::Low,
-        Self::Malformed,
-    ];
+    pub const ALL: [Self; 5] =
+        [Self::Valid, Self::Stale, Self::Duplicate, Self::Low, Self::Malformed];
 
     /// The error code that stratum has for it; `None` when it should be accepted.
     pub fn expected_code(self) -> Option<i64> {

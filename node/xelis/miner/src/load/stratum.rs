@@ -35,10 +35,7 @@ impl Stratum {
         session: &mut Session,
         [address, worker, password]: [&str; 3],
     ) -> Result<Self, Lost> {
-        let mut link = Self {
-            wire,
-            partial: Vec::new(),
-        };
+        let mut link = Self { wire, partial: Vec::new() };
         let agent = &session.shared().config.agent;
         let hello = protocol::subscribe(agent) + &protocol::authorize(address, worker, password);
         link.send(hello.as_bytes()).await?;
@@ -143,9 +140,7 @@ fn take_accepted(id: u64, session: &mut Session, now: Instant) {
 
 /// The id in `{"id":N,"result":true}`.
 fn accepted_id(line: &[u8]) -> Option<u64> {
-    let digits = line
-        .strip_prefix(b"{\"id\":")?
-        .strip_suffix(b",\"result\":true}")?;
+    let digits = line.strip_prefix(b"{\"id\":")?.strip_suffix(b",\"result\":true}")?;
     std::str::from_utf8(digits).ok()?.parse().ok()
 }
 

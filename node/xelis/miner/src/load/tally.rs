@@ -147,10 +147,7 @@ mod tests {
         for number in 0..1_000 {
             count(&mut tally.disconnects, &format!("{number:x}"));
             // A code is part of the reason, so that there is a last one for each.
-            let verdict = Verdict::Refused {
-                code: Some(21),
-                words: format!("{number:x}"),
-            };
+            let verdict = Verdict::Refused { code: Some(21), words: format!("{number:x}") };
             tally.answered(Kind::Stale, verdict, Duration::from_micros(5));
         }
         assert_eq!(tally.disconnects.len(), REASONS_MAX + 1);
@@ -170,17 +167,9 @@ mod tests {
             tally.answered(Kind::Valid, Verdict::Accepted, took);
         }
         sums.add(&tally);
-        for (quantile, micros) in [
-            (0.25, 3),
-            (0.5, 6_000),
-            (0.75, 2_000_000),
-            (1.0, MICROS_MAX),
-        ] {
+        for (quantile, micros) in [(0.25, 3), (0.5, 6_000), (0.75, 2_000_000), (1.0, MICROS_MAX)] {
             let value = sums.accepted.0.value_at_quantile(quantile);
-            assert!(
-                value.abs_diff(micros) <= micros / 1_000,
-                "{quantile}: {value}"
-            );
+            assert!(value.abs_diff(micros) <= micros / 1_000, "{quantile}: {value}");
         }
     }
 }

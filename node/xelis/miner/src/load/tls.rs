@@ -52,18 +52,15 @@ impl LoadTls {
                 .dangerous()
                 .with_custom_certificate_verifier(Arc::new(TakesAnything(provider)))
                 .with_no_client_auth(),
-            Trust::Pem(text) => builder
-                .with_root_certificates(read_roots(text)?)
-                .with_no_client_auth(),
+            Trust::Pem(text) => {
+                builder.with_root_certificates(read_roots(text)?).with_no_client_auth()
+            }
         };
         // Miners that come after a fail-over have no session to resume either.
         config.resumption = Resumption::disabled();
         let name = ServerName::try_from(self.server_name.clone())
             .map_err(|error| Error::Other(OtherError(Arc::new(error))))?;
-        Ok(Tls {
-            connector: TlsConnector::from(Arc::new(config)),
-            name,
-        })
+        Ok(Tls { connector: TlsConnector::from(Arc::new(config)), name })
     }
 }
 
@@ -126,10 +123,7 @@ mod tests {
 
     #[test]
     fn what_cannot_work_is_refused_before_the_first_connection() {
-        let tls = |trust, name: &str| LoadTls {
-            trust,
-            server_name: name.into(),
-        };
+        let tls = |trust, name: &str| LoadTls { trust, server_name: name.into() };
         assert!(tls(Trust::Anything, "127.0.0.1").open().is_ok());
         assert!(tls(Trust::Anything, "no name").open().is_err());
         assert!(tls(Trust::Pem(b"nothing".to_vec()), "a.b").open().is_err());

@@ -30,9 +30,7 @@ fn jobs_are_read_in_every_spelling() {
         let line = format!(
             r#"{{"id":null,"method":"mining.notify","params":[{id},"{timestamp}","{HASH}","{algorithm}",true]}}"#
         );
-        let Ok(Message::Notify(job)) = parse(&line) else {
-            panic!("{line}")
-        };
+        let Ok(Message::Notify(job)) = parse(&line) else { panic!("{line}") };
         assert_eq!(job.job_id, id.trim_matches('"'));
         assert_eq!(job.timestamp_ms, 0x0197_26d9_7f49);
         assert_eq!(job.algorithm, Algorithm::V3);
@@ -49,31 +47,19 @@ fn broken_jobs_are_refused_with_their_name() {
         format!(r#"["7f","19726d97f49","{HASH}"]"#),
         format!(r#"["7f","19726d97f49","{HASH}","rx/0"]"#),
     ] {
-        let error = parse(&format!(
-            r#"{{"method":"mining.notify","params":{params}}}"#
-        ));
-        assert!(
-            error.as_ref().unwrap_err().starts_with("job 7f "),
-            "{params}: {error:?}"
-        );
+        let error = parse(&format!(r#"{{"method":"mining.notify","params":{params}}}"#));
+        assert!(error.as_ref().unwrap_err().starts_with("job 7f "), "{params}: {error:?}");
     }
-    for line in [
-        r#"{"method":"mining.notify"}"#,
-        r#"{"method":"mining.notify","params":{}}"#,
-    ] {
+    for line in [r#"{"method":"mining.notify"}"#, r#"{"method":"mining.notify","params":{}}"#] {
         assert!(parse(line).is_err(), "{line}");
     }
 }
 
 #[test]
 fn difficulties_are_whole_and_above_zero() {
-    for (text, expected) in [
-        ("50000", 50_000),
-        ("1.0", 1),
-        ("2e6", 2_000_000),
-        ("\"7\"", 7),
-        ("1", 1),
-    ] {
+    for (text, expected) in
+        [("50000", 50_000), ("1.0", 1), ("2e6", 2_000_000), ("\"7\"", 7), ("1", 1)]
+    {
         let line = format!(r#"{{"method":"mining.set_difficulty","params":[{text}]}}"#);
         let expected = Message::SetDifficulty(Difficulty::from_u64(expected).unwrap());
         assert_eq!(parse(&line), Ok(expected), "{text}");
@@ -112,16 +98,7 @@ fn everything_else_is_named_not_fatal() {
         parse(r#"{"method":"mining.print","params":[2,"no \u001b[31mred"]}"#),
         Ok(Message::Print(Severity::Error, "no [31mred".to_owned()))
     );
-    for line in [
-        "",
-        "x",
-        "[]",
-        "{}",
-        "null",
-        "\u{0}",
-        "{\"id\":[]}",
-        "ping~{}",
-    ] {
+    for line in ["", "x", "[]", "{}", "null", "\u{0}", "{\"id\":[]}", "ping~{}"] {
         assert!(parse(line).is_err(), "`{line}`");
     }
     let long = parse(&"y".repeat(100_000)).unwrap_err();
@@ -142,8 +119,6 @@ fn subscriptions_need_extra_nonce_and_key() {
         assert_eq!(parse_subscription(&result), None, "{result}");
     }
     let line = format!(r#"{{"method":"mining.set_extranonce","params":["{HASH}",32]}}"#);
-    let Ok(Message::SetExtraNonce(change)) = parse(&line) else {
-        panic!("{line}")
-    };
+    let Ok(Message::SetExtraNonce(change)) = parse(&line) else { panic!("{line}") };
     assert_eq!(change.pool_key, None);
 }

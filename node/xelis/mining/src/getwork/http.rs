@@ -77,9 +77,7 @@ impl Handler for HttpPort {
 
 impl HttpPort {
     pub(crate) fn new(context: Arc<Context>) -> Self {
-        let door = GetworkDoor {
-            context: context.clone(),
-        };
+        let door = GetworkDoor { context: context.clone() };
         Self {
             drain: context.shutdown_signal(),
             router: getwork_router(move || Some(door.clone())),
@@ -93,17 +91,9 @@ impl HttpPort {
     /// # Errors
     /// Why there is none: one of a small set of words.
     async fn serve_request(&self, arrival: Arrival) -> Result<(), &'static str> {
-        let Arrival {
-            stream,
-            visitor,
-            place,
-            hello_until: until,
-        } = arrival;
+        let Arrival { stream, visitor, place, hello_until: until } = arrival;
         let remote = visitor.remote();
-        let seat = Seat {
-            place: Arc::new(Mutex::new(Some(place))),
-            visitor,
-        };
+        let seat = Seat { place: Arc::new(Mutex::new(Some(place))), visitor };
         let router = TowerToHyperService::new(self.router.clone());
         let taken = seat.clone();
         let service = service_fn(move |mut request: Request<Incoming>| {

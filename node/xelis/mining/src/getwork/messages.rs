@@ -78,10 +78,7 @@ mod tests {
         for (text, work) in [
             (r#"{"miner_work":"00ff"}"#, Some("00ff")),
             (r#"{"block_template":"00ff"}"#, Some("00ff")),
-            (
-                "{\"block_template\": \"00ff\", \"more\": [1]}\n",
-                Some("00ff"),
-            ),
+            ("{\"block_template\": \"00ff\", \"more\": [1]}\n", Some("00ff")),
             (r#"["00ff"]"#, None),
             (r#"{"miner_work":7}"#, None),
             (r#"{"miner_work":"a","block_template":"b"}"#, None),

@@ -118,8 +118,7 @@ impl GetworkDoor {
     ) -> Response {
         let remote = request.remote;
         if !self.context.allows_request(remote) {
-            self.context
-                .note_rejected_request(remote, RefusalKind::TooMany, TOO_MANY_REQUESTS);
+            self.context.note_rejected_request(remote, RefusalKind::TooMany, TOO_MANY_REQUESTS);
             return refuse(StatusCode::SERVICE_UNAVAILABLE, TOO_MANY_REQUESTS);
         }
         if request.worker.chars().count() > WORKER_CHARS_MAX {
@@ -136,8 +135,7 @@ impl GetworkDoor {
         };
         let (worker, password) = login_of_request(request.worker, &request.query);
         let granted =
-            self.context
-                .authorize(request.address, Some(worker), Some(&password), &visitor);
+            self.context.authorize(request.address, Some(worker), Some(&password), &visitor);
         let grant = match granted {
             Ok(grant) => grant,
             Err(refusal) => {
@@ -171,8 +169,7 @@ impl GetworkDoor {
     }
 
     fn malformed(&self, remote: SocketAddr, message: String) -> Response {
-        self.context
-            .note_rejected_request(remote, RefusalKind::Malformed, &message);
+        self.context.note_rejected_request(remote, RefusalKind::Malformed, &message);
         refuse(StatusCode::BAD_REQUEST, message)
     }
 

@@ -39,10 +39,7 @@ impl Session {
         let Some(work) = messages::read(text) else {
             return self.malformed(context);
         };
-        let returned = ReturnedWork {
-            work: Work::from_hex(&work),
-            claimed_hash: None,
-        };
+        let returned = ReturnedWork { work: Work::from_hex(&work), claimed_hash: None };
         if let Err(refusal) = self.works.submit(returned, context) {
             self.answer(Err(refusal), out);
         }

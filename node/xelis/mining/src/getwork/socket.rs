@@ -31,12 +31,7 @@ pub(crate) struct Socket {
 
 impl Socket {
     pub(crate) fn new(socket: WebSocket, session: Session) -> Self {
-        Self {
-            socket,
-            session,
-            out: Vec::new(),
-            last_word: None,
-        }
+        Self { socket, session, out: Vec::new(), last_word: None }
     }
 }
 
@@ -111,10 +106,7 @@ impl Dialect<Xelis> for Socket {
         };
         let reason = self.last_word.take().unwrap_or_else(|| reason.to_owned());
         let reason = &reason[..reason.floor_char_boundary(CLOSE_BYTES_MAX)];
-        let frame = CloseFrame {
-            code,
-            reason: reason.to_owned().into(),
-        };
+        let frame = CloseFrame { code, reason: reason.to_owned().into() };
         if self.socket.send(Message::Close(Some(frame))).await.is_ok() {
             let goodbye = async { while let Some(Ok(_)) = self.socket.recv().await {} };
             let _ = tokio::time::timeout(GOODBYE_WAIT, goodbye).await;

@@ -4,10 +4,7 @@ use super::*;
 use crate::templates::{Pace, follow};
 use crate::testing;
 
-const PACE: Pace = Pace {
-    refresh: Duration::from_secs(15),
-    same_tips: Duration::from_secs(1),
-};
+const PACE: Pace = Pace { refresh: Duration::from_secs(15), same_tips: Duration::from_secs(1) };
 
 fn template(height: u64, transactions: u8) -> Arc<Template> {
     testing::template(height, 1_000_000 + height, transactions)
@@ -75,10 +72,7 @@ async fn new_tips_go_out_at_once_and_new_transactions_wait() {
     assert_eq!((height, transactions), (100, 2));
     assert!((1_000..1_010).contains(&elapsed_ms), "{elapsed_ms}");
     sender.send_replace(Some(template(101, 0)));
-    assert_eq!(
-        (next().await.0, board.newest().unwrap().template.height),
-        (101, 101)
-    );
+    assert_eq!((next().await.0, board.newest().unwrap().template.height), (101, 101));
 
     // The same template again is no news; its refresh is, and it goes on without a feed.
     sender.send_replace(Some(template(101, 0)));
@@ -120,10 +114,7 @@ async fn no_job_is_earlier_than_its_newest_parent() {
     let parents = wanted.borrow_and_update().clone().unwrap();
     parents.note_latest(1_000_101 + 1_500);
     let right = next_of(&mut jobs).await;
-    assert_eq!(
-        (right.timestamp_ms, answered.elapsed()),
-        (1_000_101 + 1_500, Duration::ZERO)
-    );
+    assert_eq!((right.timestamp_ms, answered.elapsed()), (1_000_101 + 1_500, Duration::ZERO));
     assert_eq!(right.template.height, 101);
 
     // Once the clock has passed the parent, it is the clock's time again.
@@ -149,10 +140,7 @@ async fn a_board_is_forsaken_only_while_no_template_comes_at_all() {
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
     tokio::time::sleep(SILENCE_MAX + Duration::from_secs(1)).await;
-    assert!(
-        board.is_forsaken(),
-        "jobs are refreshed, but nobody knows the chain"
-    );
+    assert!(board.is_forsaken(), "jobs are refreshed, but nobody knows the chain");
     sender.send_replace(Some(template(200, 0)));
     jobs.mark_unchanged();
     jobs.changed().await.unwrap();
@@ -167,15 +155,8 @@ fn a_job_keeps_the_difficulty_it_was_sent_with() {
     assert_eq!(sent.difficulty_of(5), None);
     assert!(sent.sent(5, 100, 1));
     assert!(!sent.sent(6, 100, 1));
-    assert!(
-        sent.sent(9, 400, 1),
-        "jobs 7 and 8 were skipped by a slow reader"
-    );
-    assert_eq!(
-        sent.difficulty_of(4),
-        None,
-        "sent before this connection had a job"
-    );
+    assert!(sent.sent(9, 400, 1), "jobs 7 and 8 were skipped by a slow reader");
+    assert_eq!(sent.difficulty_of(4), None, "sent before this connection had a job");
     assert_eq!(sent.difficulty_of(5), Some(100));
     assert_eq!(sent.difficulty_of(8), Some(100));
     assert_eq!(sent.difficulty_of(9), Some(400));

@@ -48,8 +48,7 @@ impl Scene {
         let template = template(height, template_ms, 0);
         let job = self.board.publish(template, timestamp_ms);
         let number = self.draw();
-        self.sent
-            .note(number, &job, difficulty, self.board.oldest_number());
+        self.sent.note(number, &job, difficulty, self.board.oldest_number());
         job.work(0, self.nonces.numbered(number)).0
     }
 
@@ -61,9 +60,7 @@ impl Scene {
 
     fn difficulty_of(&self, work: &MinerWork) -> Result<u64, Unfit> {
         let oldest = self.board.oldest_number();
-        self.sent
-            .find(&Work(*work), &self.nonces, oldest)
-            .map(|(_, difficulty)| difficulty)
+        self.sent.find(&Work(*work), &self.nonces, oldest).map(|(_, difficulty)| difficulty)
     }
 }
 
@@ -120,10 +117,7 @@ async fn a_timestamp_lies_between_the_parents_and_a_little_ahead_of_the_daemons_
     assert_eq!(scene.difficulty_at(work, sent_ms + 1_500), Ok(100));
     let late = scene.difficulty_at(work, sent_ms + 1_501);
     assert_eq!(late, Err(Unfit::Late(1_501)));
-    assert_eq!(
-        scene.difficulty_at(work, u64::MAX),
-        Err(Unfit::Late(u64::MAX - sent_ms))
-    );
+    assert_eq!(scene.difficulty_at(work, u64::MAX), Err(Unfit::Late(u64::MAX - sent_ms)));
 
     tokio::time::advance(Duration::from_secs(4)).await;
     assert_eq!(scene.difficulty_at(work, sent_ms + 5_500), Ok(100));

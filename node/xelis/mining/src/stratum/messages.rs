@@ -85,9 +85,7 @@ pub(crate) fn parse(line: &str) -> Result<Request, &'static str> {
         _ => Vec::new(),
     };
     // Miners answer our pings with a result instead of a method.
-    let call = raw
-        .method
-        .map_or(Call::Ignored, |name| call(&name, &params));
+    let call = raw.method.map_or(Call::Ignored, |name| call(&name, &params));
     Ok(Request { id, call })
 }
 
@@ -115,10 +113,7 @@ fn subscribe(params: &[Value]) -> Call {
         let names = names.iter().take(16).filter_map(Value::as_str);
         names.map(str::to_owned).collect()
     });
-    Call::Subscribe {
-        agent: clean_agent(agent),
-        algorithms,
-    }
+    Call::Subscribe { agent: clean_agent(agent), algorithms }
 }
 
 fn authorize(params: &[Value]) -> Call {
@@ -128,11 +123,7 @@ fn authorize(params: &[Value]) -> Call {
         0..=2 => (None, text(1)),
         _ => (text(1), text(2)),
     };
-    Call::Authorize {
-        user,
-        worker,
-        password,
-    }
+    Call::Authorize { user, worker, password }
 }
 
 fn submission(params: &[Value]) -> Result<Submission, &'static str> {
@@ -146,10 +137,7 @@ fn submission(params: &[Value]) -> Result<Submission, &'static str> {
     };
     let nonce = nonce.as_str().and_then(read_hex);
     Ok(Submission {
-        sender: sender
-            .as_str()
-            .filter(|user| has_address(user))
-            .map(Into::into),
+        sender: sender.as_str().filter(|user| has_address(user)).map(Into::into),
         job: job.ok_or("invalid job ID: expected the ID from the job notification")?,
         nonce: nonce.ok_or("the nonce must have 1 to 16 hexadecimal digits")?,
     })
@@ -163,10 +151,7 @@ fn has_address(user: &str) -> bool {
 
 /// 1 to 16 hexadecimal digits in any case, with or without `0x`.
 fn read_hex(text: &str) -> Option<u64> {
-    let digits = text
-        .strip_prefix("0x")
-        .or_else(|| text.strip_prefix("0X"))
-        .unwrap_or(text);
+    let digits = text.strip_prefix("0x").or_else(|| text.strip_prefix("0X")).unwrap_or(text);
     let valid = (1..=16).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_hexdigit());
     u64::from_str_radix(digits, 16).ok().filter(|_| valid)
 }
@@ -183,11 +168,7 @@ pub(crate) fn write_result(
     out.put_slice(id.as_bytes());
     out.put_slice(b",\"result\":");
     put_json(out, result);
-    out.put_slice(if with_error {
-        b",\"error\":null}\n"
-    } else {
-        b"}\n"
-    });
+    out.put_slice(if with_error { b",\"error\":null}\n" } else { b"}\n" });
 }
 
 /// Appends a bad answer. The error is an object: an array makes at least one miner fail.

@@ -25,10 +25,7 @@ const AUTHORIZE_FAILURES_MAX: u32 = 3;
 const REMARKS_MAX: usize = 8;
 
 /// How tnn-miner reads stratum: into buffers of Boost, which ask for 512 bytes.
-const PACING: LinePacing = LinePacing {
-    gap: Duration::from_millis(100),
-    read_bytes: Some(512),
-};
+const PACING: LinePacing = LinePacing { gap: Duration::from_millis(100), read_bytes: Some(512) };
 
 /// One miner's session.
 pub(crate) struct Session {
@@ -129,10 +126,7 @@ impl LineSession<Xelis> for Session {
     }
 
     fn pacing(&self) -> Option<LinePacing> {
-        self.client
-            .agent()
-            .is_some_and(loses_lines)
-            .then_some(PACING)
+        self.client.agent().is_some_and(loses_lines).then_some(PACING)
     }
 }
 
@@ -173,11 +167,7 @@ impl Session {
             Call::Subscribe { agent, algorithms } => {
                 self.subscribe(&id, &agent, algorithms.as_deref(), context, out);
             }
-            Call::Authorize {
-                user,
-                worker,
-                password,
-            } => {
+            Call::Authorize { user, worker, password } => {
                 let result = self.authorize(&user, worker.as_deref(), password.as_deref(), context);
                 let refused = result.as_ref().err();
                 let closes = refused.and_then(|refusal| self.note_refusal(refusal, context));
@@ -222,9 +212,7 @@ impl Session {
         }
         self.authorize_failures += 1;
         let is_too_often = is_too_often || self.authorize_failures >= AUTHORIZE_FAILURES_MAX;
-        refusal
-            .closes
-            .or_else(|| is_too_often.then_some("unauthorized"))
+        refusal.closes.or_else(|| is_too_often.then_some("unauthorized"))
     }
 
     fn subscribe(
@@ -255,12 +243,8 @@ impl Session {
         self.is_subscribed = true;
         let extra_nonce = hex::encode(self.extra_nonce);
         let session = &extra_nonce[..16];
-        let result = (
-            session,
-            &extra_nonce,
-            extra_nonce.len() / 2,
-            context.coin().jobs.miner_key_hex(),
-        );
+        let result =
+            (session, &extra_nonce, extra_nonce.len() / 2, context.coin().jobs.miner_key_hex());
         messages::write_result(out, id, &result, self.wants_error_null);
     }
 

@@ -125,11 +125,7 @@ struct Print<'a> {
 
 /// Appends a job with the work that one miner gets of it.
 pub(crate) fn write_job(out: &mut BytesMut, algorithm: &str, work: Work, difficulty: u64) {
-    let job = Job {
-        algo: algorithm,
-        diff: difficulty,
-        blob: work.to_base64(),
-    };
+    let job = Job { algo: algorithm, diff: difficulty, blob: work.to_base64() };
     write(out, "job", &job);
 }
 
@@ -188,10 +184,7 @@ mod tests {
         let Ok(Message::Shake(read)) = parse(shake) else {
             panic!("{:?}", parse(shake));
         };
-        assert_eq!(
-            (&*read.addr, read.worker.as_deref(), &*read.agent),
-            ("xel:a", Some("w"), "m")
-        );
+        assert_eq!((&*read.addr, read.worker.as_deref(), &*read.agent), ("xel:a", Some("w"), "m"));
         assert_eq!((read.algos.len(), read.password), (1, None));
         let bare = parse(r#"shake~ {"addr":"xel:a"}"#);
         assert!(matches!(bare, Ok(Message::Shake(shake)) if shake.algos.is_empty()));
@@ -200,14 +193,8 @@ mod tests {
             ("ping~", Ok(Message::Ping)),
             ("pong~{}", Ok(Message::Ignored)),
             ("redirect~{\"to\":\"a:1\"}", Ok(Message::Ignored)),
-            (
-                "shake~[\"xel:a\"]",
-                Err("the message requires a JSON object"),
-            ),
-            (
-                "shake~{\"addr\":7}",
-                Err("the handshake requires an object with `addr`"),
-            ),
+            ("shake~[\"xel:a\"]", Err("the message requires a JSON object")),
+            ("shake~{\"addr\":7}", Err("the handshake requires an object with `addr`")),
             ("submit~{}", Err("a share requires an object with `data`")),
             ("submit", Err("the line is not a Xatum message")),
             ("Shake~{}", Err("the line is not a Xatum message")),
@@ -251,9 +238,6 @@ mod tests {
             written(|out| write_farewell(out, "no\n")),
             "print~{\"msg\":\"no\\n\",\"lvl\":3}\n"
         );
-        assert_eq!(
-            written(|out| write_warning(out, "hm")),
-            "print~{\"msg\":\"hm\",\"lvl\":2}\n"
-        );
+        assert_eq!(written(|out| write_warning(out, "hm")), "print~{\"msg\":\"hm\",\"lvl\":2}\n");
     }
 }

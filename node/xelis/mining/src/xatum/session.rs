@@ -17,10 +17,7 @@ use crate::spelling::Spelling;
 use crate::works::{ReturnedWork, Works};
 
 /// How tnn-miner reads Xatum: it sleeps after each read, and compares pings as a whole.
-const PACING: LinePacing = LinePacing {
-    gap: Duration::from_millis(300),
-    read_bytes: None,
-};
+const PACING: LinePacing = LinePacing { gap: Duration::from_millis(300), read_bytes: None };
 
 const NO_HANDSHAKE: &str = "the handshake must be sent first";
 
@@ -102,10 +99,7 @@ impl LineSession<Xelis> for Session {
     }
 
     fn pacing(&self) -> Option<LinePacing> {
-        self.client
-            .agent()
-            .is_some_and(loses_lines)
-            .then_some(PACING)
+        self.client.agent().is_some_and(loses_lines).then_some(PACING)
     }
 }
 

@@ -24,18 +24,12 @@ pub(super) struct Lines {
 impl Lines {
     pub(super) fn over(wire: Box<dyn Wire>) -> Self {
         let (reader, writer) = tokio::io::split(wire);
-        Self {
-            reader: BufReader::new(reader),
-            writer,
-        }
+        Self { reader: BufReader::new(reader), writer }
     }
 
     pub(super) async fn send(&mut self, line: &str) -> Result<(), Gone> {
         let line = format!("{line}\n");
-        self.writer
-            .write_all(line.as_bytes())
-            .await
-            .map_err(|_| Gone)?;
+        self.writer.write_all(line.as_bytes()).await.map_err(|_| Gone)?;
         self.writer.flush().await.map_err(|_| Gone)
     }
 

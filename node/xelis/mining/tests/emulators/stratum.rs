@@ -72,9 +72,7 @@ impl Emulator {
     async fn subscribe_first(&mut self, address: &str, worker: &str) -> Result<(), Gone> {
         let (subscribe, authorize) = hello(self.kind, address, worker);
         if self.kind == Kind::LuminousMiner {
-            self.lines
-                .send(&format!("{subscribe}\n{authorize}"))
-                .await?;
+            self.lines.send(&format!("{subscribe}\n{authorize}")).await?;
         } else {
             self.lines.send(&subscribe.to_string()).await?;
         }
@@ -122,10 +120,7 @@ impl Emulator {
     }
 
     fn read_subscription(&mut self, line: &str, id: &Value) {
-        assert!(
-            line.starts_with(&format!("{{\"id\":{id},\"result\":[")),
-            "{line}"
-        );
+        assert!(line.starts_with(&format!("{{\"id\":{id},\"result\":[")), "{line}");
         match self.kind {
             Kind::NiceHash => assert!(line.ends_with(",\"error\":null}"), "{line}"),
             _ => assert!(!line.contains("error"), "{line}"),
@@ -190,9 +185,7 @@ impl Emulator {
     }
 
     fn solve(&self, job: &Job) -> u64 {
-        let target = Difficulty::from_u64(job.difficulty)
-            .expect("a difficulty above 0")
-            .target();
+        let target = Difficulty::from_u64(job.difficulty).expect("a difficulty above 0").target();
         let mut hasher = Hasher::new();
         let mut work = MinerWork {
             work_hash: job.work_hash,
@@ -288,10 +281,7 @@ impl Emulator {
     fn take_job(&mut self, message: &Value) {
         let params = &message["params"];
         let id = params[0].as_str().expect("a job's id is a text");
-        assert!(
-            id.len() <= 16 && id.bytes().all(|b| b.is_ascii_hexdigit()),
-            "{id}"
-        );
+        assert!(id.len() <= 16 && id.bytes().all(|b| b.is_ascii_hexdigit()), "{id}");
         assert_eq!(params[4], json!(true), "other jobs are ignored");
         let algorithm = params[3].as_str().expect("an algorithm");
         let spelling = match self.kind {

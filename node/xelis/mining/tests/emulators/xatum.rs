@@ -29,12 +29,8 @@ enum Said {
 impl XatumEmulator {
     /// Shakes hands, and waits for the first job.
     pub async fn login(wire: Box<dyn Wire>, address: &str, worker: &str) -> Result<Self, Gone> {
-        let mut miner = Self {
-            lines: Lines::over(wire),
-            difficulty: 0,
-            work: Vec::new(),
-            nonce: 0,
-        };
+        let mut miner =
+            Self { lines: Lines::over(wire), difficulty: 0, work: Vec::new(), nonce: 0 };
         let shake = json!({
             "addr": address, "work": worker, "agent": "XelMiner ALPHA", "algos": ["xel/2"],
         });
@@ -82,10 +78,7 @@ impl XatumEmulator {
                 Ok(Said::Nothing)
             }
             "print" => {
-                assert!(
-                    body["msg"].is_string() && body["lvl"].as_u64() <= Some(3),
-                    "{line}"
-                );
+                assert!(body["msg"].is_string() && body["lvl"].as_u64() <= Some(3), "{line}");
                 Ok(Said::Nothing)
             }
             _ => panic!("unknown to the miner: {line}"),

@@ -12,26 +12,18 @@ pub fn files(name: &str) -> Vec<Vec<u8>> {
     let mut paths: Vec<_> = entries.map(|entry| entry.unwrap().path()).collect();
     paths.sort();
     assert!(!paths.is_empty(), "no corpus {name}");
-    paths
-        .iter()
-        .map(|path| std::fs::read(path).unwrap())
-        .collect()
+    paths.iter().map(|path| std::fs::read(path).unwrap()).collect()
 }
 
 /// Every line of a folder's files.
 pub fn lines(name: &str) -> Vec<Vec<u8>> {
     let files = files(name);
-    let lines = files
-        .iter()
-        .flat_map(|file| file.split(|byte| *byte == b'\n'));
+    let lines = files.iter().flat_map(|file| file.split(|byte| *byte == b'\n'));
     lines.map(<[u8]>::to_vec).collect()
 }
 
 /// Every line of a folder's files, which are hexadecimal.
 pub fn bytes(name: &str) -> Vec<Vec<u8>> {
     let lines = lines(name);
-    lines
-        .iter()
-        .map(|line| hex::decode(line).unwrap())
-        .collect()
+    lines.iter().map(|line| hex::decode(line).unwrap()).collect()
 }

@@ -164,10 +164,7 @@ fn range(size: usize, length_max: usize, random: &mut StdRng) -> std::ops::Range
 /// The word or number around a place.
 fn token_at(bytes: &[u8], place: usize) -> std::ops::Range<usize> {
     let is_inside = |byte: &u8| byte.is_ascii_alphanumeric() || b"._-+$".contains(byte);
-    let before = bytes[..place]
-        .iter()
-        .rev()
-        .take_while(|byte| is_inside(byte));
+    let before = bytes[..place].iter().rev().take_while(|byte| is_inside(byte));
     let after = bytes[place..].iter().take_while(|byte| is_inside(byte));
     place - before.count()..place + after.count()
 }

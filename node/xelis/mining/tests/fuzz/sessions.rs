@@ -207,9 +207,7 @@ impl Script {
                 self.oracle.job(work, body["diff"].as_u64().unwrap());
             }
             "success" if body["msg"] == "ok" => {
-                let sent = line
-                    .split_once('~')
-                    .filter(|_| !line.trim_start().starts_with('{'));
+                let sent = line.split_once('~').filter(|_| !line.trim_start().starts_with('{'));
                 let sent: Sent = serde_json::from_str(sent.map_or(line, |sent| sent.1)).unwrap();
                 let data = sent.data.unwrap();
                 let data = STANDARD_NO_PAD.decode(data.trim_end_matches('='));

@@ -60,10 +60,7 @@ async fn who_is_not_taken_is_told_so_over_tls_as_well() {
         let pool = Pool::with_tls(encryption, |config| config.connections_per_ip_max = 1).await;
         let mut honest = tls_miner(&pool, pool.trusted()).await;
         let words = said(&mut pool.wire(Protection::Tls).await).await;
-        assert!(
-            words.contains("too many connections"),
-            "{encryption:?}: {words}"
-        );
+        assert!(words.contains("too many connections"), "{encryption:?}: {words}");
         if encryption == Encryption::Both {
             let mut plain = TcpStream::connect(pool.address()).await.unwrap();
             plain.write_all(b"{").await.unwrap();
@@ -146,10 +143,7 @@ fn a_certificate_that_cannot_be_used_is_refused_by_name() {
     let problem = ServerCertificate::open(&missing, &key).unwrap_err();
     assert!(problem.to_string().contains("missing.crt"));
     let problem = ServerCertificate::open(&key, &key).unwrap_err();
-    assert!(
-        problem.to_string().contains("no usable certificate"),
-        "{problem}"
-    );
+    assert!(problem.to_string().contains("no usable certificate"), "{problem}");
     let other = Files::new();
     let [_, other_key] = other.paths();
     let problem = ServerCertificate::open(&certificate, &other_key).unwrap_err();
@@ -293,9 +287,5 @@ async fn a_listener_has_its_own_difficulty_and_scheme() {
     let nonce = special.find_nonce(&job, 7, true, 1);
     assert!(is_accepted(&special.submit(&job.id, nonce).await));
     let miner = pool.ledger_miner(OTHER_MINER).unwrap();
-    assert_eq!(
-        (miner.shares, miner.window_score),
-        (1, 0),
-        "solo work is in no window"
-    );
+    assert_eq!((miner.shares, miner.window_score), (1, 0), "solo work is in no window");
 }

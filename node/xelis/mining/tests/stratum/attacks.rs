@@ -65,10 +65,7 @@ async fn honest_miners_bear(
         miner
     });
     let mut honest = futures_util::future::join_all(work).await;
-    until_within(PHASE_DEADLINE, "the attackers are shut out", || {
-        shut_out(pool)
-    })
-    .await;
+    until_within(PHASE_DEADLINE, "the attackers are shut out", || shut_out(pool)).await;
     drop(attackers);
     // A new miner is let in as soon as the verifiers are through, and those who are there have not
     // been harmed.
@@ -110,19 +107,15 @@ async fn bad_shares_of_two_hundred_addresses() {
     strict(&mut config);
     config.bans.shares_min = 2;
     let pool = Pool::with(config).await;
-    honest_miners_bear(&pool, Attack::InvalidShares, 200, 1, |pool| {
-        pool.bans("worker") >= 40.0
-    })
-    .await;
+    honest_miners_bear(&pool, Attack::InvalidShares, 200, 1, |pool| pool.bans("worker") >= 40.0)
+        .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_good_share_again_and_again() {
     let pool = Pool::configured(strict).await;
-    honest_miners_bear(&pool, Attack::DuplicateShares, 1, 10, |pool| {
-        pool.bans("worker") >= 3.0
-    })
-    .await;
+    honest_miners_bear(&pool, Attack::DuplicateShares, 1, 10, |pool| pool.bans("worker") >= 3.0)
+        .await;
 }
 
 /// Shares of an old job cost a hash each and speak against nobody: the bounds have to do.

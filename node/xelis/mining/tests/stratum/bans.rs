@@ -47,11 +47,8 @@ fn ban_of(pool: &Pool, name: &str) -> Option<raftpool_ledger::view::Ban> {
 }
 
 fn lift(pool: &Pool, name: &str) -> Outcome {
-    let lift = Body::LiftBan(LiftBan {
-        miner: MINER.into(),
-        worker: name.into(),
-        reason: "test".into(),
-    });
+    let lift =
+        Body::LiftBan(LiftBan { miner: MINER.into(), worker: name.into(), reason: "test".into() });
     pool.cluster.command(1, lift)
 }
 
@@ -101,10 +98,7 @@ async fn a_worker_of_bad_shares_is_told_why_closed_and_refused_and_others_are_no
     until("the ledger has the ban", || ban_of(&pool, "bad").is_some()).await;
     let ban = ban_of(&pool, "bad").unwrap();
     assert_eq!(ban.author, "node 1");
-    until("it is no longer this node's alone", || {
-        pool.server.local_bans().is_empty()
-    })
-    .await;
+    until("it is no longer this node's alone", || pool.server.local_bans().is_empty()).await;
 }
 
 #[tokio::test]
@@ -112,10 +106,7 @@ async fn garbage_on_an_old_job_counts_like_any_other() {
     let pool = Pool::with(with_bans(|_| {})).await;
     let mut bad = pool.miner(&worker("bad"), TOO_HARD).await;
     pool.new_template(template(110));
-    until("the new template is out", || {
-        pool.metric("jobs_sent_total", None) > 1.0
-    })
-    .await;
+    until("the new template is out", || pool.metric("jobs_sent_total", None) > 1.0).await;
     let job = bad.job.clone().unwrap();
     assert_refused(&bad.submit(&job.id, 1_000).await, 23, "low difficulty");
     bad.job = Some(job);
@@ -136,10 +127,8 @@ async fn a_ban_made_by_one_node_holds_on_another_and_is_lifted_on_both() {
     }
     assert_eq!(lift(&first, "bad"), Outcome::Done);
     for pool in [&first, &second] {
-        until("the lifting is known", || {
-            pool.metric("bans_lifted_total", Some("worker")) == 1.0
-        })
-        .await;
+        until("the lifting is known", || pool.metric("bans_lifted_total", Some("worker")) == 1.0)
+            .await;
         pool.miner(&worker("bad"), "x").await;
     }
 }
@@ -167,10 +156,7 @@ async fn without_a_quorum_a_ban_is_this_nodes_alone_and_can_be_lifted_there() {
     flood(&mut bad).await;
     assert_refused(&refused(&pool, "bad").await, 24, "banned");
     let bans = pool.server.local_bans();
-    let who = LocalBanOf::Worker {
-        address: MINER.into(),
-        worker: "bad".into(),
-    };
+    let who = LocalBanOf::Worker { address: MINER.into(), worker: "bad".into() };
     assert!(bans.len() == 1 && bans[0].who == who, "{bans:?}");
     assert!(pool.server.lift_local_ban(&who));
     assert!(!pool.server.lift_local_ban(&who));
@@ -198,10 +184,7 @@ async fn what_a_failover_brings_along_counts_against_nobody() {
     assert!(is_accepted(&miner.answer(waiting).await));
     // Shares that are too late.
     pool.new_template(template(110));
-    until("the new template is out", || {
-        pool.metric("jobs_sent_total", None) > 1.0
-    })
-    .await;
+    until("the new template is out", || pool.metric("jobs_sent_total", None) > 1.0).await;
     for nonce in 100..130 {
         assert_refused(&miner.submit(&job.id, nonce).await, 21, "stale");
     }
@@ -246,10 +229,9 @@ async fn a_clock_that_is_wrong_counts_against_nobody() {
     let mut client = pool.getwork_miner(MINER, "rig").await;
     let right = client.job.clone().unwrap().work;
     for nonce in 0..15 {
-        for (timestamp_ms, word) in [
-            (right.timestamp_ms - 2_000, "earlier"),
-            (right.timestamp_ms + 60_000, "ahead"),
-        ] {
+        for (timestamp_ms, word) in
+            [(right.timestamp_ms - 2_000, "earlier"), (right.timestamp_ms + 60_000, "ahead")]
+        {
             let mut wrong = right;
             (wrong.nonce, wrong.timestamp_ms) = (nonce, timestamp_ms);
             let reason = client.submit(&wrong).await.unwrap_err();
@@ -355,11 +337,7 @@ async fn the_last_places_are_for_workers_the_ledger_knows() {
         strangers.push(pool.miner(&worker(&format!("new{number}")), "x").await);
     }
     let answer = refused(&pool, "late").await;
-    assert_refused(
-        &answer,
-        20,
-        "reserves its remaining connections for known workers",
-    );
+    assert_refused(&answer, 20, "reserves its remaining connections for known workers");
     assert_eq!(pool.metric("shed_total", Some("connections")), 1.0);
     let mut known = pool.miner(&worker("known"), "x").await;
     assert!(is_accepted(&known.share(2).await));
@@ -442,9 +420,7 @@ async fn one_address_cannot_fill_the_verifiers_queue() {
     assert_eq!(counted, f64::from(refused));
     // What was not looked at may come again.
     assert!(is_accepted(&flooder.submit(&job.id, 1_000).await));
-    tokio::time::timeout(Duration::from_secs(10), pool.server.shutdown())
-        .await
-        .unwrap();
+    tokio::time::timeout(Duration::from_secs(10), pool.server.shutdown()).await.unwrap();
 }
 
 /// Names of workers are public. Who takes one and sends rubbish must not have its owner banned.
@@ -470,17 +446,12 @@ async fn who_takes_another_ones_name_is_banned_alone() {
     assert!(is_accepted(&again.share(101).await));
     let mut thief = elsewhere().await;
     thief.ask_in(&worker("rig"), "x").await;
-    thief
-        .assert_closed_with("at this IP address is banned")
-        .await;
+    thief.assert_closed_with("at this IP address is banned").await;
 
     let [local] = &pool.server.local_bans()[..] else {
         panic!("one ban");
     };
     assert!(local.reason.contains("127.9.9.9"), "{}", local.reason);
-    let who = LocalBanOf::Worker {
-        address: MINER.into(),
-        worker: "rig".into(),
-    };
+    let who = LocalBanOf::Worker { address: MINER.into(), worker: "rig".into() };
     assert!(pool.server.lift_local_ban(&who) && pool.server.local_bans().is_empty());
 }

@@ -19,15 +19,8 @@ async fn a_block_is_submitted_and_recorded_once() {
     assert_eq!(header.block_hash(), work.block_hash());
     assert_eq!((header.miner_work(), header.height), (work, 101));
     let block = pool.read(|view| view.block(&work.block_hash().0)).unwrap();
-    assert_eq!(
-        (block.miner.as_str(), block.height, block.heights_late),
-        (MINER, 101, 0)
-    );
-    assert_eq!(
-        pool.ledger_miner(MINER).unwrap().shares,
-        1,
-        "the share is booked with the block"
-    );
+    assert_eq!((block.miner.as_str(), block.height, block.heights_late), (MINER, 101, 0));
+    assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1, "the share is booked with the block");
 
     assert_eq!(refusal(&client.submit(&job.id, nonce).await).0, 22);
     assert_eq!(pool.daemon.blocks.lock().len(), 1);
@@ -60,10 +53,7 @@ async fn shares_and_blocks_carry_what_their_template_says_that_its_block_pays() 
             _ => {}
         }
     }
-    assert_eq!(
-        rewards,
-        [EXPECTED_REWARD_ATOMIC, EXPECTED_REWARD_ATOMIC + 1]
-    );
+    assert_eq!(rewards, [EXPECTED_REWARD_ATOMIC, EXPECTED_REWARD_ATOMIC + 1]);
 }
 
 #[tokio::test]
@@ -166,19 +156,12 @@ async fn a_block_counts_however_late_it_is() {
     pool.new_template(template(110));
     client.next_job().await;
     let low = client.find_nonce(&job, 2, false, 0);
-    assert_eq!(
-        refusal(&client.submit(&job.id, low).await).0,
-        21,
-        "no block, and too late"
-    );
+    assert_eq!(refusal(&client.submit(&job.id, low).await).0, 21, "no block, and too late");
     let nonce = client.find_nonce(&job, 2, true, 0);
     assert!(is_accepted(&client.submit(&job.id, nonce).await));
     until("it is submitted", || pool.daemon.blocks.lock().len() == 1).await;
     let hash = client.work(&job, nonce).block_hash();
-    assert_eq!(
-        pool.read(|view| view.block(&hash.0)).unwrap().heights_late,
-        9
-    );
+    assert_eq!(pool.read(|view| view.block(&hash.0)).unwrap().heights_late, 9);
     let late = pool.read(|view| view.lateness());
     assert_eq!((late.blocks, late.fates[9].maturing), (1, 1));
 }

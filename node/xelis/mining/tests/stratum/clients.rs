@@ -48,9 +48,7 @@ async fn a_miner_gets_the_difficulty_it_asks_for_and_jobs_of_its_own_spelling() 
     let pool = Pool::one_port().await;
     for protection in BOTH {
         let wire: Box<dyn Wire> = Box::new(pool.wire(protection).await);
-        let mut miner = Emulator::login(Kind::SrbMiner, wire, MINER, "rig7")
-            .await
-            .unwrap();
+        let mut miner = Emulator::login(Kind::SrbMiner, wire, MINER, "rig7").await.unwrap();
         assert_eq!(miner.difficulty, 5);
         pool.new_template(template(101));
         miner.next_job().await.unwrap();
@@ -66,15 +64,9 @@ async fn a_miner_that_cannot_hash_what_is_mined_is_told_so() {
         .send(r#"{"id":1,"method":"mining.subscribe","params":["tnn-miner/0.5",["xel/1"]]}"#)
         .await;
     let (code, words) = refusal(&client.answer(1).await);
-    assert!(
-        code == 20 && words.contains("this pool mines xel/v3"),
-        "{words}"
-    );
+    assert!(code == 20 && words.contains("this pool mines xel/v3"), "{words}");
     let print = client.line().await;
-    assert_eq!(
-        (&print["method"], &print["params"][1]),
-        (&"mining.print".into(), &words.into())
-    );
+    assert_eq!((&print["method"], &print["params"][1]), (&"mining.print".into(), &words.into()));
 }
 
 #[tokio::test]

@@ -23,10 +23,7 @@ async fn a_silent_miner_is_lowered_and_told_right_before_its_next_job() {
         let line = client.line().await;
         let method = line["method"].as_str().unwrap().to_owned();
         if previous == "mining.set_difficulty" {
-            assert_eq!(
-                method, "mining.notify",
-                "nothing comes between a difficulty and its job"
-            );
+            assert_eq!(method, "mining.notify", "nothing comes between a difficulty and its job");
         }
         if line["params"] == serde_json::json!([1]) {
             break;
@@ -38,10 +35,7 @@ async fn a_silent_miner_is_lowered_and_told_right_before_its_next_job() {
 #[tokio::test]
 async fn difficulty_continues_after_a_reconnect() {
     let cluster = GatedCluster::new();
-    let slow_to_judge = StratumConfig {
-        starting_difficulty: 1,
-        ..quick(60_000)
-    };
+    let slow_to_judge = StratumConfig { starting_difficulty: 1, ..quick(60_000) };
     let pool = Pool::over(slow_to_judge.clone(), cluster.clone(), 1).await;
     let mut client = pool.miner(&format!("{MINER}.rig1"), "x").await;
     for nonce in 0..12 {
@@ -51,10 +45,7 @@ async fn difficulty_continues_after_a_reconnect() {
         client.next_job().await;
     }
     let raised = client.difficulty;
-    let stored = || {
-        pool.ledger_worker(MINER, "rig1")
-            .map_or(0, |worker| worker.difficulty)
-    };
+    let stored = || pool.ledger_worker(MINER, "rig1").map_or(0, |worker| worker.difficulty);
     until("the ledger knows the difficulty", || stored() >= raised).await;
     let stored = stored();
     drop(client);
@@ -85,18 +76,11 @@ async fn shares_are_paid_by_the_difficulty_their_job_was_sent_with() {
 
 #[tokio::test]
 async fn a_requested_difficulty_stays_within_bounds() {
-    let bounds = StratumConfig {
-        minimum_difficulty: 10,
-        maximum_difficulty: 100,
-        ..quick(60_000)
-    };
+    let bounds = StratumConfig { minimum_difficulty: 10, maximum_difficulty: 100, ..quick(60_000) };
     let pool = Pool::with(bounds).await;
     assert_eq!(pool.miner(MINER, "d=1").await.difficulty, 10);
     assert_eq!(pool.miner(MINER, "d=50").await.difficulty, 50);
-    assert_eq!(
-        pool.miner(&format!("{MINER}+100000"), "x").await.difficulty,
-        100
-    );
+    assert_eq!(pool.miner(&format!("{MINER}+100000"), "x").await.difficulty, 100);
     assert_eq!(pool.miner(MINER, "sd=70").await.difficulty, 70);
 }
 

@@ -46,11 +46,7 @@ async fn a_batch_whose_answer_was_lost_is_credited_once() {
         assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1, "{fault:?}");
         let ids = batch_ids(&pool);
         assert_eq!(ids.len(), 4, "{fault:?}");
-        assert_eq!(
-            ids.iter().collect::<BTreeSet<_>>().len(),
-            1,
-            "the same id each time"
-        );
+        assert_eq!(ids.iter().collect::<BTreeSet<_>>().len(), 1, "the same id each time");
 
         assert!(is_accepted(&client.share(2).await));
         assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 2);
@@ -59,14 +55,12 @@ async fn a_batch_whose_answer_was_lost_is_credited_once() {
 
 #[tokio::test]
 async fn a_share_the_books_refused_is_never_accepted_because_the_answer_was_lost() {
-    for (fault, reason) in [
-        (Fault::UnknownApplied, "solo"),
-        (Fault::UnknownForgotten, "may not count"),
-    ] {
+    for (fault, reason) in
+        [(Fault::UnknownApplied, "solo"), (Fault::UnknownForgotten, "may not count")]
+    {
         let pool = Pool::start().await;
         let mut client = pool.miner(MINER, "scheme=solo").await;
-        pool.cluster
-            .change_settings(|settings| settings.solo_offered = false);
+        pool.cluster.change_settings(|settings| settings.solo_offered = false);
         pool.cluster.memory.fail_next(1, fault);
         assert_refused(&client.share(1).await, 20, reason);
         assert_eq!(batch_ids(&pool).len(), 2, "it was proposed again");
@@ -112,11 +106,8 @@ async fn under_random_faults_accepted_shares_are_in_the_ledger_and_none_twice() 
     const SHARES: u64 = 40;
     for (seed, faults) in [(3_u64, 20), (77, 45), (2_024, 60)] {
         println!("seed {seed}, {faults} faults");
-        let mut one_by_one = StratumConfig {
-            no_quorum_wait_ms: 150,
-            batch_shares_max: 1,
-            ..config()
-        };
+        let mut one_by_one =
+            StratumConfig { no_quorum_wait_ms: 150, batch_shares_max: 1, ..config() };
         // The duplicates of the second round can reach the ban threshold before its last share.
         one_by_one.bans.bad_percent = 0;
         let pool = Pool::with(one_by_one).await;
@@ -124,9 +115,7 @@ async fn under_random_faults_accepted_shares_are_in_the_ledger_and_none_twice() 
         let job = client.job.clone().unwrap();
         let mut random = seed;
         for _ in 0..faults {
-            random = random
-                .wrapping_mul(6_364_136_223_846_793_005)
-                .wrapping_add(1);
+            random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
             let fault = FAULTS[usize::try_from((random >> 33) % 3).unwrap()];
             pool.cluster.memory.fail_next(1, fault);
         }

@@ -30,10 +30,7 @@ async fn the_first_job_is_what_the_daemon_would_send() {
     assert_eq!(job.work.work_hash, template.work_hash.0);
     assert_eq!(job.work.timestamp_ms, template.header.timestamp_ms);
     assert_eq!(job.work.miner_key, template.header.miner_key);
-    assert_eq!(
-        (job.work.nonce, &job.work.extra_nonce[28..]),
-        (0, &[0; 4][..])
-    );
+    assert_eq!((job.work.nonce, &job.work.extra_nonce[28..]), (0, &[0; 4][..]));
     let session = &pool.server.sessions()[0];
     assert_eq!((&*session.address, &*session.worker), (MINER, "rig1"));
     assert_eq!((session.difficulty, &*session.agent), (7, "getwork"));
@@ -121,10 +118,7 @@ async fn a_repeated_share_is_credited_once() {
     client.send_work(&work).await;
     let answers = [client.answer().await, client.answer().await];
     assert!(answers.contains(&Ok(())), "{answers:?}");
-    assert!(
-        answers.contains(&Err("duplicate share".into())),
-        "{answers:?}"
-    );
+    assert!(answers.contains(&Err("duplicate share".into())), "{answers:?}");
     // Also when the same work hash went out anew, with another timestamp.
     while client.job.as_ref().unwrap().work.timestamp_ms == work.timestamp_ms {
         client.next_job().await;
@@ -141,10 +135,7 @@ async fn a_share_below_its_difficulty_is_refused_with_the_difficulty() {
     let low = job.solve(0, 4, false, 0);
     for _ in 0..2 {
         let reason = client.submit(&low).await.unwrap_err();
-        assert_eq!(
-            reason,
-            "low difficulty share: the job requires difficulty 4"
-        );
+        assert_eq!(reason, "low difficulty share: the job requires difficulty 4");
     }
     assert!(pool.ledger_miner(MINER).is_none());
     assert_eq!(pool.metric("shares_total", Some("low_difficulty")), 2.0);
@@ -160,10 +151,7 @@ async fn late_shares_count_within_the_grace_and_are_stale_beyond() {
         while client.job.as_ref().unwrap().height != height {
             client.next_job().await;
         }
-        let share = MinerWork {
-            nonce: height,
-            ..old
-        };
+        let share = MinerWork { nonce: height, ..old };
         match (client.submit(&share).await, is_taken) {
             (Ok(()), true) => {}
             (Err(reason), false) if height == 104 => assert!(reason.contains("4 blocks")),
@@ -188,10 +176,7 @@ pub fn spoiled(work: MinerWork, other: MinerWork) -> [(&'static str, MinerWork);
     let foreign = changed(&|work| work.extra_nonce = other.extra_nonce);
     [
         ("job not found", changed(&|work| work.work_hash[3] ^= 1)),
-        (
-            "not the pool's key",
-            changed(&|work| work.miner_key[0] ^= 1),
-        ),
+        ("not the pool's key", changed(&|work| work.miner_key[0] ^= 1)),
         ("extra nonce", changed(&|work| work.extra_nonce[27] ^= 1)),
         ("extra nonce", changed(&|work| work.extra_nonce[0] ^= 1)),
         ("extra nonce", foreign),
@@ -319,11 +304,7 @@ async fn messages_that_are_no_submissions_get_no_answer_and_end_the_connection_a
     for message in ["hello", "[]", "{\"foo\":1}", "\"block_accepted\"", "", "7"] {
         client.send(message).await;
     }
-    client
-        .socket
-        .send(Message::Binary(vec![0; 112].into()))
-        .await
-        .unwrap();
+    client.socket.send(Message::Binary(vec![0; 112].into())).await.unwrap();
     client.send_work(&share).await;
     assert_eq!(client.said().await, Said::Accepted, "the first answer");
     client.send("once too often").await;
@@ -344,12 +325,8 @@ async fn a_message_that_is_too_long_ends_the_connection() {
 #[tokio::test]
 async fn a_miner_is_pinged_and_closed_when_it_went_silent() {
     hide_stalls();
-    let pool = Pool::with(StratumConfig {
-        idle_timeout_ms: 400,
-        ping_interval_ms: 100,
-        ..config()
-    })
-    .await;
+    let pool =
+        Pool::with(StratumConfig { idle_timeout_ms: 400, ping_interval_ms: 100, ..config() }).await;
     // One that answers pings is alive; the library answers while it is read from.
     let mut alive = pool.getwork_miner(MINER, "alive").await;
     let silent = pool.getwork_miner(MINER, "silent").await;

@@ -13,10 +13,7 @@ use crate::harness::tls::*;
 use crate::harness::*;
 
 fn port(encryption: Encryption) -> StratumConfig {
-    StratumConfig {
-        listeners: vec![listener(GETWORK, encryption)],
-        ..config()
-    }
+    StratumConfig { listeners: vec![listener(GETWORK, encryption)], ..config() }
 }
 
 async fn mines(client: &mut GetworkClient) {
@@ -52,10 +49,7 @@ async fn the_official_miner_mines_over_tls_on_the_listeners_terms() {
     assert_eq!(pool.metric("arrivals_total", Some("tls")), 1.0);
 
     let words = answer_to(&pool, b"GET / HTTP/1.1\r\nhost: a\r\n\r\n").await;
-    assert!(
-        words.is_empty() || words.contains("this port requires TLS"),
-        "{words}"
-    );
+    assert!(words.is_empty() || words.contains("this port requires TLS"), "{words}");
     assert_eq!(pool.disconnects("plain_on_tls"), 1.0);
 }
 
@@ -100,10 +94,7 @@ async fn a_listed_proxy_says_whom_it_brings() {
     assert_eq!(remote, "203.0.113.7:4444".parse().unwrap());
     bring([203, 0, 113, 8]).await.unwrap().next_job().await;
     let refused = bring([203, 0, 113, 7]).await.err().unwrap();
-    assert!(
-        refused.0 == 503 && refused.1.contains("too many connections"),
-        "{refused:?}"
-    );
+    assert!(refused.0 == 503 && refused.1.contains("too many connections"), "{refused:?}");
     let unannounced = answer_to(&pool, b"GET / HTTP/1.1\r\nhost: a\r\n\r\n").await;
     assert!(unannounced.contains("PROXY protocol"), "{unannounced}");
 }

@@ -22,10 +22,7 @@ async fn an_oversized_line_is_refused_and_the_connection_closed() {
     let line = vec![b'a'; 64 * 1024];
     let _ = client.writer.write_all(&line).await;
     let last = client.last_words().await;
-    assert!(
-        last.is_none_or(|last| last.contains("too long")),
-        "closed with data unread"
-    );
+    assert!(last.is_none_or(|last| last.contains("too long")), "closed with data unread");
     pool.until_disconnects("oversized", 1.0).await;
     assert_alive(&pool).await;
 }
@@ -44,9 +41,7 @@ async fn a_line_at_the_limit_is_read() {
 async fn binary_data_is_refused_with_a_hint() {
     let pool = Pool::start().await;
     let mut client = pool.connect().await;
-    client
-        .send_bytes(b"\x16\x03\x01\x02\x00\x01\xfc\xff\xfe\n")
-        .await;
+    client.send_bytes(b"\x16\x03\x01\x02\x00\x01\xfc\xff\xfe\n").await;
     client.assert_closed_with("TLS").await;
     pool.until_disconnects("binary", 1.0).await;
     assert_alive(&pool).await;
@@ -57,16 +52,7 @@ async fn lines_that_are_no_requests_end_the_connection_after_some() {
     let pool = Pool::start().await;
     let mut client = pool.connect().await;
     let deep = format!(r#"{{"id":1,"method":"m","params":{}"#, "[".repeat(15_000));
-    for line in [
-        "hello",
-        "{}x",
-        "[1,2,3]",
-        "GET / HTTP/1.1",
-        &deep,
-        "\0",
-        "42",
-        "\"text\"",
-    ] {
+    for line in ["hello", "{}x", "[1,2,3]", "GET / HTTP/1.1", &deep, "\0", "42", "\"text\""] {
         client.send(line).await;
         assert_eq!(refusal(&client.line().await).0, 20, "{line:.40}");
     }
@@ -85,9 +71,7 @@ async fn random_bytes_never_do_more_than_close_the_connection() {
     for round in 0..40 {
         let mut bytes = Vec::new();
         while bytes.len() < 400 {
-            random = random
-                .wrapping_mul(6_364_136_223_846_793_005)
-                .wrapping_add(99);
+            random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(99);
             let pieces: [&[u8]; 8] = [
                 b"{\"id\":",
                 b"\"method\":\"mining.submit\"",
@@ -104,11 +88,7 @@ async fn random_bytes_never_do_more_than_close_the_connection() {
         let _ = client.writer.write_all(&bytes).await;
         let _ = client.writer.shutdown().await;
         client.last_words().await;
-        assert_eq!(
-            pool.metric("shares_total", Some("accepted")),
-            0.0,
-            "round {round}"
-        );
+        assert_eq!(pool.metric("shares_total", Some("accepted")), 0.0, "round {round}");
     }
     until("all are gone", || pool.server.connections() == 0).await;
     assert_alive(&pool).await;
@@ -120,8 +100,7 @@ async fn who_says_nothing_is_closed_with_a_reason() {
     let pool = Pool::configured(|config| config.hello_timeout_ms = 1_000).await;
     let mut silent = pool.connect().await;
     let mut half = pool.connect().await;
-    half.send(r#"{"id":1,"method":"mining.subscribe","params":[]}"#)
-        .await;
+    half.send(r#"{"id":1,"method":"mining.subscribe","params":[]}"#).await;
     let mut slow = pool.connect().await;
     slow.send_bytes(b"{\"id\":1,\"meth").await;
     for client in [&mut silent, &mut half, &mut slow] {
@@ -135,9 +114,7 @@ async fn a_miner_that_went_silent_is_closed() {
     hide_stalls();
     let pool = Pool::configured(|config| config.idle_timeout_ms = 1_000).await;
     let mut client = pool.miner(MINER, "x").await;
-    client
-        .assert_closed_with("no data received from the miner for")
-        .await;
+    client.assert_closed_with("no data received from the miner for").await;
     pool.until_disconnects("idle", 1.0).await;
     assert_eq!(pool.server.connections(), 0);
 }
@@ -150,9 +127,7 @@ async fn miners_of_a_node_that_stops_are_told_so() {
     until("both are taken", || pool.server.connections() == 2).await;
     pool.server.shutdown().await;
     for client in [&mut miner, &mut new] {
-        client
-            .assert_closed_with("this node is shutting down")
-            .await;
+        client.assert_closed_with("this node is shutting down").await;
     }
 }
 
@@ -168,11 +143,8 @@ async fn a_slow_reader_does_not_block_others() {
     let mut writer = slow.writer;
     // It asks and asks and reads nothing, until both directions are full.
     let flood = tokio::spawn(async move {
-        let line = format!(
-            "{{\"id\":\"{}\",\"method\":\"mining.ping\"}}\n",
-            "x".repeat(200)
-        )
-        .repeat(50);
+        let line =
+            format!("{{\"id\":\"{}\",\"method\":\"mining.ping\"}}\n", "x".repeat(200)).repeat(50);
         while writer.write_all(line.as_bytes()).await.is_ok() {}
     });
     assert_alive(&pool).await;
@@ -200,10 +172,7 @@ async fn a_flood_does_not_keep_others_from_their_answers() {
     flooder.send_bytes(lines.as_bytes()).await;
     until("the flood is there", || pool.queued_or_hashed() > 300.0).await;
     assert!(is_accepted(&honest.share(1).await));
-    assert!(
-        pool.metric("verification_queue", None) > 100.0,
-        "served before the flood was through"
-    );
+    assert!(pool.metric("verification_queue", None) > 100.0, "served before the flood was through");
 }
 
 #[tokio::test]
@@ -226,10 +195,7 @@ async fn a_stranger_is_read_slowly_and_a_miner_that_works_is_not() {
     }
     let late = stranger.send_share(&job.id, 1).await;
     let answer = tokio::time::timeout(Duration::from_millis(300), stranger.answer(late)).await;
-    assert!(
-        answer.is_err(),
-        "it waits behind the stranger's own requests"
-    );
+    assert!(answer.is_err(), "it waits behind the stranger's own requests");
 }
 
 #[tokio::test]
@@ -247,10 +213,7 @@ async fn too_many_shares_of_one_connection_at_once_are_refused_unseen() {
     for id in &ids[..3] {
         assert!(is_accepted(&client.answer(*id).await));
     }
-    assert!(
-        is_accepted(&client.submit(&job.id, 3).await),
-        "unseen, so it may come again"
-    );
+    assert!(is_accepted(&client.submit(&job.id, 3).await), "unseen, so it may come again");
 }
 
 #[tokio::test]
@@ -333,10 +296,8 @@ async fn connections_that_open_and_close_leave_nothing_behind() {
     for _ in 0..200 {
         drop(TcpStream::connect(pool.address()).await.unwrap());
     }
-    until("all are gone", || {
-        pool.disconnects("client") == 200.0 && pool.server.connections() == 0
-    })
-    .await;
+    until("all are gone", || pool.disconnects("client") == 200.0 && pool.server.connections() == 0)
+        .await;
     assert!(pool.server.sessions().is_empty());
     assert_alive(&pool).await;
 }
@@ -350,12 +311,7 @@ async fn a_share_of_a_miner_that_left_is_still_credited() {
     drop(client);
     until("it is gone", || pool.server.connections() == 0).await;
     pool.cluster.open();
-    until("it is credited", || {
-        pool.ledger_miner(MINER)
-            .is_some_and(|miner| miner.shares == 1)
-    })
-    .await;
-    tokio::time::timeout(Duration::from_secs(10), pool.server.shutdown())
-        .await
-        .unwrap();
+    until("it is credited", || pool.ledger_miner(MINER).is_some_and(|miner| miner.shares == 1))
+        .await;
+    tokio::time::timeout(Duration::from_secs(10), pool.server.shutdown()).await.unwrap();
 }

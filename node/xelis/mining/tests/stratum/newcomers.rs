@@ -20,10 +20,8 @@ async fn what_a_worker_is_refused_before_its_first_share_is_seen_and_then_booked
     let [seen] = &pool.server.refused_workers_of(MINER)[..] else {
         panic!("one worker");
     };
-    let rejects = BTreeMap::from([
-        (RejectReason::LowDifficulty, 2),
-        (RejectReason::JobNotFound, 1),
-    ]);
+    let rejects =
+        BTreeMap::from([(RejectReason::LowDifficulty, 2), (RejectReason::JobNotFound, 1)]);
     assert_eq!((&*seen.worker, &seen.rejects), ("rig1", &rejects));
     assert_eq!(seen.last_words, words);
     assert!(seen.first_at_ms < seen.last_at_ms && seen.logins.is_empty());
@@ -34,10 +32,7 @@ async fn what_a_worker_is_refused_before_its_first_share_is_seen_and_then_booked
     let [session] = &pool.server.sessions_of(MINER)[..] else {
         panic!("one session");
     };
-    assert_eq!(
-        (session.protocol.name(), session.is_encrypted),
-        ("stratum", false)
-    );
+    assert_eq!((session.protocol.name(), session.is_encrypted), ("stratum", false));
     assert_eq!((session.last_share_at_ms, &session.rejects), (0, &rejects));
 
     let good = client.find_nonce(&job, 4, true, 0);
@@ -59,8 +54,7 @@ async fn what_a_worker_is_refused_before_its_first_share_is_seen_and_then_booked
 #[tokio::test]
 async fn a_login_that_is_refused_is_seen_by_the_owner_of_the_address() {
     let pool = Pool::start().await;
-    pool.cluster
-        .change_settings(|settings| settings.solo_offered = false);
+    pool.cluster.change_settings(|settings| settings.solo_offered = false);
     let mut client = pool.connect().await;
     for _ in 0..2 {
         let answer = client.authorize(&worker("rig1"), "scheme=solo").await;

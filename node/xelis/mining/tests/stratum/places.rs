@@ -7,11 +7,7 @@ use crate::harness::*;
 
 /// Ten places.
 fn small() -> StratumConfig {
-    StratumConfig {
-        connections_max: 10,
-        reserve_for_known_percent: 0,
-        ..config()
-    }
+    StratumConfig { connections_max: 10, reserve_for_known_percent: 0, ..config() }
 }
 
 async fn works(client: &mut Client, nonce: u64) {
@@ -36,9 +32,7 @@ async fn who_never_authorizes_makes_room_the_oldest_first_and_is_told() {
     }
     let mut miner = pool.miner(MINER, "x").await;
     works(&mut miner, 1).await;
-    silent[0]
-        .assert_closed_with("closing its oldest unauthorized connection")
-        .await;
+    silent[0].assert_closed_with("closing its oldest unauthorized connection").await;
     assert_eq!(pool.metric("shed_total", Some("unauthorized")), 1.0);
     assert_eq!(pool.disconnects("shed"), 1.0);
     // The others are still there.
@@ -56,9 +50,7 @@ async fn a_known_worker_finds_a_place_on_a_node_full_of_new_ones_and_then_keeps_
     }
     let mut known = pool.miner(&worker("known"), "x").await;
     works(&mut known, 2).await;
-    strangers[0]
-        .assert_closed_with("reserves its connections for known workers")
-        .await;
+    strangers[0].assert_closed_with("reserves its connections for known workers").await;
     assert_eq!(pool.metric("shed_total", Some("new")), 1.0);
     for client in strangers.iter_mut().skip(1) {
         works(client, 3).await;
@@ -79,9 +71,7 @@ async fn a_known_name_without_work_makes_room_for_one_that_comes_to_work() {
     }
     let mut known = pool.miner(&worker("known"), "x").await;
     works(&mut known, 2).await;
-    borrowed[0]
-        .assert_closed_with("has no accepted shares")
-        .await;
+    borrowed[0].assert_closed_with("has no accepted shares").await;
     assert_eq!(pool.metric("shed_total", Some("known")), 1.0);
 }
 
@@ -103,10 +93,7 @@ async fn known_workers_come_back_while_a_node_is_full_of_connections_that_never_
         honest.push(Honest::connect(pool.address(), number).await);
     }
     let attackers = Attackers::start(pool.address(), Attack::SlowLoris, 100, 2);
-    until("the node is full", || {
-        pool.metric("shed_total", Some("unauthorized")) > 0.0
-    })
-    .await;
+    until("the node is full", || pool.metric("shed_total", Some("unauthorized")) > 0.0).await;
     for miner in &mut honest {
         miner.share().await.unwrap();
     }

@@ -24,18 +24,11 @@ async fn offering() -> Pool {
     mine(&pool, OTHER_MINER, "x", 1).await;
     let done = |body| assert_eq!(pool.cluster.command(1, body), Outcome::Done);
     done(finalize_version(1));
-    let incentives = Incentives {
-        referral_bps: 1_000,
-        ..Incentives::default()
-    };
-    pool.cluster
-        .change_settings(|settings| settings.incentives = Some(incentives.into()));
+    let incentives = Incentives { referral_bps: 1_000, ..Incentives::default() };
+    pool.cluster.change_settings(|settings| settings.incentives = Some(incentives.into()));
     done(register_user(1, "farm", "s"));
     done(follow_address("s", OTHER_MINER));
-    let referrer = SetReferrer {
-        code: "abcd2345".into(),
-        payee: OTHER_MINER.into(),
-    };
+    let referrer = SetReferrer { code: "abcd2345".into(), payee: OTHER_MINER.into() };
     done(as_user("s", Change::SetReferrer(referrer)));
     pool
 }

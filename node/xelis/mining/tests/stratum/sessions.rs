@@ -10,9 +10,7 @@ use crate::harness::*;
 async fn first_lines_come_in_the_order_every_miner_needs() {
     let pool = Pool::start().await;
     let mut client = pool.connect().await;
-    client
-        .send(r#"{"id":0,"method":"mining.subscribe","params":["a",["xel/v3"]]}"#)
-        .await;
+    client.send(r#"{"id":0,"method":"mining.subscribe","params":["a",["xel/v3"]]}"#).await;
     let subscribed = client.raw_line().await.unwrap();
     let answer: serde_json::Value = serde_json::from_str(&subscribed).unwrap();
     let [session, extra_nonce] = [0, 1].map(|i| answer["result"][i].as_str().unwrap().to_owned());
@@ -25,14 +23,9 @@ async fn first_lines_come_in_the_order_every_miner_needs() {
     );
 
     client
-        .send(&format!(
-            r#"{{"id":2,"method":"mining.authorize","params":["{MINER}","rig","x"]}}"#
-        ))
+        .send(&format!(r#"{{"id":2,"method":"mining.authorize","params":["{MINER}","rig","x"]}}"#))
         .await;
-    assert_eq!(
-        client.raw_line().await.unwrap(),
-        r#"{"id":2,"result":true}"#
-    );
+    assert_eq!(client.raw_line().await.unwrap(), r#"{"id":2,"result":true}"#);
     assert_eq!(
         client.raw_line().await.unwrap(),
         r#"{"id":null,"method":"mining.set_difficulty","params":[1]}"#
@@ -41,10 +34,7 @@ async fn first_lines_come_in_the_order_every_miner_needs() {
     let notify = client.raw_line().await.unwrap();
     let job = notify.split('"').nth(9).unwrap();
     assert!(
-        job.len() == 16
-            && job
-                .bytes()
-                .all(|b| b.is_ascii_digit() || (b'a'..=b'f').contains(&b))
+        job.len() == 16 && job.bytes().all(|b| b.is_ascii_digit() || (b'a'..=b'f').contains(&b))
     );
     assert_eq!(
         notify,
@@ -75,16 +65,10 @@ async fn users_are_read_in_every_spelling_and_seen_in_the_sessions() {
     let _password = pool.miner(&format!("{OTHER_MINER}/rig3"), "d=3").await;
     let sessions = pool.server.sessions();
     assert!(sessions.iter().all(|one| one.agent == "test/1.0"));
-    let seen: Vec<_> = sessions
-        .iter()
-        .map(|one| (&*one.address, &*one.worker, one.difficulty))
-        .collect();
-    let expected = [
-        (MINER, "default", 1),
-        (MINER, "rig1", 1),
-        (MINER, "rig2", 2),
-        (OTHER_MINER, "rig3", 3),
-    ];
+    let seen: Vec<_> =
+        sessions.iter().map(|one| (&*one.address, &*one.worker, one.difficulty)).collect();
+    let expected =
+        [(MINER, "default", 1), (MINER, "rig1", 1), (MINER, "rig2", 2), (OTHER_MINER, "rig3", 3)];
     assert_eq!(seen, expected);
     assert_eq!(pool.server.connections(), 4);
 }
@@ -93,18 +77,9 @@ async fn users_are_read_in_every_spelling_and_seen_in_the_sessions() {
 async fn bad_addresses_get_an_error_that_says_what_is_wrong() {
     let pool = Pool::start().await;
     for (address, word) in [
-        (
-            "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz",
-            "xet",
-        ),
-        (
-            "xet:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz",
-            "checksum",
-        ),
-        (
-            "XET:SFVCZZKH9MA8PM6Y0R0KRXVRMYCVNFTEVXEPSHC2X747WJZHD48SQ66YH5R",
-            "",
-        ),
+        ("xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz", "xet"),
+        ("xet:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz", "checksum"),
+        ("XET:SFVCZZKH9MA8PM6Y0R0KRXVRMYCVNFTEVXEPSHC2X747WJZHD48SQ66YH5R", ""),
         (
             "xet:6eadzwf5xdacts6fs4y3csmnsmy4mcxewqt3xyygwfx0hm0tm32szqsrqyzkjar9d4esyqgpq4ehwmmjvsqqypgpq45x2mrvduqqzpthdaexceqpq4mk7unywvqsgqqpq4yx2mrvduqqzp2hdaexceqqqyzxvun0d5qqzp2cg4xyj5ct5udlg",
             "integrated",
@@ -123,10 +98,7 @@ async fn bad_addresses_get_an_error_that_says_what_is_wrong() {
             .await;
         let (code, message) = refusal(&client.line().await);
         assert_eq!(code, 24, "{address}: {message}");
-        assert!(
-            message.contains(word) && message.len() > 15,
-            "{address}: {message}"
-        );
+        assert!(message.contains(word) && message.len() > 15, "{address}: {message}");
     }
     assert!(pool.server.sessions().is_empty());
 }
@@ -143,9 +115,7 @@ async fn a_miner_that_cannot_authorize_is_closed_after_three_tries() {
     let pool = Pool::start().await;
     let mut client = pool.connect().await;
     for _ in 0..3 {
-        client
-            .send(r#"{"id":2,"method":"mining.authorize","params":["nobody"]}"#)
-            .await;
+        client.send(r#"{"id":2,"method":"mining.authorize","params":["nobody"]}"#).await;
     }
     client.assert_closed_with("\"code\":24").await;
     until("it is gone", || pool.server.connections() == 0).await;
@@ -172,15 +142,10 @@ async fn schemes_are_chosen_by_password_and_unknown_ones_are_refused() {
 async fn a_share_the_books_refuse_says_why() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "scheme=solo").await;
-    pool.cluster
-        .change_settings(|settings| settings.solo_offered = false);
+    pool.cluster.change_settings(|settings| settings.solo_offered = false);
     assert_refused(&client.share(1).await, 20, "solo");
-    pool.cluster
-        .change_settings(|settings| settings.solo_offered = true);
-    assert!(
-        is_accepted(&client.share(1).await),
-        "never booked, so it may come again"
-    );
+    pool.cluster.change_settings(|settings| settings.solo_offered = true);
+    assert!(is_accepted(&client.share(1).await), "never booked, so it may come again");
 }
 
 #[tokio::test]
@@ -305,9 +270,7 @@ async fn a_miner_without_the_present_algorithm_is_told() {
     let pool = Pool::start().await;
     let _other = pool.miner(MINER, "x").await;
     let mut client = pool.connect().await;
-    client
-        .send(r#"{"id":1,"method":"mining.subscribe","params":["old",["xel/v2"]]}"#)
-        .await;
+    client.send(r#"{"id":1,"method":"mining.subscribe","params":["old",["xel/v2"]]}"#).await;
     assert_refused(&client.line().await, 20, "xel/v3");
     assert_eq!(client.line().await["method"], "mining.print");
 }
@@ -330,8 +293,6 @@ async fn shutdown_answers_what_is_under_way() {
     let stopping = tokio::spawn(pool.server.shutdown());
     pool.cluster.open();
     assert!(is_accepted(&client.answer(id).await));
-    client
-        .assert_closed_with("this node is shutting down")
-        .await;
+    client.assert_closed_with("this node is shutting down").await;
     stopping.await.unwrap();
 }

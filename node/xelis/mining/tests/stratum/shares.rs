@@ -34,11 +34,7 @@ async fn a_share_below_its_difficulty_is_refused_each_time() {
     assert_eq!(refusal(&client.submit(&job.id, nonce).await), first);
     assert!(pool.ledger_miner(MINER).is_none());
     assert_eq!(pool.metric("shares_total", Some("low_difficulty")), 2.0);
-    assert_eq!(
-        pool.metric("hash_seconds", None),
-        0.0,
-        "a histogram is neither counter nor gauge"
-    );
+    assert_eq!(pool.metric("hash_seconds", None), 0.0, "a histogram is neither counter nor gauge");
 }
 
 #[tokio::test]
@@ -47,26 +43,14 @@ async fn a_share_sent_twice_is_credited_once() {
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
     // Both at once, before the first is judged, and once more after it.
-    let ids = [
-        client.send_share(&job.id, 5).await,
-        client.send_share(&job.id, 5).await,
-    ];
+    let ids = [client.send_share(&job.id, 5).await, client.send_share(&job.id, 5).await];
     let answers = [client.line().await, client.line().await];
-    let codes: Vec<_> = answers
-        .iter()
-        .map(|answer| answer["error"]["code"].as_i64())
-        .collect();
-    assert!(
-        codes.contains(&None) && codes.contains(&Some(22)),
-        "{codes:?} for {ids:?}"
-    );
+    let codes: Vec<_> = answers.iter().map(|answer| answer["error"]["code"].as_i64()).collect();
+    assert!(codes.contains(&None) && codes.contains(&Some(22)), "{codes:?} for {ids:?}");
     assert_eq!(refusal(&client.submit(&job.id, 5).await).0, 22);
     // Another spelling of the same nonce is the same share.
     client
-        .send(&format!(
-            r#"{{"id":9,"method":"mining.submit","params":["w","{}","0x5"]}}"#,
-            job.id
-        ))
+        .send(&format!(r#"{{"id":9,"method":"mining.submit","params":["w","{}","0x5"]}}"#, job.id))
         .await;
     assert_eq!(refusal(&client.answer(9).await).0, 22);
     assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1);
@@ -95,11 +79,7 @@ async fn late_shares_count_within_the_grace_and_are_stale_beyond() {
         pool.new_template(template(height));
         client.next_job().await;
         let answer = client.submit(&old.id, height).await;
-        assert!(
-            is_accepted(&answer),
-            "{} heights late: {answer}",
-            height - 100
-        );
+        assert!(is_accepted(&answer), "{} heights late: {answer}", height - 100);
     }
     pool.new_template(template(104));
     client.next_job().await;
@@ -185,9 +165,7 @@ async fn shares_without_authorization_are_refused() {
     let pool = Pool::start().await;
     let mut client = pool.connect().await;
     assert_eq!(refusal(&client.submit("1", 1).await).0, 24);
-    client
-        .send(r#"{"id":1,"method":"mining.subscribe","params":[]}"#)
-        .await;
+    client.send(r#"{"id":1,"method":"mining.subscribe","params":[]}"#).await;
     client.answer(1).await;
     assert_eq!(refusal(&client.submit("1", 1).await).0, 24);
     assert_eq!(pool.metric("shares_total", Some("unauthorized")), 2.0);
@@ -205,11 +183,7 @@ async fn malformed_shares_say_what_is_wrong_with_them() {
         (format!(r#"["w","{job}","00000000000000001"]"#), "nonce"),
         (r#"["w",{},"1"]"#.to_owned(), "job"),
     ] {
-        client
-            .send(&format!(
-                r#"{{"id":9,"method":"mining.submit","params":{params}}}"#
-            ))
-            .await;
+        client.send(&format!(r#"{{"id":9,"method":"mining.submit","params":{params}}}"#)).await;
         let (code, message) = refusal(&client.answer(9).await);
         assert!(code == 20 && message.contains(word), "{params}: {message}");
     }
@@ -223,10 +197,7 @@ async fn refused_shares_are_counted_in_the_ledger_once_the_worker_is_known() {
     let job = client.job.clone().unwrap();
     let low = client.find_nonce(&job, 4, false, 0);
     client.submit(&job.id, low).await;
-    assert!(
-        pool.ledger_worker(MINER, "rig1").is_none(),
-        "a stranger leaves no trace"
-    );
+    assert!(pool.ledger_worker(MINER, "rig1").is_none(), "a stranger leaves no trace");
     let good = client.find_nonce(&job, 4, true, 0);
     client.submit(&job.id, good).await;
     client.submit(&job.id, good).await;

@@ -62,10 +62,7 @@ async fn all_other_miners_get_their_first_lines_at_once() {
     let subscribe = json!({"id": 1, "method": "mining.subscribe", "params": ["test/1.0"]});
     let authorize = json!({"id": 2, "method": "mining.authorize", "params": [MINER, "w", "x"]});
     for request in [subscribe, authorize] {
-        miner
-            .write_all(format!("{request}\n").as_bytes())
-            .await
-            .unwrap();
+        miner.write_all(format!("{request}\n").as_bytes()).await.unwrap();
         let mut piece = [0; 4_096];
         let read = tokio::time::timeout(DEADLINE, miner.read(&mut piece));
         let read = read.await.expect("an answer in time").unwrap();
@@ -102,10 +99,7 @@ async fn a_share_for_another_address_is_refused_and_booked_to_nobody() {
     ]
     .map(str::to_owned);
     for (id, sender) in (20..).zip(&own) {
-        assert!(
-            is_accepted(&submit_as(&mut client, sender, id, id).await),
-            "{sender}"
-        );
+        assert!(is_accepted(&submit_as(&mut client, sender, id, id).await), "{sender}");
     }
     let worker = pool.ledger_worker(MINER, "rig1").unwrap();
     assert_eq!(worker.shares, own.len() as u64);
@@ -120,10 +114,7 @@ async fn a_miner_with_several_rigs_on_a_connection_is_told_that_they_are_one_wor
     client.send(&authorize.to_string()).await;
     assert_eq!(client.answer(7).await, json!({"id": 7, "result": true}));
     let words = told(&mut client).await;
-    assert!(
-        words.contains("\"rig2\"") && words.contains("\"rig1\""),
-        "{words}"
-    );
+    assert!(words.contains("\"rig2\"") && words.contains("\"rig1\""), "{words}");
 
     // One that does not authorize its rigs is told at the first share of another one, and once.
     let mut client = pool.miner(&format!("{MINER}.rig1"), "x").await;
@@ -146,13 +137,8 @@ async fn a_miner_with_several_rigs_on_a_connection_is_told_that_they_are_one_wor
 #[tokio::test]
 async fn a_mail_address_is_booked_nowhere() {
     let pool = Pool::start().await;
-    for (number, mail) in [
-        "/anna@mail.example",
-        ".anna@mail.example",
-        "/anna%40mail.example",
-    ]
-    .iter()
-    .enumerate()
+    for (number, mail) in
+        ["/anna@mail.example", ".anna@mail.example", "/anna%40mail.example"].iter().enumerate()
     {
         let mut client = pool.miner(&format!("{MINER}.rig{number}{mail}"), "x").await;
         assert!(is_accepted(&client.share(number as u64).await));
@@ -182,8 +168,7 @@ async fn rigs_with_any_names_are_workers_of_their_own_and_told_their_names() {
     // One of them sends nothing but rubbish, and goes alone.
     let mut bad = clients.remove(0);
     for _ in 0..3 {
-        bad.send(r#"{"id":9,"method":"mining.submit","params":["w","zz","1"]}"#)
-            .await;
+        bad.send(r#"{"id":9,"method":"mining.submit","params":["w","zz","1"]}"#).await;
     }
     bad.assert_closed_with("banned").await;
     for (nonce, client) in clients.iter_mut().enumerate() {
@@ -215,12 +200,9 @@ async fn a_difficulty_is_what_was_meant_or_the_miner_is_told() {
     client.login(MINER, "d=much").await;
     assert!(told(&mut client).await.contains("\"much\""));
 
-    let pool = Pool::with(StratumConfig {
-        minimum_difficulty: 100,
-        starting_difficulty: 100,
-        ..config()
-    })
-    .await;
+    let pool =
+        Pool::with(StratumConfig { minimum_difficulty: 100, starting_difficulty: 100, ..config() })
+            .await;
     let mut client = pool.connect().await;
     client.login(MINER, "d=5").await;
     let words = told(&mut client).await;
@@ -281,8 +263,6 @@ async fn a_proxy_that_is_not_listed_is_told_why_and_never_banned() {
 async fn a_listed_proxy_with_an_old_header_is_told_so() {
     let pool = proxied(|_| {}).await;
     let mut proxy = pool.connect().await;
-    proxy
-        .send("PROXY TCP4 203.0.113.7 127.0.0.1 4444 5077\r")
-        .await;
+    proxy.send("PROXY TCP4 203.0.113.7 127.0.0.1 4444 5077\r").await;
     proxy.assert_closed_with("version 1").await;
 }

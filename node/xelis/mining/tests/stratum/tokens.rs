@@ -37,11 +37,7 @@ async fn assert_kept_out(pool: &Pool, user: &str, password: &str, words: &str) -
 async fn an_address_that_requires_a_token_lets_in_whoever_gives_one_and_nobody_else() {
     let pool = guarded().await;
     assert_kept_out(&pool, MINER, "x", "requires a token").await;
-    for wrong in [
-        "rpt_",
-        "token=x",
-        "rpt_Garage-0000000000000000000000000000000",
-    ] {
+    for wrong in ["rpt_", "token=x", "rpt_Garage-0000000000000000000000000000000"] {
         let message = assert_kept_out(&pool, MINER, wrong, "invalid token").await;
         assert!(!message.contains(wrong), "a token is repeated");
     }
@@ -68,10 +64,7 @@ async fn a_revoked_token_closes_its_connections_and_no_others() {
     let mut other = pool.miner(OTHER_MINER, "x").await;
     command(&pool, revoke_token(MINER, GARAGE));
     let last = garage.last_words().await.unwrap();
-    assert!(
-        last.contains("invalid token") && last.contains("revoked"),
-        "{last}"
-    );
+    assert!(last.contains("invalid token") && last.contains("revoked"), "{last}");
     assert_kept_out(&pool, MINER, GARAGE, "invalid token").await;
 
     // A second change looks at everybody once more.
@@ -207,11 +200,7 @@ async fn whoever_is_refused_again_and_again_is_closed_on_and_a_good_token_is_not
     }
     let mut client = pool.connect().await;
     assert_eq!(refusal(&client.authorize(MINER, "rpt_guess").await).0, 24);
-    assert_eq!(
-        client.last_words().await,
-        None,
-        "closed on at the first refusal"
-    );
+    assert_eq!(client.last_words().await, None, "closed on at the first refusal");
     // An honest miner behind the same address does not suffer for it.
     pool.miner(MINER, GARAGE).await;
 }

@@ -111,10 +111,7 @@ async fn late_shares_count_within_the_grace_and_are_stale_beyond() {
         while client.job.as_ref().unwrap().work.work_hash != newest.work_hash.0 {
             client.next_job().await;
         }
-        let share = MinerWork {
-            nonce: height,
-            ..old
-        };
+        let share = MinerWork { nonce: height, ..old };
         match (client.submit(&share, &hash_of(&share)).await, is_taken) {
             (Ok(()), true) => {}
             (Err(reason), false) if height == 104 => assert!(reason.contains("4 blocks")),
@@ -155,10 +152,7 @@ async fn the_handshake_comes_first_and_there_is_one_try() {
             &format!(r#"shake~{{"addr":"{MINER}","algos":["rx/0","xel/1"]}}"#),
             "this pool mines xel/v3",
         ),
-        (
-            &format!(r#"shake~{{"addr":"{MINER}","pass":"scheme=prop"}}"#),
-            "unknown scheme",
-        ),
+        (&format!(r#"shake~{{"addr":"{MINER}","pass":"scheme=prop"}}"#), "unknown scheme"),
     ] {
         let mut client = pool.xatum_client(Tls).await;
         client.send(line).await;
@@ -175,11 +169,7 @@ async fn a_handshake_says_what_stratum_miners_say_in_user_and_password() {
     let pool = Pool::one_port().await;
     pool.new_template(template_of(101, 1_000));
     let mut client = pool.xatum_client(Tls).await;
-    client
-        .send(&format!(
-            r#"shake~{{"addr":"{MINER}.rig1+9","pass":"scheme=solo"}}"#
-        ))
-        .await;
+    client.send(&format!(r#"shake~{{"addr":"{MINER}.rig1+9","pass":"scheme=solo"}}"#)).await;
     let job = client.next_job().await;
     assert_eq!((&*job.algorithm, job.difficulty), ("xel/2", 9));
     let (work, hash) = job.solve(9, true, 0);
@@ -222,10 +212,7 @@ async fn a_port_for_xatum_alone_is_short_with_who_says_nothing() {
     let mut stratum = pool.xatum_client(Tls).await;
     stratum.send(SUBSCRIBE).await;
     let (text, _) = stratum.last_words().await.unwrap();
-    assert!(
-        text.contains("share requires") || text.contains("handshake"),
-        "{text}"
-    );
+    assert!(text.contains("share requires") || text.contains("handshake"), "{text}");
     // Everywhere else there is time until the test gives up.
     let mut silent = pool.xatum_client(Tls).await;
     silent.assert_closed_with("timed out").await;
@@ -316,15 +303,11 @@ async fn a_share_under_way_is_answered_before_the_shutdown() {
     let mut client = pool.xatum_client(Tls).await;
     client.shake(MINER, "w").await;
     let (work, hash) = client.next_job().await.solve(1, true, 0);
-    pool.cluster
-        .hold_up(client.send(&submission(&work, &hash)))
-        .await;
+    pool.cluster.hold_up(client.send(&submission(&work, &hash))).await;
     let (cluster, shutdown) = (pool.cluster.clone(), tokio::spawn(pool.server.shutdown()));
     cluster.open();
     assert_eq!(client.answer().await, Ok(()));
-    client
-        .assert_closed_with("this node is shutting down")
-        .await;
+    client.assert_closed_with("this node is shutting down").await;
     in_time(shutdown).await.unwrap();
 }
 

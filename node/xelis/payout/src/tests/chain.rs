@@ -25,18 +25,9 @@ pub(crate) struct Tx {
 
 impl Tx {
     pub(crate) fn encode(&self) -> Vec<u8> {
-        let transfers: Vec<String> = self
-            .transfers
-            .iter()
-            .map(|(address, amount)| format!("{address}={amount}"))
-            .collect();
-        let Self {
-            nonce,
-            fee,
-            salt,
-            reference,
-            ..
-        } = self;
+        let transfers: Vec<String> =
+            self.transfers.iter().map(|(address, amount)| format!("{address}={amount}")).collect();
+        let Self { nonce, fee, salt, reference, .. } = self;
         format!("{nonce}|{fee}|{salt}|{reference}|{}", transfers.join(",")).into_bytes()
     }
 
@@ -124,10 +115,7 @@ impl FakeChain {
 
     /// Another branch: none of its blocks are those of [`FakeChain::new`].
     pub(crate) fn with_other_hashes() -> Self {
-        let mut chain = Self {
-            made: 1 << 32,
-            ..Self::default()
-        };
+        let mut chain = Self { made: 1 << 32, ..Self::default() };
         chain.mine(STABILITY + 1);
         chain
     }
@@ -197,13 +185,7 @@ impl FakeChain {
         let nonce = self.nonce_at(self.blocks.len() as u64);
         self.made += 1;
         let salt = FOREIGN_SALT + self.made;
-        let tx = Tx {
-            nonce,
-            fee: 1,
-            salt,
-            reference: 0,
-            transfers: vec![("thief".into(), 1)],
-        };
+        let tx = Tx { nonce, fee: 1, salt, reference: 0, transfers: vec![("thief".into(), 1)] };
         self.mempool.clear();
         self.mempool.insert(tx.hash(), tx);
         self.mine(1);
@@ -227,11 +209,7 @@ impl FakeChain {
 
     /// The next nonce after the blocks below position `end`.
     fn nonce_at(&self, end: u64) -> u64 {
-        self.blocks
-            .iter()
-            .take(end as usize)
-            .map(|block| block.executed.len() as u64)
-            .sum()
+        self.blocks.iter().take(end as usize).map(|block| block.executed.len() as u64).sum()
     }
 
     pub(crate) fn nonce(&self) -> u64 {
@@ -258,10 +236,7 @@ impl FakeChain {
     /// What the account has received and not spent.
     pub(crate) fn balance(&self) -> u64 {
         let pool = pool();
-        let mine = self
-            .blocks
-            .iter()
-            .filter(|block| block.miner == pool.as_str());
+        let mine = self.blocks.iter().filter(|block| block.miner == pool.as_str());
         let income: u64 = mine.map(|block| block.reward + block.fees).sum();
         income.saturating_sub(self.executed().map(Tx::outgoing).sum())
     }
@@ -285,11 +260,7 @@ impl FakeChain {
         if self.mempool.contains_key(&hash) {
             return A::AlreadyPending;
         }
-        if self
-            .mempool
-            .values()
-            .any(|pending| pending.nonce == tx.nonce)
-        {
+        if self.mempool.values().any(|pending| pending.nonce == tx.nonce) {
             let (kind, message) = refusal("TX_NONCE_ALREADY_USED");
             return A::NonceConflict { kind, message };
         }

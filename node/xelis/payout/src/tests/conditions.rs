@@ -78,10 +78,7 @@ async fn the_interval_between_two_payouts_is_kept() {
     assert!(now_ms >= first);
     if now_ms < first + 1000 {
         let step = driver.step().await;
-        assert!(
-            matches!(&step, PayoutStep::Waiting(why) if why.contains("due in")),
-            "{step:?}"
-        );
+        assert!(matches!(&step, PayoutStep::Waiting(why) if why.contains("due in")), "{step:?}");
         world.clock.advance(1000);
     }
     assert!(matches!(driver.step().await, PayoutStep::Reserved { .. }));
@@ -94,10 +91,7 @@ async fn a_leader_without_a_wallet_says_so_when_payouts_are_due() {
     world.credit(&miner(1), THRESHOLD - 1);
     assert_eq!(holds_back(&world, "no balance has reached").await, []);
     world.credit(&miner(1), AMOUNT);
-    assert_eq!(
-        holds_back(&world, "has no wallet").await,
-        [AlarmKind::NoWallet]
-    );
+    assert_eq!(holds_back(&world, "has no wallet").await, [AlarmKind::NoWallet]);
     world.has_wallet = true;
     world.finish(&mut world.driver()).await;
 }
@@ -119,10 +113,7 @@ async fn a_wallet_is_not_blamed_for_blocks_that_came_since_the_daemon_was_asked(
 async fn a_wallet_that_does_not_fit_is_not_used() {
     let world = owing();
     world.wallet.lock().address = Some(miner(9));
-    assert_eq!(
-        holds_back(&world, "the wallet's address is").await,
-        [AlarmKind::WalletAddress]
-    );
+    assert_eq!(holds_back(&world, "the wallet's address is").await, [AlarmKind::WalletAddress]);
     world.wallet.lock().address = None;
     world.wallet.lock().is_offline = true;
     assert_eq!(holds_back(&world, "not connected").await, []);
@@ -139,10 +130,7 @@ async fn a_wallet_that_does_not_cover_what_the_pool_owes_pays_nobody() {
     // The small balance is not due, but it is owed all the same.
     world.credit(&miner(2), THRESHOLD - 1);
     world.wallet.lock().missing = 1;
-    assert_eq!(
-        holds_back(&world, "the pool owes").await,
-        [AlarmKind::Insolvent]
-    );
+    assert_eq!(holds_back(&world, "the pool owes").await, [AlarmKind::Insolvent]);
     world.wallet.lock().missing = 0;
     let mut driver = world.driver();
     world.finish(&mut driver).await;
@@ -178,11 +166,7 @@ async fn a_pool_whose_wallet_holds_just_its_blocks_is_solvent() {
     // One that the chain has not ordered, and one that it never will, brought nothing.
     let (unordered, pool) = (Hash([5; 32]), pool().as_str().to_owned());
     let mut driver = world.driver();
-    world
-        .chain
-        .lock()
-        .unordered
-        .insert(unordered, (height, pool));
+    world.chain.lock().unordered.insert(unordered, (height, pool));
     world.record(unordered, height, &miner(2));
     world.record(Hash([6; 32]), height, &miner(2));
     assert!(driver.step().await.to_string().contains("rescanning"));
@@ -219,26 +203,14 @@ async fn a_daemon_without_peers_holds_back_unless_it_may_stand_alone() {
 
 #[tokio::test]
 async fn settings_of_another_address_or_network_are_not_acted_upon() {
-    let foreign = raftpool_ledger::command::Settings {
-        pool_address: miner(8),
-        ..settings()
-    };
+    let foreign = raftpool_ledger::command::Settings { pool_address: miner(8), ..settings() };
     let world = World::with(foreign);
     world.credit(&miner(1), AMOUNT);
-    assert_eq!(
-        holds_back(&world, "pool address").await,
-        [AlarmKind::SettingsDiffer]
-    );
-    let foreign = raftpool_ledger::command::Settings {
-        network: "testnet".into(),
-        ..settings()
-    };
+    assert_eq!(holds_back(&world, "pool address").await, [AlarmKind::SettingsDiffer]);
+    let foreign = raftpool_ledger::command::Settings { network: "testnet".into(), ..settings() };
     let world = World::with(foreign);
     world.credit(&miner(1), AMOUNT);
-    assert_eq!(
-        holds_back(&world, "network").await,
-        [AlarmKind::SettingsDiffer]
-    );
+    assert_eq!(holds_back(&world, "network").await, [AlarmKind::SettingsDiffer]);
 }
 
 #[tokio::test]
@@ -267,22 +239,15 @@ async fn the_pool_itself_is_never_a_payee_and_its_balance_stays() {
 
 #[tokio::test]
 async fn no_more_payees_than_allowed_and_the_largest_balances_first() {
-    let world = World::with(raftpool_ledger::command::Settings {
-        payout_payees_max: 3,
-        ..settings()
-    });
+    let world =
+        World::with(raftpool_ledger::command::Settings { payout_payees_max: 3, ..settings() });
     for number in 1..=8 {
         world.credit(&miner(number), AMOUNT + number);
     }
     let mut driver = world.driver();
     driver.step().await;
-    let payees: Vec<String> = world
-        .open()
-        .unwrap()
-        .payees
-        .iter()
-        .map(|payee| payee.address.clone())
-        .collect();
+    let payees: Vec<String> =
+        world.open().unwrap().payees.iter().map(|payee| payee.address.clone()).collect();
     assert_eq!(payees, [miner(8), miner(7), miner(6)]);
     world.finish(&mut driver).await;
     assert_eq!(world.confirmed().len(), 3);
@@ -299,11 +264,7 @@ async fn a_full_transaction_of_255_payees_is_paid() {
     let mut settler = world.settler();
     while settler.step().await.acted() {}
     world.finish(&mut world.driver()).await;
-    let sizes: Vec<usize> = world
-        .confirmed()
-        .iter()
-        .map(|payout| payout.payees.len())
-        .collect();
+    let sizes: Vec<usize> = world.confirmed().iter().map(|payout| payout.payees.len()).collect();
     assert_eq!(sizes, [5, 255]);
 }
 
@@ -327,10 +288,7 @@ async fn balances_for_which_the_fee_is_too_much_wait() {
         world.clock.advance(100);
     }
     let step = driver.step().await;
-    assert!(
-        matches!(&step, PayoutStep::Waiting(why) if why.contains("network fee")),
-        "{step:?}"
-    );
+    assert!(matches!(&step, PayoutStep::Waiting(why) if why.contains("network fee")), "{step:?}");
     assert_eq!(world.miner(&miner(2)).balance_atomic, 600);
 }
 
@@ -383,20 +341,12 @@ async fn one_payee_the_wallet_refuses_does_not_keep_the_others_waiting() {
         }
     }
     world.check_books();
-    assert!(
-        (1..=9).filter(|number| *number != 4).all(paid),
-        "{:?}",
-        driver.alarms()
-    );
+    assert!((1..=9).filter(|number| *number != 4).all(paid), "{:?}", driver.alarms());
     assert!(!paid(4));
     for _ in 0..40 {
         driver.step().await;
     }
-    assert!(
-        driver.alarms().contains(&AlarmKind::PayeeQuarantined),
-        "{:?}",
-        driver.alarms()
-    );
+    assert!(driver.alarms().contains(&AlarmKind::PayeeQuarantined), "{:?}", driver.alarms());
     assert_eq!(world.miner(&miner(4)).balance_atomic, AMOUNT);
 }
 
@@ -497,10 +447,7 @@ async fn nonces_that_the_ledger_does_not_explain_stop_payouts_until_an_operator_
 #[tokio::test]
 async fn a_node_without_a_wallet_says_so() {
     let world = owing();
-    let coin = crate::XelisPayouts {
-        wallet: None,
-        ..world.coin()
-    };
+    let coin = crate::XelisPayouts { wallet: None, ..world.coin() };
     let parts = raftpool_payout::PayoutParts {
         coin: coin.into_coin(),
         ..world.parts(world.ledger.clone(), None)
@@ -511,8 +458,5 @@ async fn a_node_without_a_wallet_says_so() {
     let alarms = raftpool_payout::testing::alarms_of("payouts", &ctx);
     let mut driver = raftpool_payout::testing::PayoutDriver::new(ctx, std::sync::Arc::new(alarms));
     let step = driver.step().await;
-    assert!(
-        matches!(&step, PayoutStep::Waiting(why) if why.contains("no wallet")),
-        "{step:?}"
-    );
+    assert!(matches!(&step, PayoutStep::Waiting(why) if why.contains("no wallet")), "{step:?}");
 }

@@ -62,20 +62,14 @@ impl FakeDaemon {
 fn fated<T>(fate: Fate, method: &'static str, run: impl FnOnce() -> T) -> Result<T, ChainError> {
     match fate {
         Fate::Works => Ok(run()),
-        Fate::Fails => Err(ChainError::NoHealthyDaemon {
-            problems: Vec::new(),
-        }),
+        Fate::Fails => Err(ChainError::NoHealthyDaemon { problems: Vec::new() }),
         Fate::DiesAfterwards => {
             run();
             kill();
         }
         Fate::AnswerLost => {
             run();
-            Err(ChainError::TimedOut {
-                endpoint: "fake".into(),
-                method,
-                timeout_ms: 1,
-            })
+            Err(ChainError::TimedOut { endpoint: "fake".into(), method, timeout_ms: 1 })
         }
     }
 }
@@ -186,10 +180,7 @@ impl PayoutDaemon for FakeDaemon {
     fn execution(&self, tx: Hash) -> BoxFuture<'_, Result<Option<Execution>, ChainError>> {
         self.call("execution", move |chain| {
             let (block_hash, topoheight) = chain.execution(tx)?;
-            Some(Execution {
-                block_hash,
-                topoheight,
-            })
+            Some(Execution { block_hash, topoheight })
         })
     }
 
@@ -207,10 +198,7 @@ impl PayoutDaemon for FakeDaemon {
         let Some(second) = &self.second else {
             return Vec::new();
         };
-        let first = Self {
-            second: None,
-            ..self.clone()
-        };
+        let first = Self { second: None, ..self.clone() };
         // Calls of the second daemon have fates of their own.
         let fates = first.fates.clone();
         let second = Self {
@@ -326,10 +314,7 @@ impl Wallet for FakeWallet {
 
     fn address(&self) -> BoxFuture<'_, Result<String, ChainError>> {
         self.call("address", |state, _| {
-            state
-                .address
-                .clone()
-                .unwrap_or_else(|| pool().as_str().to_owned())
+            state.address.clone().unwrap_or_else(|| pool().as_str().to_owned())
         })
     }
 
@@ -342,9 +327,7 @@ impl Wallet for FakeWallet {
     }
 
     fn topoheight(&self) -> BoxFuture<'_, Result<u64, ChainError>> {
-        self.call("topoheight", |state, chain| {
-            chain.top().saturating_sub(state.behind)
-        })
+        self.call("topoheight", |state, chain| chain.top().saturating_sub(state.behind))
     }
 
     fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, ChainError>> {
@@ -391,9 +374,7 @@ impl Wallet for FakeWallet {
         &'a self,
         transfers: &'a [Transfer],
     ) -> BoxFuture<'a, Result<u64, ChainError>> {
-        let estimate = self.call("estimate_fee", |state, _| {
-            fee(transfers.len()) + state.extra_fee
-        });
+        let estimate = self.call("estimate_fee", |state, _| fee(transfers.len()) + state.extra_fee);
         Box::pin(async move {
             strike(&self.state, Method::Estimate, transfers).await?;
             estimate.await
@@ -418,10 +399,7 @@ impl Wallet for FakeWallet {
                 kind: kind.into(),
                 message: "says the fake wallet".into(),
             };
-            assert_eq!(
-                state.cached, 0,
-                "the wallet builds only after its cache was cleared"
-            );
+            assert_eq!(state.cached, 0, "the wallet builds only after its cache was cleared");
             state.cached += 1;
             state.builds += 1;
             state.salt += 1;
@@ -435,10 +413,7 @@ impl Wallet for FakeWallet {
             if transfers.is_empty() || transfers.len() > 255 {
                 return Err(refused("MAX_TRANSFER_COUNT_REACHED", -32004));
             }
-            if transfers
-                .iter()
-                .any(|(address, _)| state.refuses.contains(address))
-            {
+            if transfers.iter().any(|(address, _)| state.refuses.contains(address)) {
                 return Err(refused("INVALID_NETWORK", -32004));
             }
             let sum: u64 = transfers.iter().map(|(_, amount)| amount).sum();
@@ -446,13 +421,7 @@ impl Wallet for FakeWallet {
                 return Err(refused("PROOF", -32004));
             }
             let reference = chain.stable();
-            let tx = Tx {
-                nonce,
-                fee: fee_atomic,
-                salt: state.salt,
-                reference,
-                transfers,
-            };
+            let tx = Tx { nonce, fee: fee_atomic, salt: state.salt, reference, transfers };
             let mut built = BuiltTransaction {
                 hash: tx.hash(),
                 bytes: tx.encode(),

@@ -19,14 +19,10 @@ pub(crate) fn one<T: FromStr>() -> T {
 pub(crate) fn address(number: u64) -> Address {
     let valid = |attempt: u64| {
         let mut hasher = blake3::Hasher::new();
-        hasher
-            .update(&number.to_be_bytes())
-            .update(&attempt.to_be_bytes());
+        hasher.update(&number.to_be_bytes()).update(&attempt.to_be_bytes());
         Address::from_key(*hasher.finalize().as_bytes(), Network::Devnet).ok()
     };
-    (0..10_000)
-        .find_map(valid)
-        .expect("about one key in sixteen is a valid point")
+    (0..10_000).find_map(valid).expect("about one key in sixteen is a valid point")
 }
 
 pub(crate) fn pool() -> Address {

@@ -72,29 +72,18 @@ pub(super) async fn strike(
         },
         Some(Fault::Hangs) => {
             sleep(TIMEOUT).await;
-            ChainError::TimedOut {
-                endpoint,
-                method,
-                timeout_ms: 60_000,
-            }
+            ChainError::TimedOut { endpoint, method, timeout_ms: 60_000 }
         }
         Some(fault @ (Fault::DropsConnection | Fault::Crashes)) => {
             state.lock().is_offline |= fault == Fault::Crashes;
-            ChainError::ConnectionLost {
-                endpoint,
-                method,
-                source: "reset".into(),
-            }
+            ChainError::ConnectionLost { endpoint, method, source: "reset".into() }
         }
     })
 }
 
 /// A pool with the default timing that owes these miners, the first one most.
 fn owing(miners: &[String], payout_payees_max: u32) -> World {
-    let mut world = World::with(Settings {
-        payout_payees_max,
-        ..settings()
-    });
+    let mut world = World::with(Settings { payout_payees_max, ..settings() });
     world.config = PayoutConfig {
         // Longer than any test, so that the alarm names every faulty payee at the end.
         payee_quarantine: Duration::from_secs(1_000_000),
@@ -175,9 +164,7 @@ async fn check_isolated(
 
 #[tokio::test(start_paused = true)]
 async fn everybody_else_is_paid_within_ten_steps_however_the_wallet_fails_on_a_payee() {
-    let cases = METHODS
-        .iter()
-        .flat_map(|&it| FAULTS.map(|fault| (it, fault)));
+    let cases = METHODS.iter().flat_map(|&it| FAULTS.map(|fault| (it, fault)));
     for (fault, has_wallet) in cases.flat_map(|fault| [(fault, true), (fault, false)]) {
         let (case, all) = (format!("{fault:?}, own wallet: {has_wallet}"), miners(8));
         let mut world = owing(&all, 255);
@@ -246,9 +233,7 @@ async fn whichever_payees_make_the_wallet_fail_all_others_are_paid_once() {
 
 #[tokio::test(start_paused = true)]
 async fn a_wallet_that_fails_for_everybody_quarantines_nobody_whenever_it_recovers() {
-    let cases = METHODS
-        .iter()
-        .flat_map(|&it| FAULTS.map(|fault| (it, fault)));
+    let cases = METHODS.iter().flat_map(|&it| FAULTS.map(|fault| (it, fault)));
     for (fault, steps) in cases.flat_map(|fault| [4, 5, 20].map(|steps| (fault, steps))) {
         let (case, all) = (format!("{fault:?} for {steps} steps"), miners(4));
         let world = owing(&all, 255);

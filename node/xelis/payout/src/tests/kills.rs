@@ -48,18 +48,11 @@ fn owing(miners: u64) -> World {
 async fn killed_at_any_point_a_payout_is_finished_once_by_the_next_process() {
     for point in SMOOTH {
         let world = owing(3);
-        assert!(
-            run_to_death(&world, world.driver_killed_at(point)).await,
-            "{point}"
-        );
+        assert!(run_to_death(&world, world.driver_killed_at(point)).await, "{point}");
         world.next_term();
         world.finish(&mut world.driver()).await;
         assert_eq!(world.confirmed().len(), 1, "killed at {point}");
-        assert_eq!(
-            world.chain.lock().executed().count(),
-            1,
-            "killed at {point}"
-        );
+        assert_eq!(world.chain.lock().executed().count(), 1, "killed at {point}");
     }
 }
 
@@ -72,11 +65,7 @@ async fn killed_at_any_two_points_a_payout_is_finished_once() {
             // Some points are not met a second time; then this process simply finishes.
             run_to_death(&world, world.driver_killed_at(second)).await;
             world.finish(&mut world.driver()).await;
-            assert_eq!(
-                world.confirmed().len(),
-                1,
-                "killed at {first}, then at {second}"
-            );
+            assert_eq!(world.confirmed().len(), 1, "killed at {first}, then at {second}");
             assert_eq!(world.chain.lock().executed().count(), 1);
         }
     }
@@ -87,10 +76,7 @@ async fn killed_around_a_release_what_was_set_aside_is_there_once() {
     for point in [PayoutPoint::BeforeRelease, PayoutPoint::AfterRelease] {
         let world = owing(2);
         world.wallet.lock().refuses.insert(miner(1));
-        assert!(
-            run_to_death(&world, world.driver_killed_at(point)).await,
-            "{point}"
-        );
+        assert!(run_to_death(&world, world.driver_killed_at(point)).await, "{point}");
         world.wallet.lock().refuses.clear();
         world.finish(&mut world.driver()).await;
     }
@@ -105,18 +91,12 @@ async fn killed_around_a_stop_payouts_end_up_stopped() {
         driver.step().await;
         world.chain.lock().foreign_spend();
         world.mine_to_stability();
-        assert!(
-            run_to_death(&world, world.driver_killed_at(point)).await,
-            "{point}"
-        );
+        assert!(run_to_death(&world, world.driver_killed_at(point)).await, "{point}");
         let mut driver = world.driver();
         for _ in 0..4 {
             driver.step().await;
         }
-        assert!(
-            world.view(|view| view.payouts_paused()).is_some(),
-            "killed at {point}"
-        );
+        assert!(world.view(|view| view.payouts_paused()).is_some(), "killed at {point}");
         assert_eq!(world.miner(&miner(1)).in_flight_atomic, 300_000);
     }
 }
@@ -151,11 +131,7 @@ async fn killed_around_the_end_of_a_block_it_ends_once() {
             settler.step().await;
         }
         let totals = world.view(|view| view.totals());
-        assert_eq!(
-            (totals.blocks_settled, totals.blocks_orphaned),
-            (1, 1),
-            "killed at {point}"
-        );
+        assert_eq!((totals.blocks_settled, totals.blocks_orphaned), (1, 1), "killed at {point}");
         assert_eq!(world.miner(&miner(1)).balance_atomic, 1_000);
     }
 }

@@ -116,11 +116,7 @@ fn combinations() -> Vec<Combination> {
             for when in [When::FromTheBeginning, When::AfterTheDeath] {
                 // Who does not die is there from the beginning.
                 if trouble != Trouble::TwoLeaders || when == When::FromTheBeginning {
-                    all.push(Combination {
-                        death,
-                        trouble,
-                        when,
-                    });
+                    all.push(Combination { death, trouble, when });
                 }
             }
         }
@@ -221,19 +217,10 @@ fn answer(kind: &'static str) -> SubmitTransactionAnswer {
         "TX_ALREADY_IN_BLOCKCHAIN" => A::AlreadyExecuted,
         "TX_ALREADY_IN_MEMPOOL" => A::AlreadyPending,
         "TX_NONCE_ALREADY_USED" | "INVALID_TX_NONCE_MEMPOOL_CACHE" | "INVALID_NONCE" => {
-            A::NonceConflict {
-                kind: name,
-                message,
-            }
+            A::NonceConflict { kind: name, message }
         }
-        "INVALID_REFERENCE_BLOCK_HEIGHT" => A::TryLater {
-            kind: name,
-            message,
-        },
-        _ => A::Refused {
-            kind: name,
-            message,
-        },
+        "INVALID_REFERENCE_BLOCK_HEIGHT" => A::TryLater { kind: name, message },
+        _ => A::Refused { kind: name, message },
     }
 }
 
@@ -378,10 +365,7 @@ fn judge(world: &World, hashes: &[Hash], new: &Leader) {
     assert_eq!(violations, [], "the books");
     let paused = world.view(|view| view.payouts_paused());
     assert_eq!(paused, None, "nobody had to be asked");
-    assert_eq!(
-        (new.driver.alarms(), new.settler.alarms()),
-        (vec![], vec![])
-    );
+    assert_eq!((new.driver.alarms(), new.settler.alarms()), (vec![], vec![]));
     let totals = world.view(|view| view.totals());
     assert_eq!(totals.blocks_settled, hashes.len() as u64);
     let executed = world.chain.lock().executed().count();
@@ -421,11 +405,8 @@ async fn run_named(combination: Combination) -> bool {
 #[tokio::test]
 async fn a_foreign_spend_at_any_moment_pays_nobody_twice_and_needs_an_operator_at_most() {
     for death in DEATHS {
-        let combination = Combination {
-            death,
-            trouble: Trouble::None,
-            when: When::FromTheBeginning,
-        };
+        let combination =
+            Combination { death, trouble: Trouble::None, when: When::FromTheBeginning };
         let (world, _) = found();
         // Enough for the foreign spend, so that what the pool owes stays covered.
         world.chain.lock().mine_for_pool(10_000);

@@ -23,12 +23,7 @@ pub(crate) struct NodeCluster {
 impl NodeCluster {
     /// A node that knows who leads now.
     pub(crate) fn new(ledger: Arc<MemoryCluster>, node_id: u64, is_confirmed: bool) -> Arc<Self> {
-        let cluster = Self {
-            ledger,
-            node_id,
-            believed: Mutex::default(),
-            is_confirmed,
-        };
+        let cluster = Self { ledger, node_id, believed: Mutex::default(), is_confirmed };
         cluster.learn();
         Arc::new(cluster)
     }
@@ -36,10 +31,7 @@ impl NodeCluster {
     /// It hears who leads.
     pub(crate) fn learn(&self) {
         let truth = self.ledger.leadership();
-        *self.believed.lock() = Leadership {
-            node_id: self.node_id,
-            ..truth
-        };
+        *self.believed.lock() = Leadership { node_id: self.node_id, ..truth };
     }
 }
 

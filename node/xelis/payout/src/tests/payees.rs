@@ -46,16 +46,12 @@ async fn restored(known: &[String], new: &[String]) -> World {
 async fn find(world: &World, named: &[(&str, &str)]) -> Reconciliation {
     let hash = world.chain.lock().executed().last().unwrap().hash();
     let statement = |(address, recipient): &(&str, &str)| {
-        let paid = PaidTo {
-            address: (*address).to_owned(),
-            amount_atomic: world.executed_to(recipient),
-        };
+        let paid =
+            PaidTo { address: (*address).to_owned(), amount_atomic: world.executed_to(recipient) };
         (hash.to_string(), paid)
     };
-    let statements = Statements {
-        paid: named.iter().map(statement).collect(),
-        write_off: Vec::new(),
-    };
+    let statements =
+        Statements { paid: named.iter().map(statement).collect(), write_off: Vec::new() };
     let queries = queries(&world.driver().control_loop);
     queries.reconciliation_with(&statements).await.unwrap()
 }
@@ -122,10 +118,8 @@ async fn a_guess_is_replaced_only_by_an_address_that_fits_the_transfer() {
     for named in wrong {
         assert_eq!(find(&world, named).await.payee_problems.len(), 1);
     }
-    let mistyped = Statements {
-        paid: vec![("ab".repeat(32), PaidTo::default())],
-        write_off: Vec::new(),
-    };
+    let mistyped =
+        Statements { paid: vec![("ab".repeat(32), PaidTo::default())], write_off: Vec::new() };
     let queries = queries(&world.driver().control_loop);
     let found = queries.reconciliation_with(&mistyped).await.unwrap();
     assert_eq!(found.payee_problems.len(), 1);
@@ -150,11 +144,7 @@ async fn a_payout_that_the_ledger_has_needs_no_guess() {
 fn unreadable_data_is_charged_to_nobody_until_an_address_of_its_key_is_named() {
     let world = World::new();
     world.credit(&miner(1), 1_000_000);
-    let transfer = SpentTo {
-        address: miner(1),
-        data: Some("null".into()),
-        amount_atomic: 1,
-    };
+    let transfer = SpentTo { address: miner(1), data: Some("null".into()), amount_atomic: 1 };
     let attribution = world.view(|view| attribute(view, &transfer, Network::Devnet));
     assert_eq!(attribution, Attribution::Unknown(Vec::new()));
     let named = [miner(1), integrated(WIDE), miner(2)];

@@ -58,14 +58,7 @@ async fn an_abandoned_payout_that_executes_is_charged_however_far_its_successor_
         }
         world.mine(1);
         world.finish(&mut driver).await;
-        assert_eq!(
-            world
-                .confirmed()
-                .iter()
-                .map(|each| each.id)
-                .collect::<Vec<_>>(),
-            [1]
-        );
+        assert_eq!(world.confirmed().iter().map(|each| each.id).collect::<Vec<_>>(), [1]);
         assert_eq!(world.view(|view| view.payouts_paused()), None);
 
         world.credit(&miner(1), 1_000_000);
@@ -140,22 +133,12 @@ async fn an_underpriced_payout_names_the_cause_and_is_signed_again_when_daemons_
             && alarm.detail.contains("require 0.0000017 XEL"),
         "{alarm:?}"
     );
-    assert_eq!(
-        world.open().unwrap().variants.len(),
-        1,
-        "a pending one is never replaced"
-    );
+    assert_eq!(world.open().unwrap().variants.len(), 1, "a pending one is never replaced");
 
     world.chain.lock().mempool.clear();
     world.finish(&mut driver).await;
     let variants = &world.confirmed()[0].variants;
-    assert_eq!(
-        variants
-            .iter()
-            .map(|each| each.fee_atomic)
-            .collect::<Vec<_>>(),
-        [121, 187]
-    );
+    assert_eq!(variants.iter().map(|each| each.fee_atomic).collect::<Vec<_>>(), [121, 187]);
     assert_eq!(world.miner(&miner(1)).network_fees_atomic, 187);
     assert_eq!(driver.alarms(), []);
 }
@@ -169,13 +152,7 @@ async fn a_fee_above_the_budget_or_a_dead_wallet_does_not_keep_the_stored_bytes_
         send(&world, &mut driver).await;
         require_fee(&world, if is_wallet_dead { 170 } else { 221 });
         if is_wallet_dead {
-            world.set_fates(|call| {
-                if call == "build" {
-                    Fate::Fails
-                } else {
-                    Fate::Works
-                }
-            });
+            world.set_fates(|call| if call == "build" { Fate::Fails } else { Fate::Works });
         }
         world.chain.lock().mempool.clear();
         driver.step().await;
@@ -236,23 +213,10 @@ async fn a_wallet_that_cannot_be_reconnected_is_an_alarm_until_it_can() {
     let mut world = World::new();
     world.config = PayoutConfig::default();
     world.wallet.lock().is_offline = true;
-    world.set_fates(|call| {
-        if call == "reconnect" {
-            Fate::Fails
-        } else {
-            Fate::Works
-        }
-    });
+    world.set_fates(|call| if call == "reconnect" { Fate::Fails } else { Fate::Works });
     let parts = world.parts(world.ledger.clone(), None);
     let service = PayoutService::start(world.config.clone(), parts).unwrap();
-    let alarms = || {
-        service
-            .status()
-            .alarms
-            .iter()
-            .map(|alarm| alarm.kind)
-            .collect::<Vec<_>>()
-    };
+    let alarms = || service.status().alarms.iter().map(|alarm| alarm.kind).collect::<Vec<_>>();
     tokio::time::sleep(Duration::from_secs(35)).await;
     assert_eq!(alarms(), [AlarmKind::WalletUnusable]);
     world.set_fates(|_| Fate::Works);
@@ -263,21 +227,14 @@ async fn a_wallet_that_cannot_be_reconnected_is_an_alarm_until_it_can() {
 
 #[tokio::test]
 async fn integrated_addresses_are_split_over_payouts_by_the_size_of_their_data() {
-    let world = World::with(Settings {
-        payout_interval_ms: 0,
-        ..settings()
-    });
+    let world = World::with(Settings { payout_interval_ms: 0, ..settings() });
     for id in 0..120 {
         let data = [&[0, 1, 255][..], &[b'x'; 254], &[id]].concat();
         let payee = Address::with_data(*address(1).public_key(), data, Network::Devnet).unwrap();
         world.credit(payee.as_str(), 1_000_000);
     }
     world.finish(&mut world.driver()).await;
-    let payees: Vec<usize> = world
-        .confirmed()
-        .iter()
-        .map(|each| each.payees.len())
-        .collect();
+    let payees: Vec<usize> = world.confirmed().iter().map(|each| each.payees.len()).collect();
     let fitting = EXTRA_DATA_BYTES_MAX / (258 + 69);
     assert_eq!(payees, [120 - fitting, fitting]);
 }
@@ -324,10 +281,8 @@ async fn a_lost_first_payout_is_found_although_the_scanner_has_passed_it() {
     lost.finish(&mut lost.driver()).await;
     lost.mine(100);
     restored.chain = lost.chain.clone();
-    restored.propose(Body::BeginAnew(BeginAnew {
-        version: COMMAND_VERSION,
-        reason: "test".into(),
-    }));
+    restored
+        .propose(Body::BeginAnew(BeginAnew { version: COMMAND_VERSION, reason: "test".into() }));
     let mut scanner = restored.scanner();
     for _ in 0..50 {
         scanner.step().await;

@@ -29,10 +29,7 @@ async fn reserved() -> World {
 async fn signed() -> World {
     let world = reserved().await;
     let step = world.driver().step().await;
-    assert!(
-        matches!(step, PayoutStep::Signed { payout_id: 1, .. }),
-        "{step:?}"
-    );
+    assert!(matches!(step, PayoutStep::Signed { payout_id: 1, .. }), "{step:?}");
     assert!(world.chain.lock().submitted.is_empty());
     world
 }
@@ -119,20 +116,9 @@ async fn refused_for_good_gets_a_further_variant_with_the_same_nonce() {
     // The first one would be taken again by now: still only one of them executes.
     world.chain.lock().refused_salts.clear();
     world.finish(&mut driver).await;
-    let nonces: Vec<u64> = world
-        .chain
-        .lock()
-        .submitted
-        .iter()
-        .map(|tx| tx.nonce)
-        .collect();
-    assert!(
-        nonces.iter().all(|nonce| *nonce == payout.nonce),
-        "{nonces:?}"
-    );
-    let PayoutStatus::Confirmed { tx_hash, .. } = world.confirmed()[0].status else {
-        panic!()
-    };
+    let nonces: Vec<u64> = world.chain.lock().submitted.iter().map(|tx| tx.nonce).collect();
+    assert!(nonces.iter().all(|nonce| *nonce == payout.nonce), "{nonces:?}");
+    let PayoutStatus::Confirmed { tx_hash, .. } = world.confirmed()[0].status else { panic!() };
     assert_eq!(tx_hash, payout.variants[1].tx_hash);
 }
 
@@ -195,21 +181,13 @@ async fn a_foreign_spend_stops_payouts_once_and_nothing_is_given_back() {
     let proposals = world.ledger.proposal_count();
     for _ in 0..10 {
         world.mine(1);
-        waits_for(
-            &driver.step().await,
-            "a transaction that is not in the ledger",
-        );
+        waits_for(&driver.step().await, "a transaction that is not in the ledger");
     }
     assert_eq!(world.ledger.proposal_count(), proposals, "stopped once");
     assert_eq!(driver.alarms(), [AlarmKind::ForeignSpend]);
     let owed = world.miner(&miner(1));
     assert_eq!((owed.in_flight_atomic, owed.balance_atomic), (AMOUNT, 0));
-    assert!(
-        world
-            .view(|view| view.payouts_paused())
-            .unwrap()
-            .contains("nonce 0")
-    );
+    assert!(world.view(|view| view.payouts_paused()).unwrap().contains("nonce 0"));
 }
 
 #[tokio::test]
@@ -279,13 +257,7 @@ async fn a_nonce_contested_by_another_pending_transaction_raises_an_alarm_and_wa
         let chain = world.chain.lock();
         let nonce = chain.nonce();
         let transfers = vec![("thief".to_owned(), 1)];
-        super::chain::Tx {
-            nonce,
-            fee: 1,
-            salt: 77,
-            reference: 0,
-            transfers,
-        }
+        super::chain::Tx { nonce, fee: 1, salt: 77, reference: 0, transfers }
     };
     world.chain.lock().mempool.insert(foreign.hash(), foreign);
     let mut driver = world.driver();
@@ -307,18 +279,11 @@ async fn a_deposed_leader_stores_nothing_and_hence_sends_nothing() {
         if point == raftpool_payout::PayoutPoint::BeforeSign {
             let old = raftpool_ledger::Cluster::leadership(ledger.as_ref());
             let leader_id = Some(2);
-            ledger.set_leadership(Leadership {
-                term: old.term + 1,
-                leader_id,
-                ..old
-            });
+            ledger.set_leadership(Leadership { term: old.term + 1, leader_id, ..old });
         }
     };
     let mut driver = world.driver_on(world.ledger.clone(), Some(Arc::new(hook)));
-    waits_for(
-        &driver.step().await,
-        "proposed in term 1, but written in term 2",
-    );
+    waits_for(&driver.step().await, "proposed in term 1, but written in term 2");
     assert_eq!(driver.step().await, PayoutStep::NotLeading);
     assert!(world.open().unwrap().variants.is_empty());
     assert!(world.chain.lock().submitted.is_empty());
@@ -328,10 +293,7 @@ async fn a_deposed_leader_stores_nothing_and_hence_sends_nothing() {
 async fn a_node_that_does_not_lead_asks_nobody_anything() {
     let world = signed().await;
     let old = raftpool_ledger::Cluster::leadership(world.ledger.as_ref());
-    world.ledger.set_leadership(Leadership {
-        leader_id: Some(2),
-        ..old
-    });
+    world.ledger.set_leadership(Leadership { leader_id: Some(2), ..old });
     world.set_fates(|method| panic!("{method} was called"));
     assert_eq!(world.driver().step().await, PayoutStep::NotLeading);
 }
@@ -375,11 +337,7 @@ async fn lost_answers_and_failures_of_every_call_pay_once() {
 
 #[tokio::test]
 async fn proposals_of_unknown_fate_pay_once() {
-    for fault in [
-        Fault::NotAccepted,
-        Fault::UnknownApplied,
-        Fault::UnknownLost,
-    ] {
+    for fault in [Fault::NotAccepted, Fault::UnknownApplied, Fault::UnknownLost] {
         for proposal in 0..3 {
             let world = World::new();
             world.credit(&miner(1), AMOUNT);
@@ -391,11 +349,7 @@ async fn proposals_of_unknown_fate_pay_once() {
             }
             world.ledger.fail_next(1, fault);
             world.finish(&mut driver).await;
-            assert_eq!(
-                world.confirmed().len(),
-                1,
-                "{fault:?} of proposal {proposal}"
-            );
+            assert_eq!(world.confirmed().len(), 1, "{fault:?} of proposal {proposal}");
             assert_eq!(world.chain.lock().executed().count(), 1);
         }
     }
@@ -429,10 +383,7 @@ async fn a_leader_that_was_deposed_and_came_back_while_it_built_stores_nothing()
         }
     };
     let mut driver = world.driver_on(world.ledger.clone(), Some(Arc::new(hook)));
-    waits_for(
-        &driver.step().await,
-        "proposed in term 1, but written in term 2",
-    );
+    waits_for(&driver.step().await, "proposed in term 1, but written in term 2");
     assert!(world.open().unwrap().variants.is_empty());
     world.finish(&mut driver).await;
     assert_eq!(world.wallet.lock().builds, 2);

@@ -50,20 +50,12 @@ fn abandon_by_force(world: &World, payout_id: u64) -> Outcome {
 }
 
 fn give_up(world: &World, payout_id: u64, keeps_nonce: bool) -> Outcome {
-    world.propose(Body::AbandonPayout(AbandonPayout {
-        payout_id,
-        reason: reason(),
-        keeps_nonce,
-    }))
+    world.propose(Body::AbandonPayout(AbandonPayout { payout_id, reason: reason(), keeps_nonce }))
 }
 
 pub(super) fn hold(world: &World, number: u64, is_held: bool) {
     let (miner, reason) = (miner(number), reason());
-    let hold = HoldAddress {
-        miner,
-        is_held,
-        reason,
-    };
+    let hold = HoldAddress { miner, is_held, reason };
     assert_eq!(world.propose(Body::HoldAddress(hold)), Outcome::Done);
 }
 
@@ -102,10 +94,8 @@ async fn settle_down(world: &World, driver: &mut Node<PayoutDriver>) {
 
 #[tokio::test]
 async fn a_payout_above_the_limit_is_signed_only_when_an_operator_has_approved_it() {
-    let world = owing_under(Settings {
-        payout_approval_above_atomic: Some(AMOUNT - 1),
-        ..settings()
-    });
+    let world =
+        owing_under(Settings { payout_approval_above_atomic: Some(AMOUNT - 1), ..settings() });
     let mut driver = world.driver();
     assert!(driver.step().await.acted());
     for _ in 0..5 {
@@ -121,28 +111,19 @@ async fn a_payout_above_the_limit_is_signed_only_when_an_operator_has_approved_i
     world.finish(&mut driver).await;
     assert_eq!(driver.alarms(), []);
     let approval = world.confirmed()[0].approval.clone();
-    assert_eq!(
-        approval.map(|approval| approval.author),
-        Some("test".into())
-    );
+    assert_eq!(approval.map(|approval| approval.author), Some("test".into()));
 }
 
 #[tokio::test]
 async fn a_payout_at_the_limit_needs_no_approval() {
-    let world = owing_under(Settings {
-        payout_approval_above_atomic: Some(AMOUNT),
-        ..settings()
-    });
+    let world = owing_under(Settings { payout_approval_above_atomic: Some(AMOUNT), ..settings() });
     world.finish(&mut world.driver()).await;
     assert_eq!(world.confirmed().len(), 1);
 }
 
 #[tokio::test]
 async fn a_rejected_payout_goes_back_and_does_not_come_again_at_once() {
-    let world = owing_under(Settings {
-        payout_approval_above_atomic: Some(0),
-        ..settings()
-    });
+    let world = owing_under(Settings { payout_approval_above_atomic: Some(0), ..settings() });
     let mut driver = world.driver();
     driver.step().await;
     assert_eq!(reject(&world, 1), Outcome::Done);
@@ -160,20 +141,13 @@ async fn a_rejected_payout_goes_back_and_does_not_come_again_at_once() {
 #[tokio::test]
 async fn a_day_takes_no_more_than_its_limit_and_the_rest_is_paid_on_the_next_ones() {
     let limit = 700_000;
-    let world = owing_under(Settings {
-        payout_daily_limit_atomic: limit,
-        ..settings()
-    });
+    let world = owing_under(Settings { payout_daily_limit_atomic: limit, ..settings() });
     world.credit(&miner(2), AMOUNT - 1);
     let mut driver = world.driver();
     settle_down(&world, &mut driver).await;
     let paid = |number| world.miner(&miner(number)).paid_atomic;
     assert!(paid(1) > 0 && paid(2) > 0);
-    let debits: u64 = world.payouts()[0]
-        .payees
-        .iter()
-        .map(|p| p.debit_atomic)
-        .sum();
+    let debits: u64 = world.payouts()[0].payees.iter().map(|p| p.debit_atomic).sum();
     assert_eq!(debits, limit, "the second one is paid in part");
     waits_for(&driver.step().await, "the limit resets at midnight UTC");
     assert_eq!(world.payouts().len(), 1);
@@ -185,10 +159,7 @@ async fn a_day_takes_no_more_than_its_limit_and_the_rest_is_paid_on_the_next_one
 #[tokio::test]
 async fn a_part_of_a_day_is_sent_only_when_it_reaches_the_miners_own_threshold_or_a_whole_day() {
     let limit = 700_000;
-    let world = owing_under(Settings {
-        payout_daily_limit_atomic: limit,
-        ..settings()
-    });
+    let world = owing_under(Settings { payout_daily_limit_atomic: limit, ..settings() });
     world.credit(&miner(2), AMOUNT - 1);
     prefer(&world, 2, AMOUNT - 1);
     let mut driver = world.driver();
@@ -212,10 +183,7 @@ async fn a_part_of_a_day_is_sent_only_when_it_reaches_the_miners_own_threshold_o
 
 #[tokio::test]
 async fn the_pool_bears_the_fee_out_of_its_fees_or_nobody_is_paid() {
-    let by_pool = Settings {
-        network_fee_payer: NetworkFeePayer::Pool.into(),
-        ..settings()
-    };
+    let by_pool = Settings { network_fee_payer: NetworkFeePayer::Pool.into(), ..settings() };
     let world = owing_under(by_pool.clone());
     let mut driver = world.driver();
     for _ in 0..5 {
@@ -224,10 +192,7 @@ async fn the_pool_bears_the_fee_out_of_its_fees_or_nobody_is_paid() {
     assert_eq!(driver.alarms(), [AlarmKind::PoolFeesTooLow]);
     assert!(world.payouts().is_empty());
 
-    let world = World::with(Settings {
-        solo_fee_bps: 1_000,
-        ..by_pool
-    });
+    let world = World::with(Settings { solo_fee_bps: 1_000, ..by_pool });
     world.credit(&miner(1), AMOUNT);
     let mut driver = world.driver();
     world.finish(&mut driver).await;
@@ -284,10 +249,7 @@ async fn a_payee_the_wallet_refused_and_that_is_held_is_not_tried_again() {
     let tried = world.payouts().len();
     settle_down(&world, &mut driver).await;
     assert_eq!(world.payouts().len(), tried);
-    waits_for(
-        &driver.step().await,
-        "no balance has reached the payout threshold",
-    );
+    waits_for(&driver.step().await, "no balance has reached the payout threshold");
 }
 
 #[tokio::test]
@@ -319,19 +281,13 @@ async fn stolen() -> (World, Node<PayoutDriver>) {
     assert!(!nonce(&driver).unwrap().is_used_by_another);
     world.mine_to_stability();
     driver.step().await;
-    assert!(
-        !nonce(&driver).unwrap().is_used_by_another,
-        "seen once only"
-    );
+    assert!(!nonce(&driver).unwrap().is_used_by_another, "seen once only");
     for _ in 0..3 {
         driver.step().await;
     }
     let facts = nonce(&driver).unwrap();
     assert!(facts.is_used_by_another, "{facts:?}");
-    assert_eq!(
-        (facts.payout_id, facts.nonce, facts.stable_nonce),
-        (1, 0, 1)
-    );
+    assert_eq!((facts.payout_id, facts.nonce, facts.stable_nonce), (1, 0, 1));
     (world, driver)
 }
 

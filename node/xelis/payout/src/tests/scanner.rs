@@ -31,9 +31,7 @@ fn published(first: u64, fees_atomic: u64) -> ScanStep {
 }
 
 fn up_to_date(topoheight: u64) -> ScanStep {
-    ScanStep::UpToDate {
-        topoheight: Some(topoheight),
-    }
+    ScanStep::UpToDate { topoheight: Some(topoheight) }
 }
 
 fn fees(world: &World) -> Option<NetworkFees> {
@@ -185,10 +183,7 @@ async fn a_daemon_that_fails_lags_or_falls_back_publishes_nothing() {
     for method in ["info", "sync_status", "ordered_blocks"] {
         for fate in [Fate::Fails, Fate::AnswerLost] {
             world.set_fates(move |called| if called == method { fate } else { Fate::Works });
-            assert!(
-                matches!(scanner.step().await, ScanStep::Waiting(_)),
-                "{method}"
-            );
+            assert!(matches!(scanner.step().await, ScanStep::Waiting(_)), "{method}");
         }
     }
     let chain = world.chain.clone();
@@ -213,17 +208,10 @@ async fn whoever_dies_or_is_not_answered_around_a_sample_publishes_it_once() {
     for point in [PayoutPoint::BeforeSample, PayoutPoint::AfterSample] {
         let world = chain_with_fees();
         let mut scanner = killed_at(&world, point);
-        assert!(
-            survive(scanner.step()).await.is_none(),
-            "{point} was never met"
-        );
+        assert!(survive(scanner.step()).await.is_none(), "{point} was never met");
         finish(&world).await;
     }
-    for fault in [
-        Fault::NotAccepted,
-        Fault::UnknownApplied,
-        Fault::UnknownLost,
-    ] {
+    for fault in [Fault::NotAccepted, Fault::UnknownApplied, Fault::UnknownLost] {
         let world = chain_with_fees();
         // The first proposal records the start of the wallet's history.
         world.ledger.fail_next(2, fault);
@@ -236,10 +224,7 @@ async fn whoever_dies_or_is_not_answered_around_a_sample_publishes_it_once() {
 async fn finish(world: &World) {
     let mut scanner = world.scanner();
     while scanner.step().await.acted() {}
-    let firsts: Vec<u64> = samples(world)
-        .iter()
-        .map(|sample| sample.first_topoheight)
-        .collect();
+    let firsts: Vec<u64> = samples(world).iter().map(|sample| sample.first_topoheight).collect();
     assert_eq!(firsts, [20, 10, 0]);
     assert_eq!(scanner.alarms(), []);
 }
@@ -257,10 +242,7 @@ pub(super) fn killed_at(world: &World, point: PayoutPoint) -> Node<Scanner> {
 async fn a_node_that_does_not_lead_asks_nobody() {
     let world = chain_with_fees();
     let old = world.ledger.leadership();
-    world.ledger.set_leadership(Leadership {
-        leader_id: Some(2),
-        ..old
-    });
+    world.ledger.set_leadership(Leadership { leader_id: Some(2), ..old });
     world.set_fates(|method| panic!("{method} was called"));
     assert_eq!(world.scanner().step().await, ScanStep::NotLeading);
 }
@@ -281,11 +263,8 @@ async fn the_operator_is_told_how_the_reserve_stands() {
     assert_eq!(scanner.alarms(), [], "nothing is paid from it");
 
     let change = |settings| {
-        let change = ChangeSettings {
-            replaces: None,
-            settings: Some(settings),
-            reason: "test".into(),
-        };
+        let change =
+            ChangeSettings { replaces: None, settings: Some(settings), reason: "test".into() };
         assert_eq!(world.propose(Body::ChangeSettings(change)), Outcome::Done);
     };
     change(offers(true, true));
@@ -300,11 +279,7 @@ async fn the_operator_is_told_how_the_reserve_stands() {
             expected_reward_atomic: 650,
             ..Share::default()
         };
-        let batch = BatchId {
-            node_id: 1,
-            epoch: 1,
-            sequence,
-        };
+        let batch = BatchId { node_id: 1, epoch: 1, sequence };
         world.propose(Body::CreditShares(CreditShares {
             batch: Some(batch),
             shares: vec![share],

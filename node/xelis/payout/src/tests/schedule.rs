@@ -33,11 +33,7 @@ const MINERS: u64 = 6;
 const OPERATOR: &str = "by the operator";
 
 fn hold(miner: &str, is_held: bool) -> Body {
-    Body::HoldAddress(HoldAddress {
-        miner: miner.into(),
-        is_held,
-        reason: OPERATOR.into(),
-    })
+    Body::HoldAddress(HoldAddress { miner: miner.into(), is_held, reason: OPERATOR.into() })
 }
 
 struct Pool {
@@ -71,11 +67,7 @@ fn disturb(world: &World, random: &mut Random) -> bool {
             let leader_id = Some(1 + random.below(2));
             let old = world.ledger.leadership();
             let term = old.term + 1;
-            world.ledger.set_leadership(Leadership {
-                term,
-                leader_id,
-                ..old
-            });
+            world.ledger.set_leadership(Leadership { term, leader_id, ..old });
         }
         26..32 => world.chain.lock().mempool.clear(),
         32..36 => world.chain.lock().try_later = 3,
@@ -103,11 +95,7 @@ fn disturb(world: &World, random: &mut Random) -> bool {
             chain.peers_top = None;
         }
         60..75 => {
-            let faults = [
-                Fault::NotAccepted,
-                Fault::UnknownApplied,
-                Fault::UnknownLost,
-            ];
+            let faults = [Fault::NotAccepted, Fault::UnknownApplied, Fault::UnknownLost];
             let fault = faults[random.below(3) as usize];
             world.ledger.fail_next(1, fault);
         }
@@ -177,13 +165,11 @@ impl Pool {
     }
 
     fn driver(&self, node: usize) -> Node<PayoutDriver> {
-        self.world
-            .driver_on(self.clusters[node].clone(), Some(self.hook()))
+        self.world.driver_on(self.clusters[node].clone(), Some(self.hook()))
     }
 
     fn settler(&self, node: usize) -> Node<BlockSettler> {
-        self.world
-            .settler_on(self.clusters[node].clone(), Some(self.hook()))
+        self.world.settler_on(self.clusters[node].clone(), Some(self.hook()))
     }
 
     fn chance(&self, per_mille: u64) -> bool {
@@ -247,8 +233,7 @@ impl Pool {
                 *self.debited.entry(miner.clone()).or_default() += debit;
             }
             self.operated += usize::from(is_done);
-            self.abandoned
-                .extend((is_done && is_abandon).then_some(payout_id));
+            self.abandoned.extend((is_done && is_abandon).then_some(payout_id));
         }
     }
 
@@ -306,11 +291,7 @@ impl Pool {
         }
         let old = self.world.ledger.leadership();
         let term = old.term + 1;
-        self.world.ledger.set_leadership(Leadership {
-            node_id: 1,
-            term,
-            leader_id: Some(1),
-        });
+        self.world.ledger.set_leadership(Leadership { node_id: 1, term, leader_id: Some(1) });
         self.clusters[0].learn();
     }
 
@@ -339,10 +320,7 @@ impl Pool {
             }
             last = Some((blocks, payouts));
         }
-        panic!(
-            "not everything comes to its end: {last:?}, {:?}",
-            driver.alarms()
-        );
+        panic!("not everything comes to its end: {last:?}, {:?}", driver.alarms());
     }
 
     /// Every block ended as the chain says.
@@ -381,10 +359,7 @@ async fn run(seed: u64, tally: &mut Tally) {
     for _ in 0..STEPS {
         pool.advance().await;
         let paused = pool.world.view(|view| view.payouts_paused());
-        assert!(
-            paused.is_none_or(|reason| reason == OPERATOR),
-            "nobody else spent anything"
-        );
+        assert!(paused.is_none_or(|reason| reason == OPERATOR), "nobody else spent anything");
     }
     pool.finish().await;
     let debited = |address: &str| pool.debited.get(address).copied().unwrap_or(0);
@@ -394,16 +369,11 @@ async fn run(seed: u64, tally: &mut Tally) {
     let confirmed = pool.world.confirmed();
     tally.confirmed += confirmed.len();
     tally.released += payouts.len() - confirmed.len();
-    tally.further_variants += confirmed
-        .iter()
-        .map(|p| p.variants.len() - 1)
-        .sum::<usize>();
+    tally.further_variants += confirmed.iter().map(|p| p.variants.len() - 1).sum::<usize>();
     tally.sendings += pool.world.chain.lock().submitted.len();
     tally.killed += pool.killed;
     tally.operated += pool.operated;
-    let late = confirmed
-        .iter()
-        .filter(|each| pool.abandoned.contains(&each.id));
+    let late = confirmed.iter().filter(|each| pool.abandoned.contains(&each.id));
     tally.confirmed_late += late.count();
     tally.terms += pool.world.ledger.leadership().term;
     tally.orphaned += pool.world.view(|view| view.totals()).blocks_orphaned;
@@ -421,13 +391,7 @@ async fn random_schedules_pay_everything_once() {
     }
     println!("{tally:?}");
     // Schedules under which little happens would prove little.
-    assert!(
-        tally.confirmed > 500 && tally.further_variants > 50,
-        "{tally:?}"
-    );
+    assert!(tally.confirmed > 500 && tally.further_variants > 50, "{tally:?}");
     assert!(tally.released > 20 && tally.orphaned > 100, "{tally:?}");
-    assert!(
-        tally.operated > 1_000 && tally.confirmed_late > 50,
-        "{tally:?}"
-    );
+    assert!(tally.operated > 1_000 && tally.confirmed_late > 50, "{tally:?}");
 }

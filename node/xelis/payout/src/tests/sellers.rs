@@ -25,15 +25,9 @@ fn with_seller() -> World {
         challenge: vec![1; 16],
         expires_at_ms: world.clock.now_ms() + 60_000,
     };
-    let proof = AddressProof {
-        miner: seller.clone(),
-        owner_session_hash: vec![1; 32],
-    };
+    let proof = AddressProof { miner: seller.clone(), owner_session_hash: vec![1; 32] };
     for body in [
-        change_settings(Settings {
-            gateway: Some(sample_gateway().into()),
-            ..settings()
-        }),
+        change_settings(Settings { gateway: Some(sample_gateway().into()), ..settings() }),
         register_user(1, "farm", "session"),
         Body::OpenOwnerSession(session),
         as_user("session", Change::OwnAddress(proof)),

@@ -78,10 +78,7 @@ async fn a_block_of_many_miners_is_handed_out_to_the_last_one_whoever_leads() {
     let first = world.miner("many0000").balance_atomic;
     let last = world.miner("many2999").balance_atomic;
     // The first one has worked twice; each part is rounded down.
-    assert!(
-        last > 0 && first.abs_diff(2 * last) <= 1,
-        "{first} and {last}"
-    );
+    assert!(last > 0 && first.abs_diff(2 * last) <= 1, "{first} and {last}");
 }
 
 #[tokio::test]
@@ -137,10 +134,7 @@ async fn looks_at_a_missing_block_do_not_count_when_it_was_seen_in_between() {
     world.ledger.fail_next(1, Fault::NotAccepted);
     world.chain.lock().unordered.clear();
     let step = settler.step().await;
-    assert!(
-        matches!(step, BlockStep::Waiting(_)),
-        "the settlement did not get through: {step:?}"
-    );
+    assert!(matches!(step, BlockStep::Waiting(_)), "the settlement did not get through: {step:?}");
     world.chain.lock().unordered.insert(hash, unordered);
     settler.step().await;
     settler.step().await;
@@ -200,11 +194,7 @@ async fn one_block_that_cannot_be_asked_about_does_not_keep_the_others_waiting()
             "info" => Fate::Works,
             "block" => {
                 *asked += 1;
-                if *asked % 2 == 1 {
-                    Fate::Fails
-                } else {
-                    Fate::Works
-                }
+                if *asked % 2 == 1 { Fate::Fails } else { Fate::Works }
             }
             _ => Fate::Works,
         }
@@ -238,11 +228,7 @@ async fn an_amount_the_ledger_refuses_raises_an_alarm_and_the_others_go_on() {
 
 #[tokio::test]
 async fn a_settlement_of_unknown_fate_is_settled_once() {
-    for fault in [
-        Fault::NotAccepted,
-        Fault::UnknownApplied,
-        Fault::UnknownLost,
-    ] {
+    for fault in [Fault::NotAccepted, Fault::UnknownApplied, Fault::UnknownLost] {
         let world = World::new();
         found(&world, 4_000);
         world.mine_to_stability();
@@ -272,8 +258,5 @@ async fn a_block_that_a_second_daemon_knows_is_not_given_up() {
         settler.step().await;
     }
     assert!(is_maturing(&world, known));
-    assert!(matches!(
-        world.block(unknown).status,
-        BlockStatus::Orphaned { .. }
-    ));
+    assert!(matches!(world.block(unknown).status, BlockStatus::Orphaned { .. }));
 }

@@ -38,26 +38,13 @@ async fn a_simulation_says_who_would_be_paid_and_why_the_others_would_not() {
     assert_eq!(payees, [miner(3), miner(2), miner(1)]);
     assert!(seen.needs_approval && seen.is_complete && seen.obstacles.is_empty());
     assert!(!seen.is_leading, "the driver has not looked yet");
-    let why: Vec<_> = seen
-        .left_out
-        .iter()
-        .map(|left| (left.address.clone(), left.reason.clone()))
-        .collect();
+    let why: Vec<_> =
+        seen.left_out.iter().map(|left| (left.address.clone(), left.reason.clone())).collect();
     let expected = [
         (pool().as_str().to_owned(), LeftOutReason::PoolItself),
         (miner(5), LeftOutReason::Held(reason())),
-        (
-            miner(4),
-            LeftOutReason::BelowThreshold {
-                threshold_atomic: AMOUNT + 41,
-            },
-        ),
-        (
-            miner(6),
-            LeftOutReason::BelowThreshold {
-                threshold_atomic: 600,
-            },
-        ),
+        (miner(4), LeftOutReason::BelowThreshold { threshold_atomic: AMOUNT + 41 }),
+        (miner(6), LeftOutReason::BelowThreshold { threshold_atomic: 600 }),
     ];
     assert_eq!(why, expected);
     assert_eq!(seen.left_out_counts["below_threshold"], 2);

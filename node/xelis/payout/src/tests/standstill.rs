@@ -19,10 +19,8 @@ const MINUTE: Duration = Duration::from_secs(60);
 fn owing() -> World {
     let mut world = World::new();
     world.credit(&miner(1), AMOUNT);
-    world.config = PayoutConfig {
-        sample_blocks: world.config.sample_blocks,
-        ..PayoutConfig::default()
-    };
+    world.config =
+        PayoutConfig { sample_blocks: world.config.sample_blocks, ..PayoutConfig::default() };
     world
 }
 
@@ -32,9 +30,7 @@ async fn alarm_within(driver: &mut Node<PayoutDriver>, time: Duration) -> Option
     while start.elapsed() < time {
         driver.step().await;
         let standing = driver.alarms.list();
-        let alarm = standing
-            .into_iter()
-            .find(|alarm| alarm.kind == AlarmKind::Standstill);
+        let alarm = standing.into_iter().find(|alarm| alarm.kind == AlarmKind::Standstill);
         if alarm.is_some() {
             return alarm.map(|alarm| alarm.detail);
         }
@@ -78,10 +74,7 @@ async fn whatever_holds_a_payout_up_is_named_within_a_minute() {
         world.set_fates(|_| Fate::Works);
         driver.step().await;
         driver.step().await;
-        assert!(
-            !driver.alarms().contains(&AlarmKind::Standstill),
-            "{method}"
-        );
+        assert!(!driver.alarms().contains(&AlarmKind::Standstill), "{method}");
     }
 }
 
@@ -113,10 +106,8 @@ async fn bytes_that_are_refused_again_and_again_are_told_with_the_answer() {
     let start = Instant::now();
     let mut told = None;
     while told.is_none() && start.elapsed() < MINUTE {
-        world.chain.lock().forced_answer = Some(Answer::TryLater {
-            kind: "UNSPECIFIED".into(),
-            message: "not now".into(),
-        });
+        world.chain.lock().forced_answer =
+            Some(Answer::TryLater { kind: "UNSPECIFIED".into(), message: "not now".into() });
         told = alarm_within(&mut driver, Duration::from_secs(5)).await;
     }
     assert!(told.unwrap().contains("not now"));
@@ -188,10 +179,7 @@ async fn an_underpriced_transaction_is_left_to_expire_and_no_restart_is_advised(
     let (world, mut driver) = pending_on_second_daemon().await;
     world.wallet.lock().extra_fee = 50;
     let alarm = alarm_within(&mut driver, MINUTE).await.unwrap();
-    assert!(
-        alarm.contains("Restarting daemons does not help"),
-        "{alarm}"
-    );
+    assert!(alarm.contains("Restarting daemons does not help"), "{alarm}");
 
     let before = submissions(&world);
     world.chain.lock().mempool.clear();

@@ -36,10 +36,7 @@ async fn check_paid_exactly(world: &World, settler: &mut Node<BlockSettler>) {
     assert_eq!(world.miner(&miner(1)).earned_atomic, REWARD);
     assert_eq!(world.confirmed().len(), 1);
     let accounts = world.view(|view| view.accounts());
-    assert_eq!(
-        u128::from(world.chain.lock().balance()),
-        accounts.balances_atomic
-    );
+    assert_eq!(u128::from(world.chain.lock().balance()), accounts.balances_atomic);
 }
 
 #[tokio::test]
@@ -47,15 +44,9 @@ async fn a_block_is_paid_once_its_daemon_is_repaired() {
     type Fault = fn(&mut FakeChain, usize);
     let faults: [(AlarmKind, Fault); 4] = [
         (AlarmKind::WrongNetwork, |chain, _| chain.is_mainnet = true),
-        (AlarmKind::HistoryPruned, |chain, at| {
-            chain.pruned = Some(at as u64 + 1)
-        }),
-        (AlarmKind::ImplausibleReward, |chain, at| {
-            chain.blocks[at].reward *= 100
-        }),
-        (AlarmKind::CommandRefused, |chain, at| {
-            chain.blocks[at].reward = 0
-        }),
+        (AlarmKind::HistoryPruned, |chain, at| chain.pruned = Some(at as u64 + 1)),
+        (AlarmKind::ImplausibleReward, |chain, at| chain.blocks[at].reward *= 100),
+        (AlarmKind::CommandRefused, |chain, at| chain.blocks[at].reward = 0),
     ];
     for (kind, fault) in faults {
         let (world, height) = with_stable_block();

@@ -52,9 +52,7 @@ async fn a_block_that_the_books_do_not_have_is_reported_once_and_never_booked() 
     let world = World::new();
     let (hash, height) = paid(&world, 4_000);
     let steps = scan(&world).await;
-    let reports = steps
-        .iter()
-        .filter(|step| matches!(step, ScanStep::Reported { .. }));
+    let reports = steps.iter().filter(|step| matches!(step, ScanStep::Reported { .. }));
     assert_eq!(reports.collect::<Vec<_>>(), [&reported(hash, 4_005)]);
     let strays = world.view(|view| view.stray_blocks());
     assert_eq!((strays[0].hash, strays[0].topoheight), (hash.0, height));
@@ -123,12 +121,7 @@ async fn recorded_blocks_and_those_of_others_are_not_reported() {
     world.record(hash, height, &miner(1));
     let steps = scan(&world).await;
     assert!(!steps.is_empty());
-    assert!(
-        steps
-            .iter()
-            .all(|step| matches!(step, ScanStep::Published { .. })),
-        "{steps:?}"
-    );
+    assert!(steps.iter().all(|step| matches!(step, ScanStep::Published { .. })), "{steps:?}");
     assert_eq!(counts(&world), StrayCounts::default());
 }
 
@@ -146,12 +139,8 @@ fn given_up(world: &World, keeps_weights: bool) -> (Hash, u64) {
         expected_reward_atomic: 650,
         ..Share::default()
     };
-    let record = RecordBlock {
-        hash: hash.0.to_vec(),
-        height,
-        share: Some(share),
-        ..RecordBlock::default()
-    };
+    let record =
+        RecordBlock { hash: hash.0.to_vec(), height, share: Some(share), ..RecordBlock::default() };
     assert_eq!(world.propose(Body::RecordBlock(record)), Outcome::Done);
     let unordered = (height, pool().as_str().to_owned());
     world.chain.lock().unordered.insert(hash, unordered);
@@ -224,9 +213,7 @@ async fn whoever_dies_around_taking_up_again_does_it_once() {
         assert!(is_killed, "{point} was never met");
         scan(&world).await;
         let entries = world.view(|view| view.journal(JournalQuery::Block(1), 10));
-        let reopened = entries
-            .iter()
-            .filter(|entry| entry.kind == EntryKind::BlockReopened);
+        let reopened = entries.iter().filter(|entry| entry.kind == EntryKind::BlockReopened);
         assert_eq!(reopened.count(), 1, "{point}");
     }
 }

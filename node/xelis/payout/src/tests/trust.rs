@@ -49,10 +49,7 @@ async fn lose_first_payout(world: &mut World, backup: MemoryState) {
     world.finish(&mut world.driver()).await;
     world.mine(200);
     world.ledger = Arc::new(MemoryCluster::with_state(backup));
-    let begin = Body::BeginAnew(BeginAnew {
-        version: COMMAND_VERSION,
-        reason: "test".into(),
-    });
+    let begin = Body::BeginAnew(BeginAnew { version: COMMAND_VERSION, reason: "test".into() });
     assert_eq!(world.propose(begin), Outcome::Done);
     world.pause(true);
 }
@@ -228,9 +225,5 @@ async fn a_peer_without_the_new_requests_signs_only_until_finalization() {
     let mut driver = world.driver();
     world.finish(&mut driver).await;
     world.finalize();
-    assert!(
-        surplus_atomic(&driver.control_loop.context())
-            .await
-            .is_err()
-    );
+    assert!(surplus_atomic(&driver.control_loop.context()).await.is_err());
 }

@@ -178,11 +178,7 @@ async fn daemons_that_disagree_keep_a_block_waiting_until_they_do_not() {
         let mut settler = world.settler();
         for _ in 0..5 {
             assert_eq!(settler.step().await, ONE_MATURING, "lie {number}");
-            assert_eq!(
-                settler.alarms(),
-                [AlarmKind::DaemonsDisagree],
-                "lie {number}"
-            );
+            assert_eq!(settler.alarms(), [AlarmKind::DaemonsDisagree], "lie {number}");
         }
         *second.lock() = honest;
         assert_eq!(settler.step().await, settled(hash, 4_000), "lie {number}");
@@ -294,12 +290,7 @@ async fn a_block_is_not_given_up_while_a_daemon_of_the_configuration_cannot_be_a
     for look in 0..6 {
         assert_eq!(settler.step().await, ONE_MATURING);
         let is_standing = settler.alarms() == [AlarmKind::DaemonMissing];
-        assert_eq!(
-            is_standing,
-            look >= 2,
-            "look {look}: {:?}",
-            settler.alarms()
-        );
+        assert_eq!(is_standing, look >= 2, "look {look}: {:?}", settler.alarms());
     }
     // One that could be settled is, meanwhile.
     let (hash, _) = found(&world, 4_000);

@@ -32,21 +32,12 @@ async fn refusing_wallet() -> String {
 async fn a_wallet_that_refuses_is_an_alarm_from_the_start_and_on_every_node() {
     let world = World::new();
     let leadership = world.ledger.leadership();
-    world.ledger.set_leadership(Leadership {
-        leader_id: Some(2),
-        ..leadership
-    });
+    world.ledger.set_leadership(Leadership { leader_id: Some(2), ..leadership });
     let url = refusing_wallet().await;
     let timeout = std::time::Duration::from_secs(20);
     let client = WalletClient::new(&url, "pool", " secret", Network::Mainnet, timeout);
-    let coin = XelisPayouts {
-        wallet: Some(std::sync::Arc::new(client.unwrap())),
-        ..world.coin()
-    };
-    let parts = PayoutParts {
-        coin: coin.into_coin(),
-        ..world.parts(world.ledger.clone(), None)
-    };
+    let coin = XelisPayouts { wallet: Some(std::sync::Arc::new(client.unwrap())), ..world.coin() };
+    let parts = PayoutParts { coin: coin.into_coin(), ..world.parts(world.ledger.clone(), None) };
     let service = PayoutService::start(world.config.clone(), parts).unwrap();
     let deadline = tokio::time::Instant::now() + timeout;
     let alarm = loop {
@@ -57,10 +48,6 @@ async fn a_wallet_that_refuses_is_an_alarm_from_the_start_and_on_every_node() {
         tokio::time::sleep(std::time::Duration::from_millis(1)).await;
     };
     assert_eq!(alarm.kind, AlarmKind::WalletUnusable);
-    assert!(
-        alarm.detail.contains("wallet.password_file"),
-        "{}",
-        alarm.detail
-    );
+    assert!(alarm.detail.contains("wallet.password_file"), "{}", alarm.detail);
     service.shutdown().await;
 }

@@ -133,18 +133,15 @@ impl World {
     pub(crate) fn propose(&self, body: Body) -> Outcome {
         let now_ms = raftpool_ledger::Clock::now_ms(self.clock.as_ref());
         let committed = self.ledger.propose_now(compose("test", now_ms, body));
-        committed
-            .expect("the ledger takes what a test proposes")
-            .outcome
+        committed.expect("the ledger takes what a test proposes").outcome
     }
 
     pub(crate) fn daemon(&self) -> FakeDaemon {
         let fates = self.fates.clone();
         let (ledger, uncommitted) = (self.ledger.clone(), self.uncommitted.clone());
         let inspector: Inspector = Arc::new(move |bytes| {
-            let payouts = read(ledger.as_ref(), |state| {
-                LedgerView::new(state).payouts(None, usize::MAX)
-            });
+            let payouts =
+                read(ledger.as_ref(), |state| LedgerView::new(state).payouts(None, usize::MAX));
             let payouts = payouts.expect("the ledger is readable");
             let mut variants = payouts.iter().flat_map(|payout| &payout.variants);
             if !variants.any(|variant| variant.tx == bytes) {
@@ -155,12 +152,7 @@ impl World {
             let decide = fates.lock().clone();
             decide(method)
         });
-        FakeDaemon {
-            chain: self.chain.clone(),
-            second: self.second.clone(),
-            fates,
-            inspector,
-        }
+        FakeDaemon { chain: self.chain.clone(), second: self.second.clone(), fates, inspector }
     }
 
     pub(crate) fn parts(
@@ -213,10 +205,7 @@ impl World {
     ) -> Node<PayoutDriver> {
         let ctx = self.context(cluster, hook);
         let alarms = Arc::new(alarms_of("payouts", &ctx));
-        Node {
-            control_loop: PayoutDriver::new(ctx, alarms.clone()),
-            alarms,
-        }
+        Node { control_loop: PayoutDriver::new(ctx, alarms.clone()), alarms }
     }
 
     /// A driver whose process ends at the first meeting with a point.
@@ -240,10 +229,7 @@ impl World {
     ) -> Node<BlockSettler> {
         let ctx = self.context(cluster, hook);
         let alarms = Arc::new(alarms_of("blocks", &ctx));
-        Node {
-            control_loop: BlockSettler::new(ctx, alarms.clone()),
-            alarms,
-        }
+        Node { control_loop: BlockSettler::new(ctx, alarms.clone()), alarms }
     }
 
     pub(crate) fn scanner(&self) -> Node<Scanner> {
@@ -257,10 +243,7 @@ impl World {
     ) -> Node<Scanner> {
         let ctx = self.context(cluster, hook);
         let alarms = Arc::new(alarms_of("scans", &ctx));
-        Node {
-            control_loop: Scanner::new(ctx, alarms.clone()),
-            alarms,
-        }
+        Node { control_loop: Scanner::new(ctx, alarms.clone()), alarms }
     }
 
     /// A second daemon that sees what the first one sees, for now.
@@ -294,13 +277,7 @@ impl World {
             referral_code: String::new(),
         };
         let hash = hash.0.to_vec();
-        let record = RecordBlock {
-            hash,
-            height,
-            share: Some(share),
-            heights_late: 0,
-            node_id: 1,
-        };
+        let record = RecordBlock { hash, height, share: Some(share), heights_late: 0, node_id: 1 };
         assert_eq!(self.propose(Body::RecordBlock(record)), Outcome::Done);
     }
 
@@ -330,10 +307,7 @@ impl World {
     /// The same node leads, in the next term.
     pub(crate) fn next_term(&self) {
         let old = self.ledger.leadership();
-        self.ledger.set_leadership(Leadership {
-            term: old.term + 1,
-            ..old
-        });
+        self.ledger.set_leadership(Leadership { term: old.term + 1, ..old });
     }
 
     pub(crate) fn view<T: Send>(
@@ -363,18 +337,14 @@ impl World {
     }
 
     pub(crate) fn block(&self, hash: Hash) -> Block {
-        self.view(|view| view.block(&hash.0))
-            .expect("the block is recorded")
+        self.view(|view| view.block(&hash.0)).expect("the block is recorded")
     }
 
     /// What the chain has transferred to an address for good or not.
     pub(crate) fn executed_to(&self, address: &str) -> u64 {
         let chain = self.chain.lock();
         let transfers = chain.executed().flat_map(|tx| &tx.transfers);
-        transfers
-            .filter(|(to, _)| to == address)
-            .map(|(_, amount)| amount)
-            .sum()
+        transfers.filter(|(to, _)| to == address).map(|(_, amount)| amount).sum()
     }
 
     /// The oracle: the chain and the books tell the same story of every payee and every payout.
@@ -384,11 +354,7 @@ impl World {
 
     /// Like [`Self::check_books`], where an address may owe the pool up to `debt_max`.
     pub(crate) fn check_books_with_debts(&self, debt_max: impl Fn(&str) -> u64) {
-        assert_eq!(
-            *self.uncommitted.lock(),
-            [],
-            "bytes were sent that were not committed"
-        );
+        assert_eq!(*self.uncommitted.lock(), [], "bytes were sent that were not committed");
         for miner in self.view(|view| view.miners(None, usize::MAX)) {
             let executed = self.executed_to(&miner.address);
             assert_eq!(executed, miner.paid_atomic, "paid to {}", miner.address);
@@ -403,16 +369,9 @@ impl World {
         let chain = self.chain.lock();
         for payout in self.payouts() {
             let hashes: Vec<Hash> = payout.variants.iter().map(|v| Hash(v.tx_hash)).collect();
-            let executed = chain
-                .executed()
-                .filter(|tx| hashes.contains(&tx.hash()))
-                .count();
+            let executed = chain.executed().filter(|tx| hashes.contains(&tx.hash())).count();
             let is_confirmed = matches!(payout.status, PayoutStatus::Confirmed { .. });
-            assert_eq!(
-                executed,
-                usize::from(is_confirmed),
-                "executions of {payout:?}"
-            );
+            assert_eq!(executed, usize::from(is_confirmed), "executions of {payout:?}");
         }
         let accounts = self.view(|view| view.accounts());
         let ours = chain.executed().filter(|tx| tx.salt < FOREIGN_SALT);
@@ -420,10 +379,7 @@ impl World {
         let borne = accounts.network_fees_atomic + accounts.network_fees_pool_atomic;
         assert_eq!(borne, u128::from(fees));
         let owed = accounts.balances_atomic;
-        assert!(
-            u128::from(chain.balance()) >= owed,
-            "the wallet covers what the pool owes"
-        );
+        assert!(u128::from(chain.balance()) >= owed, "the wallet covers what the pool owes");
     }
 
     pub(crate) fn is_all_paid(&self) -> bool {
@@ -445,9 +401,6 @@ impl World {
             }
             last = Some(step);
         }
-        panic!(
-            "the payout does not end: {last:?}, {:?}",
-            driver.alarms.list()
-        );
+        panic!("the payout does not end: {last:?}, {:?}", driver.alarms.list());
     }
 }

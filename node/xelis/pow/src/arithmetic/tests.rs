@@ -22,11 +22,7 @@ fn version_3_root_matches_the_vectors() {
     for check in checks {
         let number = decimal_word(&check["n"]);
         assert_eq!(isqrt_v3(number), decimal_word(&check["isqrt"]), "{number}");
-        assert_eq!(
-            number.isqrt(),
-            decimal_word(&check["true_floor_sqrt"]),
-            "{number}"
-        );
+        assert_eq!(number.isqrt(), decimal_word(&check["true_floor_sqrt"]), "{number}");
         odd += usize::from(isqrt_v3(number) != number.isqrt());
     }
     assert!(odd >= 4, "the vectors hold numbers whose root wraps");
@@ -47,11 +43,7 @@ fn version_3_choice_of_halves_matches_the_vectors() {
     for check in vectors["v3_murmur_checks"].as_array().unwrap() {
         let word = hex_word(&check["x"]);
         assert_eq!(murmur(word), hex_word(&check["murmur"]), "{check}");
-        assert_eq!(
-            picks_second_half(word),
-            check["pick_half_b"].as_bool().unwrap(),
-            "{check}"
-        );
+        assert_eq!(picks_second_half(word), check["pick_half_b"].as_bool().unwrap(), "{check}");
     }
 }
 
@@ -59,10 +51,8 @@ fn version_3_choice_of_halves_matches_the_vectors() {
 fn aes_rounds_match_the_vectors() {
     let vectors = vectors();
     for check in vectors["aes_round_checks"].as_array().unwrap() {
-        let block: [u8; 16] = hex::decode(check["block_hex"].as_str().unwrap())
-            .unwrap()
-            .try_into()
-            .unwrap();
+        let block: [u8; 16] =
+            hex::decode(check["block_hex"].as_str().unwrap()).unwrap().try_into().unwrap();
         let word = u128::from_le_bytes(block);
         let round = match check["key_ascii"].as_str().unwrap() {
             "xelishash-pow-v2" => aes_round_v2,

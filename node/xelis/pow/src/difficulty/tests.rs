@@ -17,9 +17,9 @@ fn decimal_text_round_trips() {
 #[test]
 fn what_is_no_difficulty_is_refused() {
     let too_large = format!("{}6", &MAX[..MAX.len() - 1]);
-    for text in [
-        "", "0", "000", "-1", "+1", "1.0", "1e3", "0x10", "1_000", " 1", "1 ", "١", &too_large,
-    ] {
+    for text in
+        ["", "0", "000", "-1", "+1", "1.0", "1e3", "0x10", "1_000", " 1", "1 ", "١", &too_large]
+    {
         assert!(text.parse::<Difficulty>().is_err(), "`{text}` was taken");
     }
     let huge = "9".repeat(100_000).parse::<Difficulty>().unwrap_err();
@@ -33,18 +33,9 @@ fn big_endian_bytes_round_trip() {
     assert_eq!(difficulty("1").to_be_bytes_trimmed(), [1]);
     assert_eq!(difficulty("65536").to_be_bytes_trimmed(), [1, 0, 0]);
     assert_eq!(difficulty(MAX).to_be_bytes_trimmed(), [0xff; 32]);
-    for text in [
-        "1",
-        "255",
-        "256",
-        "340282366920938463463374607431768211456",
-        MAX,
-    ] {
+    for text in ["1", "255", "256", "340282366920938463463374607431768211456", MAX] {
         let value = difficulty(text);
-        assert_eq!(
-            Difficulty::from_be_bytes(&value.to_be_bytes_trimmed()),
-            Ok(value)
-        );
+        assert_eq!(Difficulty::from_be_bytes(&value.to_be_bytes_trimmed()), Ok(value));
     }
     let mut padded = vec![0; 100];
     padded.push(7);
@@ -61,14 +52,8 @@ fn bytes_that_are_no_difficulty_are_refused() {
 
 #[test]
 fn u128_conversion_stops_at_its_limit() {
-    assert_eq!(
-        Difficulty::from_u128(u128::MAX).unwrap().to_u128(),
-        Some(u128::MAX)
-    );
-    assert_eq!(
-        difficulty("340282366920938463463374607431768211456").to_u128(),
-        None
-    );
+    assert_eq!(Difficulty::from_u128(u128::MAX).unwrap().to_u128(), Some(u128::MAX));
+    assert_eq!(difficulty("340282366920938463463374607431768211456").to_u128(), None);
 }
 
 #[test]

@@ -31,9 +31,7 @@ pub(crate) fn keystream_portable(
     out: &mut [u8],
 ) -> Result<(), PowError> {
     let mut cipher = ChaCha8::new(key.into(), nonce.into());
-    cipher
-        .try_write_keystream(out)
-        .map_err(|_| PowError::NoHash)
+    cipher.try_write_keystream(out).map_err(|_| PowError::NoHash)
 }
 
 #[cfg(target_arch = "x86_64")]
@@ -57,10 +55,7 @@ mod wide {
     pub(super) fn keystream(key: &[u8; 32], nonce: &[u8; 12], out: &mut [u8]) {
         assert!(is_available(), "called only where AVX-512 is available");
         // SAFETY: the processor has the instruction set, as was checked in the line above.
-        #[allow(
-            unsafe_code,
-            reason = "calls code compiled for a checked instruction set"
-        )]
+        #[allow(unsafe_code, reason = "calls code compiled for a checked instruction set")]
         unsafe {
             keystream_avx512(key, nonce, out);
         }
@@ -174,11 +169,7 @@ mod wide {
     }
 
     fn words(bytes: &[u8]) -> impl Iterator<Item = i32> {
-        bytes
-            .as_chunks()
-            .0
-            .iter()
-            .map(|word| i32::from_le_bytes(*word))
+        bytes.as_chunks().0.iter().map(|word| i32::from_le_bytes(*word))
     }
 }
 

@@ -29,11 +29,7 @@ pub(crate) trait Division {
         }
         let shifted = Self::remainder(high, 0, divisor);
         let room = divisor - low;
-        if shifted >= room {
-            shifted.wrapping_sub(room)
-        } else {
-            shifted.wrapping_add(low)
-        }
+        if shifted >= room { shifted.wrapping_sub(room) } else { shifted.wrapping_add(low) }
     }
 
     /// The low 64 bits of `(high * 2^64 + low) / divisor`.
@@ -126,10 +122,7 @@ fn divide_instructed(high: u64, low: u64, divisor: u64) -> (u64, u64) {
     // SAFETY: the instruction touches only the two registers named, and traps only when the divisor
     // is zero or the quotient exceeds 64 bits. Both callers reduce `high` by the divisor with an
     // operator that checks for zero, so `high < divisor` and neither can be.
-    #[allow(
-        unsafe_code,
-        reason = "no operator reaches the 128-bit division instruction"
-    )]
+    #[allow(unsafe_code, reason = "no operator reaches the 128-bit division instruction")]
     unsafe {
         std::arch::asm!(
             "div {divisor}",
@@ -216,10 +209,7 @@ fn next_digit(carried: u64, digits: u64, divisor: u64, inverse: f64) -> (u64, u6
 #[inline(always)]
 fn estimate_digit(dividend: u64, estimate: f64, divisor: u64) -> (u64, u64) {
     let quotient = estimate as u64;
-    (
-        quotient,
-        dividend.wrapping_sub(quotient.wrapping_mul(divisor)),
-    )
+    (quotient, dividend.wrapping_sub(quotient.wrapping_mul(divisor)))
 }
 
 /// Version 3's square root, quick for all but the last numbers.
@@ -232,11 +222,7 @@ pub(crate) fn isqrt_v3_fast(number: u64) -> u64 {
     // The rare wrong roots (squares that are rounded the other way, and zero) fail here, so that
     // nobody has to wait for this check.
     let is_root = number.wrapping_sub(root.wrapping_mul(root)) <= 2 * root;
-    if is_root && number < ODD_ROOTS_START {
-        root
-    } else {
-        isqrt_v3_rare(number)
-    }
+    if is_root && number < ODD_ROOTS_START { root } else { isqrt_v3_rare(number) }
 }
 
 #[cold]

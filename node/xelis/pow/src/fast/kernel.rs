@@ -141,17 +141,11 @@ mod x86 {
         };
     }
 
-    copies!(
-        bmi2,
-        "avx2,bmi1,bmi2,lzcnt",
-        ["avx2", "bmi1", "bmi2", "lzcnt"]
-    );
+    copies!(bmi2, "avx2,bmi1,bmi2,lzcnt", ["avx2", "bmi1", "bmi2", "lzcnt"]);
     copies!(
         avx512,
         "avx2,bmi1,bmi2,lzcnt,avx512f,avx512dq,avx512vl",
-        [
-            "avx2", "bmi1", "bmi2", "lzcnt", "avx512f", "avx512dq", "avx512vl"
-        ]
+        ["avx2", "bmi1", "bmi2", "lzcnt", "avx512f", "avx512dq", "avx512vl"]
     );
 
     pub(super) fn available() -> Vec<Kernel> {

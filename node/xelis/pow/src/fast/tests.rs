@@ -49,9 +49,7 @@ fn check_division<D: Division>(random: &mut StdRng) {
         let low_small = D::remainder_low_small(high, low, divisor);
         assert_eq!(low_small, remainder, "{context}");
         // A multiple of the divisor and its neighbours, where an estimate errs first.
-        let multiple = wide
-            .wrapping_mul(u128::from(high))
-            .wrapping_add(u128::from(low % 3));
+        let multiple = wide.wrapping_mul(u128::from(high)).wrapping_add(u128::from(low % 3));
         let dividend = multiple.wrapping_sub(1);
         assert_eq!(
             D::remainder((dividend >> 64) as u64, dividend as u64, divisor),
@@ -65,18 +63,12 @@ fn check_division_of_pairs<D: Division>(random: &mut StdRng) {
     for _ in 0..TUPLES {
         let divisor = join(edgy(random), edgy(random).max(1));
         let dividend = match random.random_range(0..3) {
-            0 => divisor
-                .wrapping_mul(u128::from(edgy(random)))
-                .wrapping_sub(1),
+            0 => divisor.wrapping_mul(u128::from(edgy(random))).wrapping_sub(1),
             1 => divisor.wrapping_mul(random.random_range(0..4)),
             _ => join(edgy(random), edgy(random)),
         };
         let context = format!("{dividend:#x} by {divisor:#x}");
-        assert_eq!(
-            D::remainder_of_pair(dividend, divisor),
-            dividend % divisor,
-            "{context}"
-        );
+        assert_eq!(D::remainder_of_pair(dividend, divisor), dividend % divisor, "{context}");
         assert_eq!(
             D::quotient_of_pair(dividend, divisor),
             (dividend / divisor) as u64,
@@ -169,18 +161,10 @@ fn stage_3_agrees_on_scratchpads_of_edges() {
         for kernel in Kernel::available() {
             let mut got: Box<PadV3> = pad.clone().into_boxed_slice().try_into().unwrap();
             assert_eq!((kernel.stage3_v3)(&mut got), expected_outcome);
-            assert!(
-                got.as_slice() == expected_v3,
-                "{}, version 3, round {round}",
-                kernel.name
-            );
+            assert!(got.as_slice() == expected_v3, "{}, version 3, round {round}", kernel.name);
             let got: &mut PadV2 = &mut pad[..2 * V2_HALF_WORDS].try_into().unwrap();
             (kernel.stage3_v2)(got);
-            assert!(
-                got.as_slice() == expected_v2,
-                "{}, version 2, round {round}",
-                kernel.name
-            );
+            assert!(got.as_slice() == expected_v2, "{}, version 2, round {round}", kernel.name);
         }
     }
 }
@@ -189,22 +173,15 @@ fn stage_3_agrees_on_scratchpads_of_edges() {
 fn every_kernel_hashes_as_the_portable_code() {
     let random = &mut seeded(6);
     let mut portable = Hasher::portable();
-    let mut hashers: Vec<Hasher> = Kernel::available()
-        .into_iter()
-        .map(Hasher::with_kernel)
-        .collect();
+    let mut hashers: Vec<Hasher> =
+        Kernel::available().into_iter().map(Hasher::with_kernel).collect();
     for round in 0..60 {
         let work: [u8; WORK_SIZE] = random.random();
         for algorithm in [Algorithm::V2, Algorithm::V3] {
             let expected = portable.hash(algorithm, &work);
             for hasher in &mut hashers {
                 let got = hasher.hash(algorithm, &work);
-                assert_eq!(
-                    got,
-                    expected,
-                    "{}, {algorithm}, work {round}",
-                    hasher.kernel_name()
-                );
+                assert_eq!(got, expected, "{}, {algorithm}, work {round}", hasher.kernel_name());
             }
         }
     }

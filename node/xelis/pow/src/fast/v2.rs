@@ -25,21 +25,9 @@ pub(super) fn stage3<D: Division>(pad: &mut [Word; WORDS]) {
             let index_b = (!result.rotate_right(position as u32) % half) as usize;
             let b = get(pad, V2_HALF_WORDS + index_b);
             let c = get(pad, position);
-            position = if position < WORDS - 1 {
-                position + 1
-            } else {
-                0
-            };
+            position = if position < WORDS - 1 { position + 1 } else { 0 };
             let r = position as u64;
-            let operands = Operands {
-                a,
-                b,
-                c,
-                r,
-                result,
-                i,
-                j,
-            };
+            let operands = Operands { a, b, c, r, result, i, j };
             let value = branch::<D>(result.rotate_left(c as u32) & 15, &operands);
             result = (result ^ value).rotate_left(1);
             let mixed = get(pad, V2_HALF_WORDS - 1 - step) ^ result;

@@ -33,35 +33,16 @@ pub(super) fn stage3<D: Division>(pad: &mut [Word; WORDS]) -> Result<(), PowErro
             let a = get(pad, index_v3(result));
             // The same as mapping `a ^ rotated`, with one step less between the two loads.
             let rotated = fold_v3(!result.rotate_right(position as u32));
-            let b = get(
-                pad,
-                V3_HALF_WORDS + index_of_folded_v3(a ^ rotated ^ (a >> 33)),
-            );
+            let b = get(pad, V3_HALF_WORDS + index_of_folded_v3(a ^ rotated ^ (a >> 33)));
             let c = get(pad, position);
-            position = if position < WORDS - 1 {
-                position + 1
-            } else {
-                0
-            };
+            position = if position < WORDS - 1 { position + 1 } else { 0 };
             let r = position as u64;
-            let operands = Operands {
-                a,
-                b,
-                c,
-                r,
-                result,
-                i,
-                j,
-            };
+            let operands = Operands { a, b, c, r, result, i, j };
             let value = branch::<D>(result.rotate_left(c as u32) & 15, &operands);
 
             let seed = value ^ result;
             result = seed.rotate_left(position as u32);
-            let picked = if picks_second_half(value) {
-                V3_HALF_WORDS
-            } else {
-                0
-            };
+            let picked = if picks_second_half(value) { V3_HALF_WORDS } else { 0 };
             let mixed = get(pad, picked + index_v3(seed)) ^ result;
             let index_a = index_v3(mixed ^ result ^ 0x9e37_79b9_7f4a_7c15);
             let index_b = index_v3(index_a as u64 ^ !result ^ 0xd2b7_4407_b1ce_6e93);
@@ -72,9 +53,7 @@ pub(super) fn stage3<D: Division>(pad: &mut [Word; WORDS]) -> Result<(), PowErro
             set(pad, V3_HALF_WORDS + index_b, other);
         }
         addr_a = power_modulo(addr_a, addr_b, result).ok_or(PowError::NoHash)?;
-        addr_b = isqrt_v3(result)
-            .wrapping_mul(position as u64 + 1)
-            .wrapping_mul(isqrt_v3(addr_a));
+        addr_b = isqrt_v3(result).wrapping_mul(position as u64 + 1).wrapping_mul(isqrt_v3(addr_a));
     }
     Ok(())
 }
@@ -82,15 +61,7 @@ pub(super) fn stage3<D: Division>(pad: &mut [Word; WORDS]) -> Result<(), PowErro
 /// The sixteen branches.
 #[inline(always)]
 pub(super) fn branch<D: Division>(branch: u64, operands: &Operands) -> u64 {
-    let Operands {
-        a,
-        b,
-        c,
-        result,
-        i,
-        j,
-        ..
-    } = *operands;
+    let Operands { a, b, c, result, i, j, .. } = *operands;
     match branch {
         0 => {
             let divisor = murmur(c ^ result ^ i ^ j) | 1;

@@ -137,10 +137,7 @@ async fn nodes_that_answered_lately_have_an_opinion_and_those_that_fail_lose_it(
         names.sort();
         names
     };
-    eventually("all have an opinion", || {
-        names() == ["fake", "node 2", "node 3"]
-    })
-    .await;
+    eventually("all have an opinion", || names() == ["fake", "node 2", "node 3"]).await;
 
     world.link(2, Link::Silent);
     eventually("node 2 has none", || names() == ["fake", "node 3"]).await;
@@ -169,10 +166,7 @@ async fn members_that_come_and_go_are_noticed() {
     assert_eq!(daemons.opinions().len(), 0, "node 3 was not heard yet");
     assert_eq!(daemons.info().await.unwrap().height, 300);
     daemons.submit_block(&header(301)).await.unwrap();
-    eventually("node 3 has the block", || {
-        world.daemons[&3].finished("submit_block") == 1
-    })
-    .await;
+    eventually("node 3 has the block", || world.daemons[&3].finished("submit_block") == 1).await;
     assert_eq!(world.daemons[&2].begun("submit_block"), 0);
 }
 
@@ -199,15 +193,9 @@ async fn a_node_alone_is_its_own_daemons_and_nothing_else() {
     world.daemons[&1].hold(None);
 
     world.switch(1, false).await;
-    let errors = [
-        daemons.template(&pool()).await.map(drop),
-        daemons.block(HASH).await.map(drop),
-    ];
+    let errors = [daemons.template(&pool()).await.map(drop), daemons.block(HASH).await.map(drop)];
     for error in errors {
-        assert!(
-            matches!(error, Err(ChainError::NoHealthyDaemon { .. })),
-            "{error:?}"
-        );
+        assert!(matches!(error, Err(ChainError::NoHealthyDaemon { .. })), "{error:?}");
     }
     assert!(daemons.reads_locally());
     assert!(daemons.opinions().is_empty());

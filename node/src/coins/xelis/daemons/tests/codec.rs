@@ -14,9 +14,7 @@ use crate::coins::xelis::daemons::kind::Kind;
 
 /// Over the wire and back.
 fn sent(answer: Answer) -> Answer {
-    let response = DaemonResponse {
-        answer: Some(answer),
-    };
+    let response = DaemonResponse { answer: Some(answer) };
     let bytes = response.encode_to_vec();
     let received = DaemonResponse::decode(&*bytes).expect("what was written is readable");
     received.answer.expect("an answer")
@@ -40,15 +38,8 @@ fn facts_of_the_chain_survive_the_way() {
         assert_eq!(codec::read_info(read), Ok(told));
     }
     for best_topoheight in [None, Some(0), Some(u64::MAX)] {
-        let told = SyncStatus {
-            our_topoheight: 0,
-            best_topoheight,
-            peers: 8,
-        };
-        let read = read!(
-            Answer::SyncStatus(codec::write_sync_status(told)),
-            SyncStatus
-        );
+        let told = SyncStatus { our_topoheight: 0, best_topoheight, peers: 8 };
+        let read = read!(Answer::SyncStatus(codec::write_sync_status(told)), SyncStatus);
         assert_eq!(codec::read_sync_status(read), told);
     }
     let told = template(301);
@@ -62,10 +53,7 @@ fn facts_of_the_chain_survive_the_way() {
 #[test]
 fn blocks_and_executions_survive_the_way_known_or_not() {
     let asked = Hash([5; 32]);
-    let unordered = ChainBlock {
-        ordered: None,
-        ..block(asked)
-    };
+    let unordered = ChainBlock { ordered: None, ..block(asked) };
     for told in [None, Some(unordered), Some(block(asked))] {
         let read = read!(Answer::Block(codec::write_block(told.clone())), Block);
         assert_eq!(codec::read_block(read, asked), Ok(told));
@@ -140,10 +128,7 @@ fn what_is_missing_or_does_not_fit_is_a_problem_and_never_a_default() {
 
     let other = codec::write_block(Some(block(Hash([6; 32]))));
     let problem = codec::read_block(other, asked).expect_err("another block");
-    assert!(
-        problem.contains("received a different block, 0606"),
-        "{problem}"
-    );
+    assert!(problem.contains("received a different block, 0606"), "{problem}");
 
     let spoil = |change: fn(&mut Vec<wire::ChainBlock>)| {
         let mut written = codec::write_ordered_blocks(ordered_blocks(3, 6));
@@ -181,18 +166,12 @@ fn a_template_that_pays_another_key_is_refused() {
     let mut foreign = template(301);
     foreign.header.miner_key = [8; 32];
     let read = codec::read_template(codec::write_template(&foreign), &pool());
-    assert_eq!(
-        read,
-        Err("the template pays a different public key".to_owned())
-    );
+    assert_eq!(read, Err("the template pays a different public key".to_owned()));
 }
 
 #[test]
 fn texts_of_other_nodes_are_cut_and_stay_on_one_line() {
-    let refusal = wire::Refusal {
-        kind: "A\nB".into(),
-        message: "ä".repeat(100_000),
-    };
+    let refusal = wire::Refusal { kind: "A\nB".into(), message: "ä".repeat(100_000) };
     let answer = wire::SubmitBlockAnswer {
         result: Some(wire::submit_block_answer::Result::Refused(refusal)),
     };
@@ -218,11 +197,7 @@ fn every_call_has_a_name_and_a_deadline_of_its_kind() {
         (Call::Block(bytes()), "block", 5_000),
         (Call::Nonce(text()), "nonce", 5_000),
         (Call::StableNonce(text()), "stable_nonce", 5_000),
-        (
-            Call::SubmitTransaction(bytes()),
-            "submit_transaction",
-            5_000,
-        ),
+        (Call::SubmitTransaction(bytes()), "submit_transaction", 5_000),
         (Call::Execution(bytes()), "execution", 5_000),
         (Call::IsPending(bytes()), "is_pending", 5_000),
     ] {

@@ -41,9 +41,7 @@ pub(super) fn template(height: u64) -> Template {
         algorithm: Algorithm::V3,
         height,
         topoheight: height + 10,
-        difficulty: "340282366920938463463374607431768211457"
-            .parse()
-            .expect("above 128 bits"),
+        difficulty: "340282366920938463463374607431768211457".parse().expect("above 128 bits"),
         miner_reward_atomic: 43_869_008,
         header,
     }
@@ -93,24 +91,15 @@ pub(super) fn ordered_blocks(first_topoheight: u64, last_topoheight: u64) -> Vec
 }
 
 pub(super) fn execution() -> Execution {
-    Execution {
-        block_hash: Hash([9; 32]),
-        topoheight: 81,
-    }
+    Execution { block_hash: Hash([9; 32]), topoheight: 81 }
 }
 
 pub(super) fn unreachable() -> ChainError {
-    ChainError::NoHealthyDaemon {
-        problems: vec![("fake".into(), "it is off".into())],
-    }
+    ChainError::NoHealthyDaemon { problems: vec![("fake".into(), "it is off".into())] }
 }
 
 pub(super) fn lost(method: &'static str) -> ChainError {
-    ChainError::TimedOut {
-        endpoint: "daemon fake".into(),
-        method,
-        timeout_ms: 1,
-    }
+    ChainError::TimedOut { endpoint: "daemon fake".into(), method, timeout_ms: 1 }
 }
 
 /// How a daemon is.
@@ -204,11 +193,7 @@ impl ChainReader for FakeDaemon {
 
     fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, ChainError>> {
         self.call("sync_status", |state| {
-            Ok(SyncStatus {
-                our_topoheight: state.height + 10,
-                best_topoheight: None,
-                peers: 3,
-            })
+            Ok(SyncStatus { our_topoheight: state.height + 10, best_topoheight: None, peers: 3 })
         })
     }
 
@@ -239,9 +224,7 @@ impl PayoutDaemon for FakeDaemon {
         first_topoheight: u64,
         last_topoheight: u64,
     ) -> BoxFuture<'_, Result<Vec<ChainBlock>, ChainError>> {
-        self.call("ordered_blocks", move |_| {
-            Ok(ordered_blocks(first_topoheight, last_topoheight))
-        })
+        self.call("ordered_blocks", move |_| Ok(ordered_blocks(first_topoheight, last_topoheight)))
     }
 
     fn nonce<'a>(&'a self, _: &'a Address) -> BoxFuture<'a, Result<u64, ChainError>> {

@@ -25,10 +25,7 @@ fn peer(world: &Arc<World>) -> (PeerDaemon, Arc<Standing>) {
 }
 
 fn range(first_topoheight: u64, last_topoheight: u64) -> TopoheightRange {
-    TopoheightRange {
-        first_topoheight,
-        last_topoheight,
-    }
+    TopoheightRange { first_topoheight, last_topoheight }
 }
 
 async fn asked(world: &World, from_node: u64, call: Call) -> Result<DaemonResponse, String> {
@@ -75,11 +72,7 @@ async fn what_is_lost_on_the_way_is_open_and_what_was_not_sent_or_refused_is_not
         (Link::AnswerLost, true, "the link broke"),
         (Link::Silent, true, "the deadline passed"),
         (Link::Babbles([0xff].as_slice().into()), true, ""),
-        (
-            Link::Babbles(bytes::Bytes::new()),
-            true,
-            "not a daemon response",
-        ),
+        (Link::Babbles(bytes::Bytes::new()), true, "not a daemon response"),
     ];
     for (link, is_open, text) in cases {
         world.link(2, link.clone());
@@ -99,12 +92,7 @@ async fn an_error_over_there_stays_as_open_as_it_was() {
     let error = peer.submit_block(&header(201)).await.expect_err("lost");
     assert!(matches!(error, ChainError::OtherNode { .. }), "{error:?}");
     assert!(error.is_ambiguous(), "{error}");
-    assert!(
-        error
-            .to_string()
-            .contains("did not respond to submit_block"),
-        "{error}"
-    );
+    assert!(error.to_string().contains("did not respond to submit_block"), "{error}");
 
     world.switch(2, false).await;
     let error = peer.info().await.expect_err("off");
@@ -129,19 +117,12 @@ async fn an_answer_to_another_question_is_not_taken() {
     use raftpool_proto::node::node_response::Response;
     let world = World::start(2);
     let (peer, _) = peer(&world);
-    let response = DaemonResponse {
-        answer: Some(Answer::StableNonce(7)),
-    };
-    let response = NodeResponse {
-        response: Some(Response::Daemon(response)),
-    };
+    let response = DaemonResponse { answer: Some(Answer::StableNonce(7)) };
+    let response = NodeResponse { response: Some(Response::Daemon(response)) };
     world.link(2, Link::Babbles(response.encode_to_vec().into()));
     assert_eq!(peer.stable_nonce(&pool()).await.unwrap(), 7);
     let error = peer.nonce(&pool()).await.expect_err("a stable nonce");
-    assert!(
-        error.to_string().contains("does not match the request"),
-        "{error}"
-    );
+    assert!(error.to_string().contains("does not match the request"), "{error}");
 }
 
 #[tokio::test(start_paused = true)]
@@ -215,10 +196,7 @@ async fn a_node_that_asks_too_much_is_told_so_and_the_others_are_served() {
     while let Some(answer) = asking.join_next().await {
         assert!(answer.expect("no panic").is_ok());
     }
-    assert!(
-        asked(&world, 1, nonce()).await.is_ok(),
-        "all places are free"
-    );
+    assert!(asked(&world, 1, nonce()).await.is_ok(), "all places are free");
 }
 
 #[tokio::test(start_paused = true)]

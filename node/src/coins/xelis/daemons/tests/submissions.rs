@@ -18,17 +18,11 @@ async fn three() -> (Arc<World>, Arc<ClusterDaemons>) {
 }
 
 fn refused() -> SubmitBlockAnswer {
-    SubmitBlockAnswer::Refused {
-        kind: "INVALID_TIPS".into(),
-        message: "no such tip".into(),
-    }
+    SubmitBlockAnswer::Refused { kind: "INVALID_TIPS".into(), message: "no such tip".into() }
 }
 
 fn refused_transaction() -> SubmitTransactionAnswer {
-    SubmitTransactionAnswer::Refused {
-        kind: "INVALID_TX_FEE".into(),
-        message: "too low".into(),
-    }
+    SubmitTransactionAnswer::Refused { kind: "INVALID_TX_FEE".into(), message: "too low".into() }
 }
 
 #[tokio::test(start_paused = true)]
@@ -40,30 +34,16 @@ async fn a_block_goes_to_all_nodes_at_once_and_the_slow_ones_still_get_it() {
     let before = Instant::now();
     let answer = daemons.submit_block(&header(101)).await.unwrap();
     assert_eq!(answer, SubmitBlockAnswer::Accepted);
-    assert_eq!(
-        before.elapsed(),
-        Duration::ZERO,
-        "nobody waited for anybody"
-    );
-    eventually("all have begun", || {
-        world
-            .daemons
-            .values()
-            .all(|it| it.begun("submit_block") == 1)
-    })
-    .await;
+    assert_eq!(before.elapsed(), Duration::ZERO, "nobody waited for anybody");
+    eventually("all have begun", || world.daemons.values().all(|it| it.begun("submit_block") == 1))
+        .await;
     assert_eq!(world.daemons[&3].finished("submit_block"), 1);
     assert_eq!(world.daemons[&1].finished("submit_block"), 0);
     for slow in [1, 2] {
         world.daemons[&slow].hold(None);
     }
-    eventually("all have it", || {
-        world
-            .daemons
-            .values()
-            .all(|it| it.finished("submit_block") == 1)
-    })
-    .await;
+    eventually("all have it", || world.daemons.values().all(|it| it.finished("submit_block") == 1))
+        .await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -71,13 +51,8 @@ async fn the_others_get_a_block_also_when_nobody_waits_for_the_answer() {
     let (world, daemons) = three().await;
     let given_up = time::timeout(Duration::ZERO, daemons.submit_block(&header(101))).await;
     drop(given_up);
-    eventually("all have it", || {
-        world
-            .daemons
-            .values()
-            .all(|it| it.finished("submit_block") == 1)
-    })
-    .await;
+    eventually("all have it", || world.daemons.values().all(|it| it.finished("submit_block") == 1))
+        .await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -148,10 +123,7 @@ async fn nodes_whose_daemons_cannot_be_trusted_do_not_hide_what_the_others_say()
     }
     // Node 3 answers nothing but submissions.
     world.daemons[&3].hold(Some("info"));
-    eventually("node 3 is not heard any more", || {
-        daemons.opinions().len() == 2
-    })
-    .await;
+    eventually("node 3 is not heard any more", || daemons.opinions().len() == 2).await;
     let answer = daemons.submit_transaction(&[1]).await.unwrap();
     assert_eq!(answer, refused_transaction());
     let gone_to = world.daemons[&3].finished("submit_transaction");

@@ -59,14 +59,10 @@ impl World {
     /// Nodes 1 to `nodes`; the height of each one's chain is 100 times its id.
     pub(super) fn start(nodes: u64) -> Arc<Self> {
         let ids = 1..=nodes;
-        let daemons: BTreeMap<u64, Arc<FakeDaemon>> = ids
-            .clone()
-            .map(|id| (id, FakeDaemon::new(100 * id)))
-            .collect();
-        let settings = HealthSettings {
-            interval: Duration::from_millis(100),
-            ..HealthSettings::default()
-        };
+        let daemons: BTreeMap<u64, Arc<FakeDaemon>> =
+            ids.clone().map(|id| (id, FakeDaemon::new(100 * id))).collect();
+        let settings =
+            HealthSettings { interval: Duration::from_millis(100), ..HealthSettings::default() };
         let sets: BTreeMap<u64, Arc<DaemonSet>> = daemons
             .iter()
             .map(|(id, daemon)| {
@@ -100,10 +96,7 @@ impl World {
     pub(super) async fn switch(&self, node_id: u64, is_on: bool) {
         self.daemons[&node_id].set(|state| state.is_off = !is_on);
         let set = &self.sets[&node_id];
-        eventually("the node knows how its daemon is", || {
-            set.health()[0].healthy == is_on
-        })
-        .await;
+        eventually("the node knows how its daemon is", || set.health()[0].healthy == is_on).await;
     }
 
     pub(super) fn link(&self, to: u64, link: Link) {
@@ -113,9 +106,7 @@ impl World {
     /// Who was asked by this node for that, in order.
     pub(super) fn asked_by(&self, from: u64, method: &str) -> Vec<u64> {
         let asked = self.asked.lock();
-        let matching = asked
-            .iter()
-            .filter(|(who, _, what)| *who == from && *what == method);
+        let matching = asked.iter().filter(|(who, _, what)| *who == from && *what == method);
         matching.map(|(_, whom, _)| *whom).collect()
     }
 
@@ -135,9 +126,8 @@ impl World {
         if link == Link::AnswerLost {
             return Err(AskError::NoAnswer("the link broke".into()));
         }
-        let response = NodeResponse {
-            response: Some(Response::Daemon(answer.map_err(AskError::Refused)?)),
-        };
+        let response =
+            NodeResponse { response: Some(Response::Daemon(answer.map_err(AskError::Refused)?)) };
         Ok(response.encode_to_vec().into())
     }
 }
@@ -166,19 +156,13 @@ impl AskPeers for Peers {
 
     fn other_members(&self) -> Vec<u64> {
         let members = self.world.members.lock();
-        members
-            .iter()
-            .copied()
-            .filter(|id| *id != self.me)
-            .collect()
+        members.iter().copied().filter(|id| *id != self.me).collect()
     }
 }
 
 /// Bounds a future, so that a test fails instead of hanging.
 pub(super) async fn soon<T>(what: &str, future: impl Future<Output = T>) -> T {
-    time::timeout(DEADLINE, future)
-        .await
-        .unwrap_or_else(|_| panic!("took too long: {what}"))
+    time::timeout(DEADLINE, future).await.unwrap_or_else(|_| panic!("took too long: {what}"))
 }
 
 /// Waits until the condition holds.
@@ -188,7 +172,5 @@ pub(super) async fn eventually(what: &str, condition: impl Fn() -> bool) {
             time::sleep(Duration::from_millis(10)).await;
         }
     };
-    time::timeout(DEADLINE, waiting)
-        .await
-        .unwrap_or_else(|_| panic!("never happened: {what}"));
+    time::timeout(DEADLINE, waiting).await.unwrap_or_else(|_| panic!("never happened: {what}"));
 }

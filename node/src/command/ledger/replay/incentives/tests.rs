@@ -30,11 +30,7 @@ impl Books {
     /// More miners than a step takes have worked; `m1` is referred, and `idle` is paid for it.
     fn new() -> Self {
         let (cluster, day, rounds) = (MemoryCluster::new(), SATURDAY, 0);
-        let mut books = Self {
-            cluster,
-            day,
-            rounds,
-        };
+        let mut books = Self { cluster, day, rounds };
         books.apply(change_settings(sample_settings()));
         books.apply(finalize_version(1));
         books.apply(move_funds(Account::Deposits, Account::Reserve, 1 << 50));
@@ -44,10 +40,7 @@ impl Books {
         books.apply(register_user(7, "farm", "session"));
         books.apply(follow_address("session", "idle"));
         let (code, payee) = ("abcdefgh".into(), "idle".into());
-        books.apply(as_user(
-            "session",
-            Change::SetReferrer(SetReferrer { code, payee }),
-        ));
+        books.apply(as_user("session", Change::SetReferrer(SetReferrer { code, payee })));
         books.apply(Body::OpenOwnerSession(OpenOwnerSession {
             miner: "m1".into(),
             session_hash: vec![1; 32],
@@ -72,17 +65,10 @@ impl Books {
 
     fn rule(&self, rebate_bps: Option<u32>) {
         let rules = rebate_bps.map(|rebate_bps| Incentives {
-            tiers: vec![FeeTier {
-                hashrate_min: 1,
-                days_min: 1,
-                rebate_bps,
-            }],
+            tiers: vec![FeeTier { hashrate_min: 1, days_min: 1, rebate_bps }],
             address_rebates_bps: [("m2".into(), 3_000)].into(),
             referral_bps: 1_000,
-            bonus: Some(BonusRules {
-                fee_part_bps: 2_000,
-                ..BonusRules::default()
-            }),
+            bonus: Some(BonusRules { fee_part_bps: 2_000, ..BonusRules::default() }),
         });
         self.apply(change_settings(Settings {
             incentives: rules.map(Box::new),
@@ -139,13 +125,8 @@ fn an_export_replays_after_every_step_of_runs_that_are_late_slow_or_overtaken_by
     let mut books = Books::new();
     let mut was_amid_a_bonus = false;
     // Days until a run begins, days that it stands still after its first step, and the rules then.
-    let runs = [
-        (1, 0, Some(9_000)),
-        (3, 0, Some(100)),
-        (1, 2, Some(100)),
-        (1, 0, None),
-        (1, 0, None),
-    ];
+    let runs =
+        [(1, 0, Some(9_000)), (3, 0, Some(100)), (1, 2, Some(100)), (1, 0, None), (1, 0, None)];
     for (late, slow, rebate_bps) in runs {
         books.day += late;
         books.work();
@@ -172,8 +153,7 @@ fn a_figure_that_a_credit_or_a_bonus_did_not_come_from_is_found() {
     let place = |row: &str| {
         let is_it = |each: &Value| each["miner"].is_null() || each["miner"] == "m1";
         let mut all = rows.iter();
-        all.position(|each| each["row"] == row && is_it(each))
-            .unwrap()
+        all.position(|each| each["row"] == row && is_it(each)).unwrap()
     };
     for (row, field, by, what) in [
         ("line", "/fee_atomic", 1, "fee is"),

@@ -14,20 +14,14 @@ async fn every_recorded_block_is_read_ordered_or_not() -> anyhow::Result<()> {
             continue;
         }
         let result = &recorded.response["result"];
-        let list = result
-            .as_array()
-            .cloned()
-            .unwrap_or_else(|| vec![result.clone()]);
+        let list = result.as_array().cloned().unwrap_or_else(|| vec![result.clone()]);
         for block in list.iter().filter(|block| block["block_type"].is_string()) {
             let answer = json!({"result": block});
             let (_endpoint, client) =
                 replay(&[&Exchange::made_up("get_block_by_hash", answer)]).await;
             let asked = hash(block["hash"].as_str().unwrap_or_default());
             let read = client.block(asked).await?.expect("it is there");
-            assert_eq!(
-                (read.hash, read.height),
-                (asked, block["height"].as_u64().unwrap_or(0))
-            );
+            assert_eq!((read.hash, read.height), (asked, block["height"].as_u64().unwrap_or(0)));
             assert_eq!(read.miner, block["miner"]);
             assert_eq!(read.timestamp_ms, block["timestamp"]);
             assert_eq!(read.ordered.is_some(), block["block_type"] != "Orphaned");
@@ -42,10 +36,7 @@ async fn every_recorded_block_is_read_ordered_or_not() -> anyhow::Result<()> {
             }
         }
     }
-    assert!(
-        ordered > 10 && unordered > 2,
-        "{ordered} ordered, {unordered} not"
-    );
+    assert!(ordered > 10 && unordered > 2, "{ordered} ordered, {unordered} not");
     Ok(())
 }
 
@@ -56,10 +47,7 @@ async fn only_the_unknown_block_is_none() -> anyhow::Result<()> {
     let mut info = exchange("daemon", "get_info", "");
     info.response["result"]["top_block_hash"] = top.response["result"]["hash"].clone();
     for answer in [unknown.response.clone(), in_other_words(&unknown.response)] {
-        let unknown = Exchange {
-            response: answer,
-            ..unknown.clone()
-        };
+        let unknown = Exchange { response: answer, ..unknown.clone() };
         let (_endpoint, client) = replay(&[&unknown, &info, &top]).await;
         assert_eq!(client.block(Hash([0; 32])).await?, None);
         // It does not find its own top either: the way of asking is refused, not the block.

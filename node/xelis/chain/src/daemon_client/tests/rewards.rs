@@ -19,11 +19,7 @@ async fn a_template_carries_the_reward_its_daemon_says_and_zero_when_it_does_not
         let template = client.template(&pool()).await?;
         assert_eq!(template.miner_reward_atomic, 43_869_008);
     }
-    assert_eq!(
-        endpoint.count("get_info"),
-        1,
-        "what is fresh is not asked for again"
-    );
+    assert_eq!(endpoint.count("get_info"), 1, "what is fresh is not asked for again");
 
     let (_endpoint, client) = replay(&[&info, &template]).await;
     client.info().await?;

@@ -215,9 +215,7 @@ async fn every_recorded_transaction_submission_gets_its_meaning() -> anyhow::Res
         let answer = client.submit_transaction(&bytes).await?;
         let sent = &endpoint.requests()[0]["params"]["data"];
         assert_eq!(*sent, json!(recorded.param("data")));
-        let error = recorded.response["error"]["kind"]
-            .as_str()
-            .unwrap_or("none");
+        let error = recorded.response["error"]["kind"].as_str().unwrap_or("none");
         let expected = match error {
             "none" => "Accepted",
             "TX_ALREADY_IN_MEMPOOL" => "AlreadyPending",

@@ -10,18 +10,8 @@ fn report(fill: impl FnOnce(&mut Tally)) -> LoadReport {
     };
     let mut tally = Tally::default();
     fill(&mut tally);
-    let delay = Quantiles {
-        count: 4,
-        p99_ms: 7.0,
-        max_ms: 9.0,
-        ..Quantiles::default()
-    };
-    let job = |number, miners| JobReport {
-        pool: "127.0.0.1:1".into(),
-        number,
-        miners,
-        delay,
-    };
+    let delay = Quantiles { count: 4, p99_ms: 7.0, max_ms: 9.0, ..Quantiles::default() };
+    let job = |number, miners| JobReport { pool: "127.0.0.1:1".into(), number, miners, delay };
     LoadReport::new(Measured {
         config: &config,
         tally,
@@ -36,10 +26,7 @@ fn report(fill: impl FnOnce(&mut Tally)) -> LoadReport {
 }
 
 fn refused(code: i64) -> Verdict {
-    Verdict::Refused {
-        code: Some(code),
-        words: "no".into(),
-    }
+    Verdict::Refused { code: Some(code), words: "no".into() }
 }
 
 #[test]
@@ -62,12 +49,7 @@ fn an_answer_counts_as_expected_only_if_its_kind_should_get_it() {
     assert_eq!((report.accepted(), report.accepted_per_second), (2, 1.0));
     assert_eq!(report.shares[&Kind::Stale].unexpected, 1);
     assert!((4.9..5.1).contains(&report.latency.p50_ms));
-    assert!(
-        report
-            .warnings
-            .iter()
-            .any(|one| one.contains("3 responses"))
-    );
+    assert!(report.warnings.iter().any(|one| one.contains("3 responses")));
     let text = report.to_string();
     assert!(text.contains("21 no  <- unexpected"), "{text}");
     let json = serde_json::to_string(&report).unwrap();
@@ -77,10 +59,7 @@ fn an_answer_counts_as_expected_only_if_its_kind_should_get_it() {
 #[test]
 fn a_job_that_only_some_got_says_nothing_about_the_last() {
     let fan_out = report(|_| {}).fan_out;
-    assert_eq!(
-        (fan_out.jobs, fan_out.p99_ms, fan_out.last_ms),
-        (1, 7.0, 9.0)
-    );
+    assert_eq!((fan_out.jobs, fan_out.p99_ms, fan_out.last_ms), (1, 7.0, 9.0));
 }
 
 #[test]

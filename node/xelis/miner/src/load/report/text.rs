@@ -57,22 +57,12 @@ impl LoadReport {
                 shares.unanswered
             )?;
         }
-        if let Some(percent) = self
-            .lost_percent(0..usize::MAX)
-            .filter(|percent| *percent > 0.0)
-        {
+        if let Some(percent) = self.lost_percent(0..usize::MAX).filter(|percent| *percent > 0.0) {
             writeln!(f, "  {percent:.3} % of the valid work was lost")?;
         }
         for refusal in &self.refusals {
-            let code = refusal
-                .code
-                .map(|code| format!("{code} "))
-                .unwrap_or_default();
-            let mark = if refusal.is_expected {
-                ""
-            } else {
-                "  <- unexpected"
-            };
+            let code = refusal.code.map(|code| format!("{code} ")).unwrap_or_default();
+            let mark = if refusal.is_expected { "" } else { "  <- unexpected" };
             writeln!(
                 f,
                 "  {:<10} {:>10}  {code}{}{mark}",

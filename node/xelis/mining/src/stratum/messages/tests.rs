@@ -14,15 +14,9 @@ fn text(write: impl FnOnce(&mut BytesMut)) -> String {
 
 #[test]
 fn ids_are_repeated_as_they_were_written() {
-    for id in [
-        "0",
-        "1",
-        "-3",
-        "18446744073709551615",
-        "340282366920938463463374607431768211456",
-    ]
-    .into_iter()
-    .chain(["1.50", "null", "\"a\\u0041\"", "\"\""])
+    for id in ["0", "1", "-3", "18446744073709551615", "340282366920938463463374607431768211456"]
+        .into_iter()
+        .chain(["1.50", "null", "\"a\\u0041\"", "\"\""])
     {
         let request = parse(&format!(r#"{{"id": {id} ,"method":"mining.ping"}}"#)).unwrap();
         let answer = text(|out| write_result(out, &request.id, &true, false));
@@ -30,10 +24,7 @@ fn ids_are_repeated_as_they_were_written() {
     }
     assert!(parse(r#"{"method":"mining.ping"}"#).unwrap().id.is_null());
     for id in ["[1]", "{}", "true"] {
-        assert!(
-            parse(&format!(r#"{{"id":{id},"method":"mining.ping"}}"#)).is_err(),
-            "{id}"
-        );
+        assert!(parse(&format!(r#"{{"id":{id},"method":"mining.ping"}}"#)).is_err(), "{id}");
     }
     let named_otherwise = parse(r#"{"rpc_id":7,"method":"mining.submit","params":[]}"#).unwrap();
     assert_eq!(
@@ -46,21 +37,11 @@ fn ids_are_repeated_as_they_were_written() {
 
 #[test]
 fn what_is_no_request_is_refused() {
-    let deep = format!(
-        r#"{{"id":1,"method":"x","params":{}{}}}"#,
-        "[".repeat(5000),
-        "]".repeat(5000)
-    );
-    for line in [
-        "",
-        "{",
-        "[]",
-        "1",
-        "GET / HTTP/1.1",
-        "{\"id\":1,}",
-        r#"{"id":1,"method":7}"#,
-        &deep,
-    ] {
+    let deep =
+        format!(r#"{{"id":1,"method":"x","params":{}{}}}"#, "[".repeat(5000), "]".repeat(5000));
+    for line in
+        ["", "{", "[]", "1", "GET / HTTP/1.1", "{\"id\":1,}", r#"{"id":1,"method":7}"#, &deep]
+    {
         assert!(parse(line).is_err(), "{line}");
     }
 }
@@ -70,11 +51,7 @@ fn subscribe_in_every_spelling() {
     let v3 = Some(vec!["xel/v3".to_owned()]);
     for (more, agent, algorithms) in [
         (r#","params":["Agent/1.0",["xel/v3"]]"#, "Agent/1.0", &v3),
-        (
-            r#","jsonrpc":"2.0","params":["A",null,["xel/v3"]]"#,
-            "A",
-            &v3,
-        ),
+        (r#","jsonrpc":"2.0","params":["A",null,["xel/v3"]]"#, "A", &v3),
         (r#","params":[]"#, "", &None),
         ("", "", &None),
         (r#","params":["a\nb"]"#, "ab", &None),
@@ -151,10 +128,7 @@ fn submit_reads_every_nonce_spelling_and_refuses_the_rest() {
 fn other_methods() {
     assert_eq!(call(r#"{"id":5,"method":"mining.pong"}"#), Call::Ignored);
     assert_eq!(call(r#"{"id":5,"result":"pong"}"#), Call::Ignored);
-    assert_eq!(
-        call(r#"{"id":5,"method":"mining.hashrate","params":[1000]}"#),
-        Call::Harmless
-    );
+    assert_eq!(call(r#"{"id":5,"method":"mining.hashrate","params":[1000]}"#), Call::Harmless);
     assert_eq!(
         call(r#"{"id":5,"method":"mining.nonsense"}"#),
         Call::Unknown("mining.nonsense".into())

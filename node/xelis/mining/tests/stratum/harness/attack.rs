@@ -73,10 +73,7 @@ impl Attackers {
                 });
             }
         }
-        Self {
-            _tasks: tasks,
-            attempts,
-        }
+        Self { _tasks: tasks, attempts }
     }
 
     /// Connections that were tried.
@@ -97,10 +94,7 @@ async fn once(server: SocketAddr, source: Ipv4Addr, attack: Attack, name: &str) 
         Attack::SlowLoris => stream.write_all(b"{\"id\":1,\"meth").await.ok()?,
         Attack::LongLines => stream.write_all(&vec![b'a'; 1 << 20]).await.ok()?,
         Attack::DeepJson => {
-            let deep = format!(
-                "{{\"id\":1,\"method\":\"m\",\"params\":{}\n",
-                "[".repeat(15_000)
-            );
+            let deep = format!("{{\"id\":1,\"method\":\"m\",\"params\":{}\n", "[".repeat(15_000));
             stream.write_all(deep.repeat(16).as_bytes()).await.ok()?;
         }
         Attack::TlsGarbage => {
@@ -251,12 +245,7 @@ impl Honest {
         log_in(&mut wire, OTHER_MINER, worker, "d=1").await?;
         let (job, last) = next_job(&mut wire).await?;
         assert!(last.contains("set_difficulty"), "{last}");
-        let mut honest = Self {
-            wire,
-            line: Vec::new(),
-            job,
-            nonce: 0,
-        };
+        let mut honest = Self { wire, line: Vec::new(), job, nonce: 0 };
         honest.share().await.ok()?;
         Some(honest)
     }

@@ -82,10 +82,7 @@ impl Client {
     /// The next line as it was written, without its end; `None` when the connection is closed.
     pub async fn raw_line(&mut self) -> Option<String> {
         let mut line = String::new();
-        assert!(
-            tokio::time::Instant::now() < self.deadline,
-            "the script takes too long"
-        );
+        assert!(tokio::time::Instant::now() < self.deadline, "the script takes too long");
         let read = tokio::time::timeout_at(self.deadline, self.reader.read_line(&mut line)).await;
         match read.expect("no line came in time") {
             Ok(0) | Err(_) => None,
@@ -267,10 +264,7 @@ pub async fn said(stream: &mut (impl AsyncRead + Unpin)) -> String {
 }
 
 pub fn bytes32(value: &Value) -> [u8; 32] {
-    hex::decode(value.as_str().unwrap())
-        .unwrap()
-        .try_into()
-        .unwrap()
+    hex::decode(value.as_str().unwrap()).unwrap().try_into().unwrap()
 }
 
 pub fn is_accepted(answer: &Value) -> bool {
@@ -288,8 +282,5 @@ pub fn refusal(answer: &Value) -> (i64, String) {
     assert!(answer["result"].is_null(), "{answer}");
     let error = &answer["error"];
     assert!(error.as_object().unwrap().contains_key("data"), "{answer}");
-    (
-        error["code"].as_i64().unwrap(),
-        error["message"].as_str().unwrap().to_owned(),
-    )
+    (error["code"].as_i64().unwrap(), error["message"].as_str().unwrap().to_owned())
 }

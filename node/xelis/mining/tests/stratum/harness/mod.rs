@@ -42,11 +42,7 @@ pub const POOL: &str = "xet:pg6nn3q3fqqaw0h7p689ul4a0tz9z76kkj6ys2umexs08flsrvms
 pub const DEADLINE: Duration = Duration::from_secs(20);
 
 /// What may befall a proposal that is then made again.
-pub const FAULTS: [Fault; 3] = [
-    Fault::NotAccepted,
-    Fault::UnknownApplied,
-    Fault::UnknownLost,
-];
+pub const FAULTS: [Fault; 3] = [Fault::NotAccepted, Fault::UnknownApplied, Fault::UnknownLost];
 
 /// Waits for a condition.
 pub async fn until(what: &str, condition: impl FnMut() -> bool) {
@@ -57,10 +53,7 @@ pub async fn until(what: &str, condition: impl FnMut() -> bool) {
 pub async fn until_within(timeout: Duration, what: &str, mut condition: impl FnMut() -> bool) {
     let deadline = tokio::time::Instant::now() + timeout;
     while !condition() {
-        assert!(
-            tokio::time::Instant::now() < deadline,
-            "waited in vain until {what}"
-        );
+        assert!(tokio::time::Instant::now() < deadline, "waited in vain until {what}");
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
 }
@@ -101,11 +94,7 @@ impl GatedCluster {
     /// Without settings, as before an operator has set up the pool.
     pub fn unset() -> Arc<Self> {
         let memory = MemoryCluster::new();
-        Arc::new(Self {
-            memory,
-            gate: watch::Sender::new(true),
-            arrived: AtomicU64::new(0),
-        })
+        Arc::new(Self { memory, gate: watch::Sender::new(true), arrived: AtomicU64::new(0) })
     }
 
     pub fn new() -> Arc<Self> {
@@ -131,11 +120,8 @@ impl GatedCluster {
             ..Settings::default()
         };
         change(&mut settings);
-        let change = ChangeSettings {
-            replaces: None,
-            settings: Some(settings),
-            reason: "test".into(),
-        };
+        let change =
+            ChangeSettings { replaces: None, settings: Some(settings), reason: "test".into() };
         self.command(1, Body::ChangeSettings(change));
     }
 
@@ -257,11 +243,7 @@ impl MiningDaemon for BlockSink {
         header: &'a BlockHeader,
     ) -> BoxFuture<'a, Result<SubmitBlockAnswer, ChainError>> {
         let fails = |left: u64| left.checked_sub(1);
-        if self
-            .failures
-            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, fails)
-            .is_ok()
-        {
+        if self.failures.fetch_update(Ordering::Relaxed, Ordering::Relaxed, fails).is_ok() {
             return nothing();
         }
         if let Some(kind) = self.refusals.lock().pop_front() {
@@ -376,18 +358,8 @@ impl Pool {
             pool_address: Address::parse(POOL, Network::Devnet).unwrap(),
             network: Network::Devnet,
         };
-        let server = raftpool_xelis_mining::start(config, parts, xelis)
-            .await
-            .unwrap();
-        Self {
-            server,
-            cluster,
-            daemon,
-            templates,
-            registry,
-            clock,
-            files: None,
-        }
+        let server = raftpool_xelis_mining::start(config, parts, xelis).await.unwrap();
+        Self { server, cluster, daemon, templates, registry, clock, files: None }
     }
 
     pub fn address(&self) -> SocketAddr {

@@ -54,11 +54,7 @@ fn write_certificate(directory: &tempfile::TempDir) -> CertificateDer<'static> {
 }
 
 pub fn listener(speaks: Protocol, encryption: Encryption) -> Listener {
-    Listener {
-        speaks,
-        encryption,
-        ..Listener::plain(([127, 0, 0, 1], 0).into())
-    }
+    Listener { speaks, encryption, ..Listener::plain(([127, 0, 0, 1], 0).into()) }
 }
 
 pub fn over_tls(encryption: Encryption, files: &Files) -> StratumConfig {
@@ -83,9 +79,7 @@ pub async fn handshake(
         .with_root_certificates(roots)
         .with_no_client_auth();
     let name = ServerName::try_from(NAME).unwrap();
-    TlsConnector::from(Arc::new(config))
-        .connect(name, stream)
-        .await
+    TlsConnector::from(Arc::new(config)).connect(name, stream).await
 }
 
 /// How a miner reaches a pool.
