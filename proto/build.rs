@@ -5,18 +5,18 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let files = protox::compile(sources, ["proto"])?;
     prost_build::Config::new()
         .btree_map(["."])
-        // Rare and large: every command would be as large as this one.
+        // Rare and large: unboxed, they would increase the size of every command.
         .boxed(".raftpool.command.v1.ChangeByOwner.token")
         .boxed(".raftpool.command.v1.ByOperator.seen_settings")
         .boxed(".raftpool.ledger.v1.BrandingChanged.before")
         .boxed(".raftpool.ledger.v1.BrandingChanged.after")
-        // Most pools have none, and every batch of shares reads both records.
+        // Absent in most pools, and every share batch reads both records.
         .boxed(".raftpool.command.v1.Settings.incentives")
         .boxed(".raftpool.command.v1.Settings.gateway")
         .boxed(".raftpool.command.v1.ChangeSettings.replaces")
         .boxed(".raftpool.ledger.v1.Miner.open_fees")
         .boxed(".raftpool.command.v1.AddCoin.settings")
-        // One answer at a time is in memory.
+        // Only one response is in memory at a time.
         .enum_attribute(
             ".raftpool.node.v1.NodeResponse.response",
             "#[allow(clippy::large_enum_variant)]",

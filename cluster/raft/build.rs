@@ -1,7 +1,7 @@
 //! Generates the node-to-node service from `peer.proto`.
 //!
-//! It is generated here and not in the crate of the `.proto` files, because what is generated
-//! needs tokio, which must not reach the ledger.
+//! It is generated here rather than in the crate that holds the `.proto` files, because the
+//! generated code needs tokio, on which the ledger must not depend.
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     const PROTO: &str = "../../proto/proto";

@@ -1,20 +1,20 @@
-//! Puts the built dashboard where the program takes it in, and names the commit that is built.
+//! Stages the built dashboard for embedding and records the commit being built.
 //!
-//! `make` has built it before (`dashboard/dist`). Where it has not, as with `cargo install`, a program for
-//! production builds it here: the pages are no part of the repository, because every change of them
-//! would change files that nobody can read or merge. A program for development goes without, and says so
-//! on its page, so that nobody needs Node to work on the rest.
+//! Normally `make` has already built `dashboard/dist`. If it is missing, as with `cargo install`, a
+//! release build builds the dashboard here. The built files are not committed, because every
+//! frontend change would produce unreadable diffs and merge conflicts. A debug build serves a
+//! placeholder page instead, so that work on the rest of the code does not require Node.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::{env, fs, io};
 
-/// What `dashboard/package.json` asks for.
+/// The minimum version required by `dashboard/package.json`.
 const NODE_WANTED: (u32, u32) = (20, 19);
 
 const REVISION_DIGITS: usize = 9;
 
-/// Parts of `dashboard` that its build does not read.
+/// Directories in `dashboard` that are not build inputs.
 const NOT_READ: [&str; 4] = ["dist", "e2e", "node_modules", "pictures"];
 
 fn main() -> ExitCode {
@@ -30,19 +30,21 @@ fn main() -> ExitCode {
     }
 }
 
-/// The abbreviated commit: from `RAFTPOOL_REVISION`, for sources without their repository, or from git.
+/// Returns the abbreviated commit hash from `RAFTPOOL_REVISION` (for builds without a repository)
+/// or git.
 fn revision() -> Option<String> {
     println!("cargo::rerun-if-env-changed=RAFTPOOL_REVISION");
     let given = env::var("RAFTPOOL_REVISION").ok();
     let commit = given.filter(|given| !given.is_empty()).or_else(|| {
-        // Naming the directory keeps git from finding an unrelated repository further up.
+        // An explicit `--git-dir` keeps git from finding an unrelated repository in a parent
+        // directory.
         let git = |words: &[&str]| {
             let mut command = Command::new("git");
             let output = command.arg("--git-dir=../../.git").args(words).output().ok()?;
             let text = String::from_utf8(output.stdout).ok()?;
             output.status.success().then(|| text.trim().to_owned())
         };
-        // A checkout changes the first, a commit one of the others.
+        // A checkout changes `HEAD`, and a commit changes one of the others.
         for name in ["HEAD", "refs/heads", "reftable"] {
             let path = git(&["rev-parse", "--git-path", name])?;
             if Path::new(&path).exists() {
@@ -79,8 +81,8 @@ fn put_dashboard() -> io::Result<()> {
     Ok(())
 }
 
-/// Builds the pages in a directory of its own, because the sources may be read-only and are not ours to
-/// change, and removes it: the packages in it take 300 MB.
+/// Builds the dashboard in a scratch directory, because the sources may be read-only and must not
+/// be modified. The directory is removed afterwards, because its packages take 300 MB.
 fn build(sources: &Path, directory: &Path, taken: &Path) -> io::Result<()> {
     for read in ["src", "index.html", "package-lock.json"] {
         println!("cargo::rerun-if-changed={}", sources.join(read).display());
@@ -134,7 +136,7 @@ fn npm(directory: &Path, words: &[&str]) -> io::Result<()> {
     Err(io::Error::other(format!("{what} failed ({}):\n{said}", output.status)))
 }
 
-/// Copies what is in a directory, but for some names in it.
+/// Copies a directory recursively, skipping the given top-level entries.
 fn copy(from: &Path, to: &Path, without: &[&str]) -> io::Result<()> {
     for entry in fs::read_dir(from)? {
         let entry = entry?;

@@ -1,7 +1,7 @@
-//! The client's end of a node's admin socket.
+//! Client for a node's admin socket.
 //!
-//! The socket lies in the node's data directory, so its configuration file is all that is needed to find
-//! it, and the file system says who may.
+//! The socket is in the node's data directory, so the configuration file is enough to locate it.
+//! File permissions control access.
 
 use std::error::Error;
 use std::io::{self, ErrorKind};
@@ -28,19 +28,20 @@ use crate::node::LastStop;
 use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
 
-/// The socket decides where a request goes; the host only has to be there.
+/// A placeholder host. The socket determines where requests go.
 const SERVER: &str = "http://localhost";
 
-/// A change waits for the one before it and for the cluster; both know shorter bounds.
+/// A change waits for the previous one and for the cluster, both of which have shorter timeouts.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Longest time that what goes through the whole books takes.
+/// Timeout for requests that scan the whole ledger.
 const SLOW_TIMEOUT: Duration = Duration::from_secs(3_600);
 
-/// Between two questions whether a new node has caught up.
+/// Interval between checks of whether a new node has caught up.
 const CATCH_UP_INTERVAL: Duration = Duration::from_millis(500);
 
-/// A connection to a node's admin socket, for one coin: the default coin until another is selected.
+/// A client for a node's admin socket, scoped to one coin. It uses the default coin until another
+/// is selected.
 pub(crate) struct AdminClient {
     http: reqwest::Client,
     socket: PathBuf,
@@ -48,73 +49,59 @@ pub(crate) struct AdminClient {
     coin: PoolCoin,
 }
 
-/// Why there is no answer.
+/// A failed admin request.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Missing {
-    /// Nobody listens.
     #[error("the node is not running: nothing is listening on {}; {advice}", socket.display())]
     NotRunning {
-        /// The node's admin socket.
         socket: PathBuf,
-        /// What would help.
+        /// How to get the node running.
         advice: String,
     },
-    /// The socket belongs to somebody else.
+    /// The socket belongs to another user.
     #[error(
         "cannot connect to {}: permission denied; run the command as the user that runs the node",
         .0.display()
     )]
     NotAllowed(PathBuf),
-    /// The node has the question, and broke off or took too long.
+    /// The request may have reached the node, but the connection broke or timed out.
     #[error(
         "no response from {}: if you requested a change, its outcome is unknown; check the status \
          before you retry", socket.display()
     )]
     NoAnswer {
-        /// The node's admin socket.
         socket: PathBuf,
-        /// What happened.
         #[source]
         source: reqwest::Error,
     },
-    /// The answer is not what this program knows.
+    /// The response does not have the expected format.
     #[error(
         "cannot parse the response from {path} (check that the node runs the same version as this \
          binary)"
     )]
     Unreadable {
-        /// What was asked for.
         path: String,
-        /// What is wrong with it.
         #[source]
         source: serde_json::Error,
     },
-    /// The node refuses, in its own words.
+    /// The node returned an error response.
     #[error("{title}: {detail}")]
     Refused {
         /// The HTTP status.
         status: u16,
-        /// The kind of refusal.
         title: String,
-        /// The particulars.
         detail: String,
     },
 }
 
 impl AdminClient {
-    /// A client of the node that this configuration file describes.
-    ///
-    /// # Errors
-    /// When the file is wrong, or there can be no client at all.
+    /// Creates a client for the node described by a configuration file.
     pub(crate) fn of(config_file: &Path) -> anyhow::Result<Self> {
         let config = Config::load_without_secrets(config_file, environment()?)?;
         Self::new(&config, config_file)
     }
 
-    /// A client of the node that `config`, read from `config_file`, describes.
-    ///
-    /// # Errors
-    /// When there can be no client at all.
+    /// Creates a client for the node described by `config`, which was read from `config_file`.
     pub(crate) fn new(config: &Config, config_file: &Path) -> anyhow::Result<Self> {
         let socket = config.admin_socket();
         let http = reqwest::Client::builder()
@@ -125,15 +112,12 @@ impl AdminClient {
         Ok(Self { http, socket, config_file: config_file.into(), coin: PoolCoin::default() })
     }
 
-    /// The client for the coin that the operator selected. If the pool has several coins and the
-    /// default one is used, a note on standard error says so.
-    ///
-    /// # Errors
-    /// As [`AdminClient::coins`] and [`CoinOption::select`].
+    /// Returns a client for the coin that the operator selected. Prints a note to standard error if
+    /// the pool has several coins and the default one is used.
     pub(crate) async fn select(&self, option: &CoinOption, access: Access) -> anyhow::Result<Self> {
         let is_default = option.is_default(access);
         let coins = match self.coins().await {
-            // The command's own request reports the failure, or works without a node.
+            // The command's own request will report the failure, unless it works without a node.
             Err(_) if is_default => Vec::new(),
             coins => coins?,
         };
@@ -150,7 +134,7 @@ impl AdminClient {
         Ok(self.for_coin(coin))
     }
 
-    /// The client for one of the pool's coins.
+    /// Returns a client for one of the pool's coins.
     pub(crate) fn for_coin(&self, coin: PoolCoin) -> Self {
         Self {
             http: self.http.clone(),
@@ -160,57 +144,43 @@ impl AdminClient {
         }
     }
 
-    /// The coin's settings in the node's ledger.
-    ///
-    /// # Errors
-    /// As [`AdminClient::get`], and when there are none, or they have keys of a newer version.
+    /// Returns the coin's settings from the node's ledger. Fails if there are none or they contain
+    /// keys from a newer version.
     pub(crate) async fn settings(&self) -> anyhow::Result<Settings> {
         let settings = self.get(paths::SETTINGS).await?.value.settings;
         Ok(settings.context("the pool has no settings yet")?.try_into()?)
     }
 
-    /// The coin that requests are about.
+    /// Returns the coin that requests apply to.
     pub(crate) fn coin(&self) -> &PoolCoin {
         &self.coin
     }
 
-    /// The coins that the node serves, beginning with the default coin.
-    ///
-    /// # Errors
-    /// As [`AdminClient::get`].
+    /// Returns the coins that the node serves, starting with the default coin.
     pub(crate) async fn coins(&self) -> anyhow::Result<Vec<PoolCoin>> {
         PoolCoin::list(&self.coin_summaries().await?)
     }
 
-    /// The same, as the API describes them.
-    ///
-    /// # Errors
-    /// As [`AdminClient::get`].
+    /// Like [`Self::coins`], but returns the API's summaries.
     pub(crate) async fn coin_summaries(&self) -> anyhow::Result<Vec<CoinSummary>> {
         let error = match self.get(paths::COINS).await {
             Ok(list) => return Ok(list.value.coins),
             Err(error) => error,
         };
         match error.downcast_ref::<Missing>() {
-            // A release without coins.
+            // The node runs a release without multi-coin support.
             Some(Missing::Refused { status: 404, .. }) => Ok(vec![Coin::default().into()]),
             _ => Err(error),
         }
     }
 
-    /// Asks for something.
-    ///
-    /// # Errors
-    /// When the node does not run, refuses, does not answer, or answers what cannot be read.
+    /// Sends a GET request and parses the response.
     pub(crate) async fn get<T: DeserializeOwned>(&self, question: Get<T>) -> anyhow::Result<T> {
         let answer = self.get_as_it_comes(&question).await?;
         Ok(meaning(question.path(), answer)?)
     }
 
-    /// Asks for something that takes the node long to find.
-    ///
-    /// # Errors
-    /// As [`AdminClient::get`].
+    /// Like [`Self::get`], with a timeout for long-running requests.
     pub(crate) async fn get_slowly<T: DeserializeOwned>(
         &self,
         question: Get<T>,
@@ -219,19 +189,13 @@ impl AdminClient {
         Ok(meaning(question.path(), self.answer(request).await?)?)
     }
 
-    /// Asks for something that is only passed on, with all that a newer node says.
-    ///
-    /// # Errors
-    /// When the node does not run, refuses, or does not answer.
+    /// Sends a GET request and returns the raw JSON, which preserves fields added by newer nodes.
     pub(crate) async fn get_as_it_comes<T>(&self, question: &Get<T>) -> anyhow::Result<Value> {
         let request = self.http.get(self.url_of(question)?);
         Ok(self.answer(request).await?)
     }
 
-    /// Asks for something and prints it: for people as `text` has it, for programs as it comes.
-    ///
-    /// # Errors
-    /// As [`AdminClient::get`].
+    /// Sends a GET request and prints the response, either formatted by `text` or as raw JSON.
     pub(crate) async fn show<T: DeserializeOwned>(
         &self,
         question: Get<T>,
@@ -245,10 +209,7 @@ impl AdminClient {
         Ok(())
     }
 
-    /// Asks for a change.
-    ///
-    /// # Errors
-    /// As [`AdminClient::get`].
+    /// Sends a POST request and parses the response.
     pub(crate) async fn post<B: Serialize, T: DeserializeOwned>(
         &self,
         question: Post<B, T>,
@@ -260,10 +221,8 @@ impl AdminClient {
             .context("the node accepted the request, so the change is applied or in progress")
     }
 
-    /// Asks for a change of the members until it is made; `tell` hears what has become of it.
-    ///
-    /// # Errors
-    /// As [`AdminClient::get`].
+    /// Repeats a membership change request until it completes, passing each new status to
+    /// `on_progress`.
     pub(crate) async fn change_members(
         &self,
         change: MemberChange,
@@ -285,10 +244,7 @@ impl AdminClient {
         }
     }
 
-    /// Asks for something that is answered in many lines, and gives each to `take` as it comes.
-    ///
-    /// # Errors
-    /// When the node does not run, refuses, or breaks off, or `take` fails.
+    /// Streams a line-based response, passing each line to `on_line` as it arrives.
     pub(crate) async fn get_lines<T>(
         &self,
         question: &Get<T>,
@@ -321,7 +277,8 @@ impl AdminClient {
         answer.json().await.map_err(|error| self.missing(error))
     }
 
-    /// The beginning of an answer, unless the node refuses.
+    /// Sends a request and returns the response with its body unread. An error status becomes an
+    /// error.
     async fn send(&self, request: RequestBuilder) -> Result<Response, Missing> {
         let request = request.header(ALL_SETTINGS.0, ALL_SETTINGS.1);
         let answer = request.send().await.map_err(|error| self.missing(error))?;
@@ -336,7 +293,7 @@ impl AdminClient {
         })
     }
 
-    /// What would make the node run.
+    /// Returns advice on getting the node running.
     fn advice(&self) -> String {
         let last = self.socket.parent().and_then(LastStop::read);
         match last.filter(|last| last.is_ledger_wrong) {
@@ -360,31 +317,27 @@ impl AdminClient {
     }
 }
 
-/// What an answer says.
 fn meaning<T: DeserializeOwned>(path: &str, answer: Value) -> Result<T, Missing> {
     serde_json::from_value(answer)
         .map_err(|source| Missing::Unreadable { path: path.to_owned(), source })
 }
 
-/// Whether there is no answer because the node does not run.
+/// Returns whether a request failed because the node is not running.
 pub(crate) fn is_not_running(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref::<Missing>(), Some(Missing::NotRunning { .. }))
 }
 
-/// Whether the node could not reach a leader, or is busy.
+/// Returns whether the node could not reach a leader or is busy.
 pub(crate) fn is_transient(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref::<Missing>(), Some(Missing::Refused { status: 503 | 504, .. }))
 }
 
-/// Whether there is an answer that this program cannot read.
+/// Returns whether a response was received but could not be parsed.
 pub(crate) fn is_unreadable(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref::<Missing>(), Some(Missing::Unreadable { .. }))
 }
 
-/// Where a server has the answer to a question.
-///
-/// # Errors
-/// When the server's address is none.
+/// Builds the URL of a GET request to `server`, including its query parameters.
 pub(crate) fn url<T>(server: &str, question: &Get<T>) -> anyhow::Result<Url> {
     let mut url = Url::parse(&format!("{server}{}", question.path()))
         .with_context(|| format!("invalid URL {server}{}", question.path()))?;
@@ -394,7 +347,7 @@ pub(crate) fn url<T>(server: &str, question: &Get<T>) -> anyhow::Result<Url> {
     Ok(url)
 }
 
-/// What was typed, as a part of a path.
+/// Percent-encodes user input as a single path segment.
 pub(crate) fn part_of_path(typed: &str) -> String {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b':';
     let escaped = |byte: u8| match is_plain(byte) {
@@ -404,7 +357,7 @@ pub(crate) fn part_of_path(typed: &str) -> String {
     typed.trim().bytes().map(escaped).collect()
 }
 
-/// What the system said, when it was the connection that failed.
+/// Returns the underlying I/O error kind of a connection failure.
 fn connect_failure(error: &reqwest::Error) -> Option<ErrorKind> {
     if !error.is_connect() {
         return None;

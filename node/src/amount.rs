@@ -1,10 +1,10 @@
-//! Amounts as people type them.
+//! Parses amounts entered by the user.
 
 use raftpool_api::typed::{NumberError, TypedNumber, number, trimmed};
 use raftpool_ledger::coin::Currency;
 
-/// A whole number of atomic units, or a number of coins with a symbol. The command line is parsed before
-/// the coin is known.
+/// A whole number of atomic units, or a number of coins with a symbol. Conversion is deferred
+/// because the command line is parsed before the coin is known.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct TypedAmount {
     text: String,
@@ -12,20 +12,18 @@ pub(crate) struct TypedAmount {
     symbol: Option<String>,
 }
 
-/// Why a text is not an amount.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum AmountError {
-    /// It is not a number, or is ambiguous.
+    /// The input is not a number, or is ambiguous.
     #[error(transparent)]
     Number(#[from] NumberError),
-    /// The text, and its problem.
+    /// The input and a description of the problem.
     #[error("invalid amount `{0}`: {1}")]
     NoAmount(String, String),
 }
 
 impl TypedAmount {
-    /// # Errors
-    /// When the text is not an amount in any currency.
+    /// Parses an amount. Fails if it is not valid in any currency.
     pub(crate) fn parse(typed: &str) -> Result<Self, AmountError> {
         let text = trimmed(typed);
         let (digits, symbol) = match text.find(|character: char| character.is_ascii_alphabetic()) {
@@ -42,10 +40,8 @@ impl TypedAmount {
         Ok(amount)
     }
 
-    /// The amount in atomic units of `currency`.
-    ///
-    /// # Errors
-    /// When it has another symbol or too many decimals, or is too large.
+    /// Returns the amount in atomic units of `currency`. Fails if it has another symbol, has too
+    /// many decimals or is too large.
     pub(crate) fn atomic(&self, currency: Currency) -> Result<u64, AmountError> {
         let TypedNumber { whole, fraction } = &self.number;
         let (expected, decimals) = (currency.symbol(), currency.decimals() as usize);

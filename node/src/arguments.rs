@@ -1,4 +1,4 @@
-//! Arguments that several commands take, and how what people type and paste is read.
+//! Arguments shared by several commands, and parsers for typed or pasted input.
 
 use std::path::PathBuf;
 
@@ -65,23 +65,23 @@ impl From<AlgorithmName> for Algorithm {
     }
 }
 
-/// The reason that is kept: the operator's, or that there is none.
+/// Returns the reason to store: the operator's, or a note that none was given.
 pub(crate) fn reason(given: Option<&str>, action: &str) -> String {
     given.map_or_else(|| format!("{action} from the command line; no reason given"), str::to_owned)
 }
 
-/// Reads one of the dialects, and lists them in the help.
+/// Returns a parser for stratum dialects that lists them in the help.
 pub(crate) fn dialect() -> impl TypedValueParser<Value = Dialect> {
     PossibleValuesParser::new(Dialect::ALL.map(Dialect::as_str))
         .try_map(|name| name.parse::<Dialect>())
 }
 
-/// A miner's address, or an IP address.
+/// Parses a miner's address or an IP address, removing whitespace.
 pub(crate) fn address(typed: &str) -> Result<String, String> {
     some(without_blanks(typed))
 }
 
-/// A name.
+/// Parses a name, rejecting invisible characters.
 pub(crate) fn name(typed: &str) -> Result<String, String> {
     let name = trimmed(typed);
     match invisible_in(name) {

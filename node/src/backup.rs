@@ -1,8 +1,9 @@
-//! What the node and `raftpool backup` share: the contents of a backup, and remote backups.
+//! Backup contents and remote backups, shared by the node and `raftpool backup`.
 //!
-//! A remote location holds `backups/OWNER/NAME.json`, an index of one backup's files, and
-//! `files/OWNER/HASH`, each distinct file once. `OWNER` is a cluster ID and a node ID. Only that node
-//! writes or deletes there, from one task, so nodes that share a bucket need no locks.
+//! A remote location holds `backups/OWNER/NAME.json`, the index of one backup's files, and
+//! `files/OWNER/HASH`, which stores each distinct file once. `OWNER` consists of a cluster ID and a
+//! node ID. Only that node writes or deletes there, from a single task, so nodes that share a
+//! bucket need no locks.
 
 mod download;
 #[cfg(test)]
@@ -28,13 +29,14 @@ const INDEX_VERSION: u32 = 1;
 /// for downloads.
 const REMOTE_LIFETIME_MS: u64 = 7 * 86_400_000;
 
-/// The directories of immutable files that are backed up and restored together with the ledger.
+/// Returns the directories of immutable files that are backed up and restored together with the
+/// ledger.
 pub(crate) fn attachments(config: &Config) -> Vec<Attachment> {
     let (name, directory) = (ARCHIVE_ATTACHMENT.into(), config.archive_directory());
     vec![Attachment { name, directory }]
 }
 
-/// The files of pruned segments that a backup with these `files` lacks or has damaged.
+/// Returns the files of pruned segments that are missing or corrupt in a backup with these `files`.
 pub(crate) fn lacking_archive_files(segments: &[Segment], files: &[BackupFile]) -> Vec<String> {
     let is_lacking = |wanted: &&ArchiveFile| {
         let (name, hash) =
@@ -45,7 +47,7 @@ pub(crate) fn lacking_archive_files(segments: &[Segment], files: &[BackupFile]) 
     Vec::from_iter(wanted.filter(is_lacking).map(|file| file.name.clone()))
 }
 
-/// The recent checks of remote files by `node`, which it keeps in its backup directory.
+/// Loads `node`'s recent checks of remote files from its backup directory.
 pub(crate) fn remote_checks(directory: &Path, node: u64, now_ms: u64) -> Checks {
     let file = directory.join(format!(".verified-remote-node-{node}.json"));
     Checks::load(file, now_ms, REMOTE_LIFETIME_MS)
@@ -59,7 +61,7 @@ pub(crate) struct RemoteBackup {
     pub(crate) name: String,
 }
 
-/// Everything that is needed to assemble a backup's directory.
+/// The metadata and file list needed to reassemble a backup.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Index {
     version: u32,
@@ -68,7 +70,7 @@ pub(crate) struct Index {
 }
 
 impl RemoteBackup {
-    /// Reads the index. The inner error means that it is damaged or of a newer version.
+    /// Reads the index. The inner error means that it is corrupt or from a newer version.
     pub(crate) async fn index(&self, storage: &Storage) -> anyhow::Result<anyhow::Result<Index>> {
         let key = self.index_key();
         let index = Index::parse(&storage.get(&key).await?);
@@ -96,8 +98,8 @@ impl RemoteBackup {
 }
 
 impl Index {
-    /// The backup's files, and the archive files that it lacks. An earlier backup may have uploaded
-    /// what is now the last intact copy of one of those.
+    /// Returns the backup's files and the archive files that it lacks. An earlier backup may have
+    /// uploaded the last intact copy of one of those.
     fn wanted(&self) -> impl Iterator<Item = &BackupFile> {
         self.files.iter().chain(&self.info.missing)
     }
@@ -116,7 +118,7 @@ impl Index {
     }
 }
 
-/// Identifies one version of a listed object in [`Checks`].
+/// Returns the key that identifies one version of a listed object in [`Checks`].
 fn subject_of(storage: &Storage, object: &Object) -> String {
     let Object { key, size_bytes, version } = object;
     format!("{storage}/{key} {size_bytes} {version}")

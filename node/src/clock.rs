@@ -1,16 +1,17 @@
-//! Keeps jumps of the host's clock out of a node's time, and so out of the ledger.
+//! Protects the node's time, and thus the ledger, from jumps of the host clock.
 //!
-//! The node's time is the host's while that agrees with the monotonic clock. After a jump it runs on by
-//! the monotonic clock, until the chain or a majority of the voters' clocks confirms another time.
+//! The node uses the host's time while it agrees with the monotonic clock. After a jump, it
+//! continues on the monotonic clock until the chain or a majority of the voters' clocks confirms
+//! another time.
 
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering::Relaxed};
 use std::time::Instant;
 
-/// Clocks that differ by no more than this agree.
+/// Maximum difference between two clocks that are considered to agree.
 pub(crate) const TOLERANCE_MS: u64 = 60_000;
-/// A start so near to the ledger's time needs no confirmation.
+/// A startup time within this distance of the ledger's time needs no confirmation.
 const START_TOLERANCE_MS: u64 = 600_000;
-/// A chain whose newest block is older says nothing against a later time.
+/// A chain whose newest block is older than this is no evidence against a later time.
 const TOP_AGE_MAX_MS: u64 = 300_000;
 /// The newest stable block is about two minutes old.
 const STABLE_AGE_MAX_MS: u64 = 900_000;
@@ -20,7 +21,8 @@ pub(crate) struct ClockGuard {
     start: Instant,
     /// The trusted time at `start`.
     base_ms: AtomicI64,
-    /// False from a start far from the ledger's time until a witness has been heard.
+    /// False after a startup far from the ledger's time, until the chain or the peers confirm a
+    /// time.
     is_confirmed: AtomicBool,
 }
 
@@ -45,8 +47,10 @@ impl ClockGuard {
         }
     }
 
-    /// Until a time is confirmed, either may be the wrong one, and the peers that could tell are reached
-    /// only with the right one: so they take turns.
+    /// Returns the time for validating certificates.
+    ///
+    /// Until a time is confirmed, either the host's or the trusted time may be wrong, and the peers
+    /// that could decide are reachable only with the correct one. The two therefore alternate.
     pub(crate) fn for_certificates(&self, wall_ms: u64) -> u64 {
         match self.is_confirmed.load(Relaxed) || self.elapsed_ms() / 2_000 % 2 == 1 {
             true => self.now_ms(wall_ms),
@@ -54,7 +58,7 @@ impl ClockGuard {
         }
     }
 
-    /// Trusts this as the present time.
+    /// Sets the trusted time and marks it as confirmed.
     pub(crate) fn set(&self, time_ms: u64) {
         let base_ms = time_ms.cast_signed().saturating_sub(self.elapsed_ms());
         self.base_ms.store(base_ms, Relaxed);
@@ -70,22 +74,22 @@ pub(crate) fn agree(one_ms: u64, other_ms: u64) -> bool {
     one_ms.abs_diff(other_ms) <= TOLERANCE_MS
 }
 
-/// The timestamps of the chain's newest block and of its newest stable one. A daemon that shares a wrong
-/// clock takes a block of that time, but the network never builds on it.
+/// The timestamps of the chain's newest block and its newest stable block. A daemon that shares a
+/// wrong clock accepts a block with that time, but the network never builds on it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ChainTime {
     pub(crate) top_ms: u64,
     pub(crate) stable_ms: u64,
 }
 
-/// The time that the clocks of more than half of the voters show, and of two at least.
+/// Returns the time on which more than half of the voters, and at least two, agree.
 pub(crate) fn majority(readings_ms: &[u64], voters: usize) -> Option<u64> {
     let support = |time_ms: u64| readings_ms.iter().filter(|it| agree(**it, time_ms)).count();
     let mut readings = readings_ms.iter().copied();
     readings.find(|time_ms| support(*time_ms) > (voters / 2).max(1))
 }
 
-/// The time that the witnesses confirm, if any.
+/// Returns the time confirmed by the chain or the majority, if any.
 pub(crate) fn confirmed(
     trusted_ms: u64,
     wall_ms: u64,
@@ -99,12 +103,12 @@ pub(crate) fn confirmed(
     if is_nearer(wall_ms) && stable_ms.abs_diff(wall_ms) <= STABLE_AGE_MAX_MS {
         return Some(wall_ms);
     }
-    // Hosts share their source of time, so a live chain counts more than their majority.
+    // Hosts often share a time source, so a live chain outranks their majority.
     let is_chain_live = top_ms.abs_diff(trusted_ms) <= TOP_AGE_MAX_MS;
     if let Some(time_ms) = majority_ms.filter(|time_ms| !is_chain_live || is_nearer(*time_ms)) {
         return Some(time_ms);
     }
-    // Both the chain and the host say that it is at least so late.
+    // Both the chain and the host agree that it is at least this late.
     let is_later = (trusted_ms + TOLERANCE_MS..=wall_ms).contains(&stable_ms);
     is_later.then_some(stable_ms).or(is_chain_live.then_some(trusted_ms))
 }

@@ -1,28 +1,29 @@
-//! `--coin`, and the coin that it selects in a pool.
+//! Resolves the `--coin` option to one of a pool's coins.
 
 use anyhow::{Context, bail};
 use raftpool_api::typed::trimmed;
 
 use crate::pool_coin::PoolCoin;
 
-/// The environment variable that stands for `--coin`.
+/// The environment variable equivalent of `--coin`.
 const VARIABLE: &str = "RAFTPOOL_COIN";
 
 /// The name or symbol that the operator gave, if any.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct CoinOption(Option<String>);
 
-/// How much harm a command can do if it is meant for another coin.
+/// The risk of running a command on the wrong coin.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Access {
-    /// Little, so it defaults to the default coin.
+    /// Low risk, so the default coin is used if none is given.
     Ordinary,
-    /// It moves funds or changes payouts or settings, so a pool with several coins has no default.
+    /// The command moves funds or changes payouts or settings, so a pool with several coins
+    /// requires an explicit choice.
     Financial,
 }
 
 impl Access {
-    /// The access of a financial command that can also run as a preview.
+    /// Returns the access level for a financial command that can also run as a preview.
     pub(crate) fn financial_if(applies: bool) -> Self {
         match applies {
             true => Self::Financial,
@@ -32,7 +33,7 @@ impl Access {
 }
 
 impl CoinOption {
-    /// The option's value, or else the environment variable's unless it is empty.
+    /// Uses the option's value, falling back to the environment variable if it is not empty.
     pub(crate) fn or_environment(given: Option<&str>) -> Self {
         let variable = std::env::var_os(VARIABLE).unwrap_or_default();
         Self::new(given, &variable.to_string_lossy())
@@ -43,15 +44,13 @@ impl CoinOption {
         Self(given.map(trimmed).or(variable).map(str::to_owned))
     }
 
-    /// Whether it means the default coin in every pool.
+    /// Returns whether this selects the default coin in every pool.
     pub(crate) fn is_default(&self, access: Access) -> bool {
         self.0.is_none() && access == Access::Ordinary
     }
 
-    /// The selected one of a pool's coins.
-    ///
-    /// # Errors
-    /// When the pool has no such coin, or the command needs a coin and none is given.
+    /// Returns the selected coin. Fails if the pool has no such coin, or if the command requires a
+    /// coin and none was given.
     pub(crate) fn select(&self, coins: &[PoolCoin], access: Access) -> anyhow::Result<PoolCoin> {
         let names: Vec<&str> = coins.iter().map(|coin| coin.name.as_str()).collect();
         let names = names.join(", ");

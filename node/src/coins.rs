@@ -31,7 +31,7 @@ use xelis::Xelis;
 
 pub(crate) use confirmation::confirm;
 pub use peers::{AskPeers, CoinPeers};
-// Only the default coin is a witness of the time, and accepts miners on the API's listener.
+// Only the default coin serves as a time source and accepts miners on the API's listener.
 pub(crate) use xelis::{ChainClock, GetworkDoor, getwork_router};
 
 static BUILT_IN: LazyLock<Vec<Box<dyn CoinKind>>> = LazyLock::new(built_in_coins);
@@ -42,23 +42,23 @@ fn built_in_coins() -> Vec<Box<dyn CoinKind>> {
     vec![Box::new(Xelis::new(Coin::default(), "")), Box::new(Monero::default())]
 }
 
-/// Every supported coin, beginning with the default coin.
+/// Returns all supported coins, starting with the default coin.
 pub fn all() -> impl Iterator<Item = &'static dyn CoinKind> {
     let simulated = SIMULATED.get().map(|kind| kind as &'static dyn CoinKind);
     built_in().chain(simulated)
 }
 
-/// The coins of the released binary.
+/// Returns the coins of the released binary.
 pub(crate) fn built_in() -> impl Iterator<Item = &'static dyn CoinKind> {
     BUILT_IN.iter().map(|kind| &**kind)
 }
 
-/// The coin that the top-level configuration sections and the paths without a coin refer to.
+/// Returns the coin that top-level configuration sections and paths without a coin refer to.
 pub fn default_coin() -> &'static dyn CoinKind {
     &*BUILT_IN[0]
 }
 
-/// The coin with exactly this name.
+/// Returns the coin with exactly this name.
 pub fn find(name: &str) -> Option<&'static dyn CoinKind> {
     all().find(|kind| kind.coin().name == name)
 }
@@ -69,58 +69,48 @@ pub fn register_simulated(coin: Coin, defaults: &'static str) {
     SIMULATED.get_or_init(|| Xelis::new(coin, defaults));
 }
 
-/// A supported coin. A `network` argument is a name that [`CoinKind::network`] has returned.
+/// A supported coin. Every `network` argument is a name returned by [`CoinKind::network`].
 pub trait CoinKind: Debug + Send + Sync + 'static {
-    /// The definition with which the coin is added to a ledger.
+    /// Returns the definition with which the coin is added to a ledger.
     fn coin(&self) -> &Coin;
 
-    /// A TOML document with the defaults that differ from those of the top-level sections. It sets at
-    /// least `stratum.listen`, `settings.payout_threshold_atomic` and `settings.payout_payees_max`. Defaults
-    /// for `[wallet]` and `[price]` apply only if the section is present.
+    /// Returns a TOML document with the defaults that differ from those of the top-level sections.
+    ///
+    /// It must set at least `stratum.listen`, `settings.payout_threshold_atomic` and
+    /// `settings.payout_payees_max`. Defaults for `[wallet]` and `[price]` apply only if the
+    /// section is present.
     fn defaults(&self) -> &'static str;
 
-    /// The JSON schema of `[coins.NAME.options]`, if the coin has keys of its own; see
+    /// Returns the JSON schema of `[coins.NAME.options]`, if the coin has its own keys. See
     /// [`CoinConfig::options`].
     fn options_schema(&self) -> Option<serde_json::Value> {
         None
     }
 
-    /// The ledger's name of a network (mainnet, testnet, stagenet or devnet), given the operator's name
-    /// for it in lower case.
-    ///
-    /// # Errors
-    /// A message that lists the valid names.
+    /// Maps the operator's lowercase name for a network to the ledger's (mainnet, testnet, stagenet
+    /// or devnet). The error lists the valid names.
     fn network(&self, name: &str) -> Result<String, String>;
 
-    /// The canonical form of an address that receives block rewards.
-    ///
-    /// # Errors
-    /// When blocks cannot pay to it.
+    /// Returns the canonical form of the pool's address. Fails if it cannot receive block rewards.
     fn pool_address(&self, network: &str, text: &str) -> Result<String, String>;
 
-    /// The parser for miners' addresses.
-    ///
-    /// # Errors
-    /// When the coin has no such network.
+    /// Returns the parser for miners' addresses. Fails if the coin has no such network.
     fn addresses(&self, network: &str) -> Result<Arc<dyn Addresses>, String>;
 
-    /// How the wallet's history lists transfers to a canonical address.
+    /// Returns how the wallet's history lists transfers to a canonical address.
     fn recipient(&self, _network: &str, address: &str) -> Recipient {
         Recipient::plain(address)
     }
 
-    /// The most payees that one payout has, whatever the pool's setting.
+    /// Returns the maximum number of payees per payout, regardless of the pool's setting.
     fn payout_payees_max(&self) -> u32 {
         self.coin().params.payees_max
     }
 
-    /// The constants of the chain.
     fn constants(&self, network: &str) -> ChainConstants;
 
-    /// Validates what only this coin can judge, such as URLs and options, without contacting anything.
-    ///
-    /// # Errors
-    /// The first invalid value, with its key relative to the coin's section.
+    /// Validates coin-specific configuration, such as URLs and options, without network access. The
+    /// error names the first invalid key, relative to the coin's section.
     fn check(&self, config: &CoinConfig) -> Result<(), ConfigError>;
 
     /// Fails if a configured daemon is on another network. Returns the error of each daemon that does not
@@ -130,7 +120,7 @@ pub trait CoinKind: Debug + Send + Sync + 'static {
         config: &'a CoinConfig,
     ) -> BoxFuture<'a, anyhow::Result<Vec<String>>>;
 
-    /// The address that the configured wallet reports. `config` has its secrets.
+    /// Returns the address that the configured wallet reports. `config` must include its secrets.
     fn wallet_address<'a>(
         &'a self,
         config: &'a CoinConfig,
@@ -140,39 +130,34 @@ pub trait CoinKind: Debug + Send + Sync + 'static {
     /// changing anything. `config` has no secrets, and subjects are relative to the coin's section.
     fn examine<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, Vec<Finding>>;
 
-    /// Begins to follow the chain, without waiting for a daemon. A node without the coin's section has
-    /// no daemon URLs and no wallet, and relies on its peers.
-    ///
-    /// # Errors
-    /// When a client cannot be created.
+    /// Starts following the chain, without waiting for a daemon. A node without the coin's section
+    /// has no daemon URLs and no wallet, and relies on its peers.
     fn connect(&self, parts: ChainParts) -> anyhow::Result<Arc<dyn Chain>>;
 }
 
 /// A node's access to one coin's daemons and wallets. Dropping it stops its tasks.
 pub trait Chain: Send + Sync + 'static {
-    /// Starts the mining server. It may be called again after a failure.
+    /// Starts the mining server. May be called again after a failure.
     fn start_mining(&self, parts: MiningParts) -> BoxFuture<'_, anyhow::Result<StratumServer>>;
 
-    /// Starts the payout service.
-    ///
-    /// # Errors
-    /// When its configuration is invalid.
+    /// Starts the payout service. Fails if its configuration is invalid.
     fn start_payouts(&self, parts: PayingParts) -> anyhow::Result<PayoutService>;
 
-    /// The state of this node's own daemons, from memory.
+    /// Returns the cached state of this node's own daemons.
     fn daemons(&self) -> Vec<Daemon>;
 
-    /// The latest block template, from memory.
+    /// Returns the latest cached block template.
     fn template(&self) -> Option<TemplateFacts>;
 
-    /// Further readiness conditions, such as a running hasher, from memory. While one that is not a
-    /// hint is unmet, the node reports that it does not serve this coin's miners.
+    /// Returns additional readiness conditions from cached state, such as a running hasher. While
+    /// any condition other than a hint is unmet, the node reports that it does not serve this
+    /// coin's miners.
     fn conditions(&self) -> Vec<Condition> {
         Vec::new()
     }
 
-    /// Why the mining server has withdrawn its jobs, such as an unsupported fork; `None` while it starts
-    /// or serves jobs. It raises the alert `JobsStopped`.
+    /// Returns why the mining server has withdrawn its jobs, such as an unsupported fork, or `None`
+    /// while it is starting or serving jobs. A fault raises the `JobsStopped` alert.
     fn jobs_fault(&self) -> Option<String> {
         None
     }
@@ -186,29 +171,29 @@ pub trait Chain: Send + Sync + 'static {
 /// The recipient of a transfer in a wallet's history.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Recipient {
-    /// The address, without any data that it was integrated with.
+    /// The address, without any integrated data.
     pub address: String,
-    /// That data, as JSON text.
+    /// The integrated data, as JSON text.
     pub data: Option<String>,
 }
 
 impl Recipient {
-    /// An address without data.
+    /// Creates a recipient without integrated data.
     pub fn plain(address: &str) -> Self {
         Self { address: address.to_owned(), data: None }
     }
 }
 
-/// What does not change about a chain.
+/// The fixed properties of a chain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ChainConstants {
-    /// The prefix of its addresses, without the colon; empty if there is none.
+    /// The address prefix without the colon, or empty if there is none.
     pub address_prefix: &'static str,
     /// The target interval between blocks.
     pub block_time_ms: u64,
     /// The depth at which a block is final.
     pub stability_heights: u64,
-    /// The proof of work, as Miningcore names it.
+    /// The proof-of-work algorithm, as Miningcore names it.
     pub algorithm: &'static str,
     /// The coin family, as Miningcore names it.
     pub family: &'static str,
@@ -222,7 +207,7 @@ pub struct ChainParts {
     pub params: CoinParams,
     /// The coin's ledger, against which peers' wallet requests are checked.
     pub cluster: Arc<dyn Cluster>,
-    /// The same coin on the other nodes.
+    /// Transport to the same coin on the other nodes.
     pub peers: Arc<CoinPeers>,
 }
 
@@ -230,11 +215,10 @@ pub struct ChainParts {
 pub struct MiningParts {
     /// The coin's `[stratum]` section.
     pub config: StratumConfig,
-    /// This process.
+    /// The identity of this process.
     pub identity: NodeIdentity,
     /// The coin's ledger.
     pub cluster: Arc<dyn Cluster>,
-    /// The registry for the server's metrics.
     pub registry: Registry,
 }
 
@@ -242,7 +226,6 @@ pub struct MiningParts {
 pub struct PayingParts {
     /// The coin's ledger.
     pub cluster: Arc<dyn Cluster>,
-    /// The registry for the service's metrics.
     pub registry: Registry,
     /// Called at each step of a payout, in tests.
     pub step_hook: Option<StepHook>,

@@ -1,5 +1,7 @@
-//! The table of commands. Each has a module with all that is its own: arguments and what `--help` says of
-//! them, what it does, and what it prints. It returns the exit code, or an error that is printed once.
+//! Parses and dispatches the command line.
+//!
+//! Each command has a module with its arguments, help text, implementation and output. A command
+//! returns an exit code, or an error that is printed once.
 
 mod account;
 mod backup;
@@ -45,10 +47,10 @@ use crate::output;
 use crate::owner::NotOwner;
 use crate::words::chain_of;
 
-/// Exit code of a wrong configuration or command line (`EX_USAGE` of sysexits).
+/// Exit code for an invalid configuration or command line (`EX_USAGE` in sysexits).
 const EXIT_USAGE: u8 = 64;
 
-/// Says what a node that is started suffers from; asked once it logs.
+/// Returns the faults to inject into a starting node. Called after logging is initialized.
 pub type Interfere = fn() -> anyhow::Result<Interference>;
 
 /// A highly available mining pool for XELIS and other coins.
@@ -122,7 +124,7 @@ enum Command {
 }
 
 impl Command {
-    /// Whether `--coin` applies to it.
+    /// Returns whether `--coin` applies to this command.
     fn is_about_one_coin(&self) -> bool {
         match self {
             Self::Payout(_)
@@ -141,7 +143,7 @@ impl Command {
     }
 }
 
-/// Runs the command that this process was started with, and prints what made it fail.
+/// Runs the command given on the command line, and prints any error.
 pub fn main(embedded: Embedded, interfere: Interfere) -> ExitCode {
     embedded::install(embedded);
     let words = help::in_front(std::env::args_os().collect());
@@ -196,7 +198,7 @@ fn execute(cli: &Cli, interfere: Interfere) -> anyhow::Result<ExitCode> {
     }
 }
 
-/// 64 when the operator's input is wrong, 1 for everything else.
+/// Returns 64 for invalid operator input and 1 for all other errors.
 fn exit_code(error: &anyhow::Error) -> ExitCode {
     let is_usage = error.is::<ConfigError>()
         || error.is::<InitError>()
@@ -268,7 +270,7 @@ mod tests {
         let lines: Vec<&str> = lines.filter(|line| line.starts_with("raftpool ")).collect();
         assert!(lines.len() > 15, "only {lines:?}");
         for line in lines {
-            // A node's number stands for itself, every other placeholder for any text.
+            // `NODE` must be a number. Every other placeholder parses as arbitrary text.
             let words = line.replace("NODE", "4");
             let parsed = Cli::try_parse_from(words.split(' '));
             assert!(parsed.is_ok(), "{line}: {}", parsed.unwrap_err());

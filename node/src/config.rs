@@ -1,8 +1,9 @@
-//! The configuration file: what one node needs to know before it can start.
+//! The configuration file, which contains everything that a node needs to start.
 //!
-//! Local facts only (addresses, paths, limits). What changes money is ledger state: the
-//! `[settings]` section says how a cluster is created, and what `raftpool pool apply` proposes.
-//! A file is parsed strictly: an unknown key is refused with the nearest valid name.
+//! It holds only node-local values, such as addresses, paths and limits. Anything that affects
+//! money is ledger state: the `[settings]` section provides the initial settings of a new cluster
+//! and the input of `raftpool pool apply`. Parsing is strict: an unknown key is rejected, and the
+//! error suggests the closest valid name.
 
 mod accounts;
 mod acme;
@@ -76,74 +77,67 @@ pub use sections::{
 pub use stratum::{EncryptionMode, ListenerSection, StratumSection, TlsSection, VerificationMode};
 pub(crate) use test_modes::{MAINNET, TestMode};
 
-/// The commented example as it is written; [`example`] has the keys that it does not explain as well.
+/// The commented example file, verbatim. [`example`] adds the keys that it does not cover.
 pub const EXAMPLE: &str = include_str!("../../ops/config/raftpool.toml");
 
-/// A configuration that was read and checked.
+/// A parsed and validated configuration.
 #[derive(Debug, Clone)]
 pub struct Config {
     /// The sections as written, with defaults filled in.
     pub raw: RawConfig,
     /// `pool.address`, parsed for `pool.network`.
     pub pool_address: Address,
-    /// The wallets' passwords by coin name; empty without the secrets. See [`Config::coin`].
+    /// Wallet passwords by coin name; empty if secrets were not loaded. See [`Config::coin`].
     wallet_passwords: BTreeMap<String, String>,
 }
 
-/// Why a configuration cannot be used. Each says where, what, and what would be right.
+/// An error in the configuration. Each variant states the location, the problem and the expected
+/// value.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
-    /// The file cannot be read.
     #[error("cannot read configuration file {}", path.display())]
     Read {
-        /// The file.
         path: PathBuf,
-        /// The system's answer.
         #[source]
         source: std::io::Error,
     },
     /// The file is not valid TOML, has an unknown key, or a value of the wrong type.
     #[error("{}: {message}", path.display())]
     Parse {
-        /// The file.
         path: PathBuf,
         /// Line, column and reason.
         message: String,
     },
-    /// An environment variable names no key or has a value of the wrong type.
+    /// An environment variable does not match a key, or has an invalid value.
     #[error("environment variable {variable}: {message}")]
     Environment {
-        /// The variable.
         variable: String,
-        /// The reason.
         message: String,
     },
-    /// A value is out of its bounds or contradicts another one.
+    /// A value is out of range or conflicts with another one.
     #[error("{key}: {problem}")]
     Value {
-        /// The key, with its section.
+        /// The full key, including its section.
         key: String,
-        /// What is wrong and what would be right.
+        /// The problem and the expected value.
         problem: String,
     },
-    /// The pool's address is not one of the configured network.
+    /// The pool's address is not valid for the configured network.
     #[error("pool.address")]
     PoolAddress(#[source] AddressError),
-    /// The secret file cannot be read.
+    /// A secret file cannot be read.
     #[error("{key}: cannot read {}", path.display())]
     Secret {
         /// The key that names the file.
         key: String,
-        /// The file.
         path: PathBuf,
-        /// The system's answer.
         #[source]
         source: std::io::Error,
     },
 }
 
 impl ConfigError {
-    /// An invalid value at a key.
+    /// Creates an error for an invalid value of `key`.
     pub fn value(key: &str, problem: impl ToString) -> Self {
         let (key, problem) = (key.to_owned(), problem.to_string());
         Self::Value { key, problem }
@@ -151,11 +145,8 @@ impl ConfigError {
 }
 
 impl Config {
-    /// Reads, overrides from `environment` and checks the file at `path`, and reads the wallets'
-    /// passwords.
-    ///
-    /// # Errors
-    /// The first problem found, with its place.
+    /// Reads the file at `path`, applies the overrides from `environment`, validates the result and
+    /// reads the wallet passwords. Fails with the first problem found and its location.
     pub fn load(
         path: &Path,
         environment: impl IntoIterator<Item = (String, String)>,
@@ -163,11 +154,8 @@ impl Config {
         Self::load_without_secrets(path, environment)?.with_secrets()
     }
 
-    /// The same without the secrets, for whoever only talks to the node: they may be readable by the
-    /// node alone, and only while it runs.
-    ///
-    /// # Errors
-    /// The first problem found, with its place.
+    /// Like [`Config::load`], but does not read secrets. Clients of the node use this, because the
+    /// secret files may be readable only by the node, and only while it runs.
     pub fn load_without_secrets(
         path: &Path,
         environment: impl IntoIterator<Item = (String, String)>,
@@ -181,18 +169,13 @@ impl Config {
         }
     }
 
-    /// The text of a configuration file, in whatever form it was saved.
-    ///
-    /// # Errors
-    /// When the file cannot be read.
+    /// Reads a configuration file as text, detecting its encoding.
     pub fn text_of(path: &Path) -> std::io::Result<String> {
         Ok(text::decode(&std::fs::read(path)?).text)
     }
 
-    /// [`Config::load`] for a text; `path` is only named in errors and resolves relative paths.
-    ///
-    /// # Errors
-    /// The first problem found, with its place.
+    /// Like [`Config::load`], but parses `text`. `path` is used only in errors and to resolve
+    /// relative paths.
     pub fn parse(
         path: &Path,
         text: &str,
@@ -201,7 +184,7 @@ impl Config {
         Self::parse_without_secrets(path, text, environment)?.with_secrets()
     }
 
-    /// [`Config::load_without_secrets`] for a text.
+    /// Like [`Config::load_without_secrets`], but parses `text`.
     fn parse_without_secrets(
         path: &Path,
         text: &str,
@@ -230,7 +213,7 @@ impl Config {
         })
     }
 
-    /// Where the node listens for its operators, and where they find it.
+    /// Returns the path of the node's admin socket.
     pub fn admin_socket(&self) -> PathBuf {
         self.raw.node.data_directory.join("admin.sock")
     }
@@ -246,7 +229,7 @@ impl Config {
         Ok(Self { raw, pool_address, wallet_passwords: BTreeMap::new() })
     }
 
-    /// What can be used as it is, and is probably not what was meant.
+    /// Returns warnings about values that are valid but probably unintended.
     pub fn doubts(&self) -> Vec<String> {
         let dns = self.raw.dns.iter();
         let servers = dns.flat_map(|dns| &dns.name_servers);

@@ -1,4 +1,4 @@
-//! Free space on the disk of the data directory, and when it is too little.
+//! Free disk space and its warning thresholds.
 
 mod forecast;
 
@@ -16,7 +16,7 @@ const FULL_BYTES: u64 = 256 << 20;
 pub(crate) enum Level {
     #[default]
     Enough,
-    /// A snapshot or a compaction, each as large as the databases, may soon not fit.
+    /// A snapshot or compaction, each as large as the databases, may soon no longer fit.
     Low,
     /// The next writes may fail, which stops the node.
     Full,
@@ -37,7 +37,8 @@ impl Space {
         })
     }
 
-    /// The fractions keep a small disk from being low while it is empty.
+    /// Classifies the free space. Thresholds are capped at a fraction of the disk size, so that a
+    /// small, empty disk does not count as low.
     pub(crate) fn level(self, database_bytes: u64) -> Level {
         let low_bytes = LOW_BYTES.max(database_bytes.saturating_mul(2));
         if self.free_bytes < FULL_BYTES.min(self.size_bytes / 20) {

@@ -1,10 +1,9 @@
-//! An authoritative name server for the pool's own name, so that the name points to living nodes
-//! without anybody else's help. Off unless `[dns]` is configured.
+//! An authoritative name server that points the pool's domain at healthy nodes, without an external
+//! service. Enabled by `[dns]`.
 //!
-//! It answers from memory: from the zone of the configuration and from what the nodes said of
-//! themselves within the last second. It never asks another server, and knows nothing outside of
-//! its zone. Only hickory's messages are used and not its server, which takes any number of TCP
-//! connections; here they are bounded, since a name server must not use up a node's sockets.
+//! It responds from memory, using the configured zone and the node statuses of the last second. It
+//! never queries another server and serves only its own zone. It uses hickory's message types but
+//! not its server, which accepts unlimited TCP connections and could exhaust the node's sockets.
 
 mod answer;
 mod limit;

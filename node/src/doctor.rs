@@ -1,7 +1,7 @@
-//! What is wrong with a host, a configuration, or a node that runs, in order of importance.
+//! Diagnoses the host, the configuration and a running node.
 //!
-//! Each look is independent and bounded in time, and none changes anything: a file to measure the
-//! disk with is removed again, and addresses are listened on for a moment only while no node runs.
+//! Each check is independent, time-limited and has no lasting effect: the disk benchmark removes
+//! its file, and ports are bound only briefly and only while no node is running.
 
 mod accounts;
 mod finding;
@@ -19,10 +19,10 @@ use crate::config::Config;
 
 pub(crate) use finding::{Finding, Severity, chain_of, listing};
 
-/// Looks at everything; the worst comes first.
+/// Runs all checks and returns the findings, most severe first.
 ///
 /// # Errors
-/// When there can be no client of the node's admin socket.
+/// Fails if the admin socket client cannot be created.
 pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Result<Vec<Finding>> {
     let client = AdminClient::new(config, config_file)?;
     let node = node::examine(&client).await;
@@ -45,7 +45,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
         findings.extend(price::examine(&coin).await);
     }
     findings.extend(identity::examine(config, &client, node.is_running).await);
-    // Stable: within one severity they stay in the order in which a node needs them.
+    // The sort is stable, so findings of equal severity stay in startup order.
     findings.sort_by_key(|finding| finding.severity);
     Ok(findings)
 }

@@ -6,39 +6,38 @@ pub use raftpool_api::SiteFile;
 
 static EMBEDDED: OnceLock<Embedded> = OnceLock::new();
 
-/// The parts of a binary that are not code.
+/// Data embedded in the binary.
 #[derive(Debug, Default)]
 pub struct Embedded {
-    /// The abbreviated commit, if the build knew it.
+    /// The abbreviated commit hash, if it was known at build time.
     pub revision: Option<&'static str>,
-    /// The files of the dashboard; empty if it was not built.
+    /// The dashboard's files. Empty if it was not built.
     pub dashboard: Vec<SiteFile>,
-    /// The pages of `raftpool help`, in the order in which it lists them.
+    /// The pages of `raftpool help`, in listing order.
     pub manual: &'static [ManualPage],
 }
 
-/// A page of the manual.
 #[derive(Debug)]
 pub struct ManualPage {
     /// The argument of `raftpool help` that shows the page.
     pub topic: &'static str,
-    /// Its description in the list of pages.
+    /// One-line description in the list of pages.
     pub summary: &'static str,
-    /// Its Markdown source.
+    /// Markdown source.
     pub text: &'static str,
 }
 
-/// Sets the parts for the rest of the process.
+/// Installs the embedded data for the lifetime of the process.
 pub(crate) fn install(embedded: Embedded) {
     EMBEDDED.get_or_init(|| embedded);
 }
 
-/// Returns the installed parts. Unit tests install none, and get empty ones.
+/// Returns the installed data, which is empty in unit tests.
 pub(crate) fn get() -> &'static Embedded {
     EMBEDDED.get_or_init(Embedded::default)
 }
 
-/// The release and the commit, as `--version` prints them.
+/// Returns the release and commit, as printed by `--version`.
 pub(crate) fn full_version() -> &'static str {
     static FULL_VERSION: LazyLock<String> = LazyLock::new(|| {
         let version = env!("CARGO_PKG_VERSION");

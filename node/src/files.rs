@@ -1,4 +1,4 @@
-//! Files that are there whole or not at all, and who may read what this program writes.
+//! Atomic file writes and file permissions.
 
 use std::fs::{self, File, OpenOptions, Permissions};
 use std::io::{self, BufWriter, ErrorKind, Write};
@@ -10,19 +10,20 @@ use rustix::fs::Mode;
 use rustix::process::umask;
 use tempfile::NamedTempFile;
 
-/// The mode of a file that is for its owner alone.
+/// Mode of a file that only its owner can access.
 pub(crate) const PRIVATE: u32 = 0o600;
-/// What a file may be at most before the umask takes its part.
+/// Mode of a new file before the umask is applied.
 const OPEN: u32 = 0o666;
 
-/// The umask that this process was started with, once it has another.
+/// The umask that the process started with.
 static GIVEN_UMASK: OnceLock<u32> = OnceLock::new();
 
-/// From now on whatever this process writes is for its user alone, also what its libraries write: the
-/// books and backups. What people ask for by name, such as an export, keeps the mode they are used to.
+/// Restricts every file that this process and its libraries create from now on, such as the ledger
+/// and backups, to its owner. Files that the user explicitly requests, such as exports, still
+/// follow the original umask.
 pub(crate) fn keep_private() {
     let given = umask(Mode::RWXG | Mode::RWXO);
-    // The first one is the given one.
+    // Only the first call sees the original umask.
     let _ = GIVEN_UMASK.set(given.bits());
 }
 
@@ -35,20 +36,18 @@ fn usual_mode() -> u32 {
     OPEN & !given
 }
 
-/// A file that takes the place of another, or is there for the first time, when all of it is written.
-/// Until then, and for ever when it is dropped before, nothing has changed.
+/// A file that is created or replaced atomically by [`AtomicFile::finish`]. Dropping it earlier
+/// changes nothing.
 pub(crate) enum WholeFile {
-    /// Written beside its place.
+    /// A temporary file in the target's directory.
     Beside { file: BufWriter<NamedTempFile>, place: PathBuf, may_replace: bool },
-    /// A terminal, a pipe or a device, whose place nothing can take.
+    /// A terminal, pipe or device, which cannot be replaced and is written directly.
     Through(BufWriter<File>),
 }
 
 impl WholeFile {
-    /// Begins a file that may replace one, and then has its mode and owner. A link stays one.
-    ///
-    /// # Errors
-    /// When no file can be made beside it.
+    /// Starts a file that may replace an existing one, preserving its mode and owner. Symlinks are
+    /// followed, not replaced.
     pub(crate) fn replacing(path: &Path) -> io::Result<Self> {
         let found = match fs::metadata(path) {
             Ok(found) => found,
@@ -63,24 +62,18 @@ impl WholeFile {
         }
         let begun = Self::beside(fs::canonicalize(path)?, found.mode() & 0o777, true)?;
         if let Self::Beside { file, .. } = &begun {
-            // Only root may give files away, and only root needs to.
+            // Only root can change a file's owner, and only root needs to.
             let _ = fchown(file.get_ref().as_file(), Some(found.uid()), Some(found.gid()));
         }
         Ok(begun)
     }
 
-    /// Begins a file for its owner alone, which may replace one.
-    ///
-    /// # Errors
-    /// When no file can be made beside it.
+    /// Starts an owner-only file that may replace an existing one.
     pub(crate) fn private(path: &Path) -> io::Result<Self> {
         Self::beside(path.to_owned(), PRIVATE, true)
     }
 
-    /// Begins a file that must not be there yet, nor when it is finished.
-    ///
-    /// # Errors
-    /// When it is there, or no file can be made beside it.
+    /// Starts a new file. Both this call and [`AtomicFile::finish`] fail if `path` exists.
     pub(crate) fn new(path: &Path, mode: u32) -> io::Result<Self> {
         match fs::symlink_metadata(path) {
             Ok(_) => Err(ErrorKind::AlreadyExists.into()),
@@ -95,10 +88,7 @@ impl WholeFile {
         Ok(Self::Beside { file: BufWriter::new(file), place, may_replace })
     }
 
-    /// Puts the file into its place, durably.
-    ///
-    /// # Errors
-    /// When it cannot be written whole, or not be put there; then nothing has changed.
+    /// Durably moves the file into place. The target is unchanged if the write or the rename fails.
     pub(crate) fn finish(self) -> io::Result<()> {
         match self {
             Self::Through(mut file) => file.flush(),
@@ -111,7 +101,7 @@ impl WholeFile {
                 };
                 match File::open(directory_of(&place)) {
                     Ok(directory) => directory.sync_all(),
-                    // One may write into a directory without reading it.
+                    // A directory can be writable without being readable.
                     Err(_) => Ok(()),
                 }
             }
@@ -135,20 +125,14 @@ impl Write for WholeFile {
     }
 }
 
-/// Makes `path` hold `content`, all or nothing.
-///
-/// # Errors
-/// When it cannot be written; then nothing has changed.
+/// Atomically creates or replaces `path` with `content`.
 pub(crate) fn write(path: &Path, content: &[u8]) -> io::Result<()> {
     let mut file = WholeFile::replacing(path)?;
     file.write_all(content)?;
     file.finish()
 }
 
-/// Makes a file with `content` that was not there, all or nothing.
-///
-/// # Errors
-/// When it is there, or cannot be written.
+/// Atomically creates `path` with `content`. Fails if it exists.
 pub(crate) fn write_new(path: &Path, content: &[u8]) -> io::Result<()> {
     let mut file = WholeFile::new(path, usual_mode())?;
     file.write_all(content)?;

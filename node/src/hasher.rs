@@ -1,4 +1,4 @@
-//! How a node starts its RandomX hasher.
+//! Launches the node's RandomX hasher.
 
 use std::ffi::OsString;
 use std::os::unix::process::CommandExt;
@@ -7,13 +7,15 @@ use std::process::Command;
 
 use raftpool_randomx::Launcher;
 
-/// Names the socket of the hasher service. `ops/systemd/raftpool.service` sets it.
+/// Environment variable with the hasher service's socket path. Set by
+/// `ops/systemd/raftpool.service`.
 pub const SOCKET_VARIABLE: &str = "RAFTPOOL_HASHER_SOCKET";
 
 /// The variable and value that make glibc use transparent huge pages for large allocations.
 pub const TUNABLES: (&str, &str) = ("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1");
 
-/// Starts the hasher through its service if the environment names one, and otherwise as a child.
+/// Returns a launcher that uses the hasher service if the environment names one, and otherwise
+/// spawns a child process.
 pub fn launcher() -> Launcher {
     let socket = std::env::var_os(SOCKET_VARIABLE).filter(|path| !path.is_empty());
     let mut command = this_binary();
@@ -21,7 +23,7 @@ pub fn launcher() -> Launcher {
     Launcher { socket: socket.map(PathBuf::from), command }
 }
 
-/// Runs this binary with the hasher's environment.
+/// Returns a command that runs this binary with the hasher's environment.
 pub(crate) fn this_binary() -> Command {
     let name = std::env::args_os().next().unwrap_or_else(|| OsString::from("raftpool"));
     // This link still works after a package upgrade has replaced the file.

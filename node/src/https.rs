@@ -1,5 +1,5 @@
-//! The API's own TLS: its certificate, which is followed when its files change, and what is wrong
-//! with it. Either the operator puts the files there, or the cluster gets them by itself ([`acme`]).
+//! TLS for the API: reloads the certificate when its files change, and reports problems with it.
+//! The files come from the operator or from ACME ([`acme`]).
 
 mod acme;
 mod certificate;
@@ -22,27 +22,24 @@ use certificate::SiteCertificate;
 
 pub(crate) use acme::{Keeper, Shared};
 
-/// How often the files are looked at.
+/// Interval for polling the certificate files.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// How often they are examined for what is wrong, if they have not changed.
+/// Number of polls between checks of an unchanged certificate.
 const EXAMINATION_POLLS: u32 = 60;
 
-/// What the rest of the node needs for it.
+/// The TLS components that the rest of the node uses.
 #[derive(Default)]
 pub(crate) struct Https {
-    /// How the API speaks TLS, if it does.
+    /// The API's TLS settings, if TLS is enabled.
     pub(crate) tls: Option<ApiTls>,
-    /// What the nodes have in common, when they get their certificate by themselves.
+    /// The ACME state that the nodes share, if ACME is enabled.
     pub(crate) shared: Option<Arc<Shared>>,
-    /// Looks after that certificate until it is dropped.
+    /// Renews the ACME certificate until dropped.
     pub(crate) keeper: Option<Keeper>,
 }
 
 impl Https {
-    /// Reads the certificate, and begins to look after it.
-    ///
-    /// # Errors
-    /// When the files of the configuration cannot be used, or the names of the metrics are taken.
+    /// Loads the certificate and starts watching it.
     pub(crate) fn start(
         config: &Config,
         registry: &Registry,
@@ -87,7 +84,7 @@ impl Https {
         })
     }
 
-    /// Where the authority asks whether the pool answers for its name.
+    /// Returns the router for ACME HTTP challenges.
     pub(crate) fn router(&self) -> Router {
         self.shared.clone().map_or_else(Router::new, acme::router)
     }
@@ -118,13 +115,13 @@ impl Metrics {
     }
 }
 
-/// Looks after the certificate for as long as the API speaks TLS.
+/// Reloads and checks the certificate for as long as the API serves TLS.
 struct Watching {
     certificate: Arc<SiteCertificate>,
     api_url: Option<String>,
     redirect: bool,
     is_redirecting: watch::Sender<bool>,
-    /// Why the authority gives no new certificate, when it should.
+    /// The error of the latest ACME order, if it failed.
     failure: Arc<Mutex<Option<String>>>,
     metrics: Metrics,
 }
@@ -154,7 +151,7 @@ impl Watching {
                     let expires_at_ms = watching.certificate.expires_at_ms();
                     tracing::info!(expires_at_ms, "reloaded the API certificate");
                 }
-                // Once, because files are replaced one by one and soon fit again.
+                // Log only once: the files are replaced one at a time and will soon match again.
                 Ok(Err(error)) if !is_told => {
                     is_told = true;
                     let error = &error as &dyn std::error::Error;
@@ -165,7 +162,8 @@ impl Watching {
         }
     }
 
-    /// Tells the metrics, and sends browsers to HTTPS only while that works. Blocks.
+    /// Updates the metrics, and enables the HTTPS redirect only while the certificate is unexpired.
+    /// Blocks.
     fn examine(&self) {
         let expires_at_ms = self.certificate.expires_at_ms();
         let [certificate, key] = self.certificate.files();

@@ -45,7 +45,7 @@
 
 #![forbid(unsafe_code)]
 
-// First: its macros take the place of the standard ones in what follows.
+// Must come first, so that its macros shadow the standard ones in the modules below.
 #[macro_use]
 mod output;
 

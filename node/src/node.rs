@@ -1,9 +1,9 @@
-//! A node: everything the configuration names, started in order and stopped in reverse.
+//! A running node: starts the configured components in order and stops them in reverse.
 //!
-//! This is the only place where the parts meet. Each part gets the cluster as a handle, the
-//! daemons and the wallet as traits, and clock and randomness as values. A node first makes itself
-//! known (the log, the admin socket, the API); it serves miners, and pays, as soon as it is a
-//! member of a cluster whose settings it knows. Each coin starts on its own (`launch.rs`).
+//! This is the only place where the components are wired together. Each receives the cluster as a
+//! handle, the daemons and wallet as traits, and the clock and randomness as values. A node first
+//! starts the log, the admin socket and the API. It serves miners and pays once it is a member of a
+//! cluster whose settings it knows. Each coin starts independently (`launch.rs`).
 
 mod accounts;
 mod archive;
@@ -76,9 +76,9 @@ pub(crate) use last_stop::{LastStop, file_in as file_of_last_stop};
 pub(crate) use price::Poller as PricePoller;
 pub(crate) use report::EXPIRED_FAULT;
 
-/// Reasons of a fatal stop that are kept: the first is what matters.
+/// Capacity of the fatal error channel. Only the first error matters.
 const ERRORS_KEPT: usize = 8;
-/// For the word that a node leaves when it ends: its disk may hang.
+/// Timeout for recording a fatal error, because the disk may hang.
 const LAST_WORD_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A running node.
@@ -87,7 +87,7 @@ pub struct Node {
     raft: Arc<RaftNode>,
     coins: NodeCoins,
     launcher: Launcher,
-    /// The tasks that start the coins other than the default one, and watch for a move to another wallet.
+    /// Tasks that start the non-default coins and watch for a move to another wallet.
     starting: Mutex<JoinSet<()>>,
     drainer: Drainer,
     api: ApiServer,
@@ -102,17 +102,15 @@ pub struct Node {
 }
 
 impl Node {
-    /// Starts what makes the node known to other nodes, operators and visitors.
-    ///
-    /// # Errors
-    /// When a part cannot start; the error names it and says why.
+    /// Starts the services for other nodes, operators and API clients. Errors name the component
+    /// that failed.
     pub async fn start(config: Config, interference: Interference) -> anyhow::Result<Self> {
         let (fatal_sender, fatal) = mpsc::channel(ERRORS_KEPT);
         let raft = start_raft(&config, &interference, fatal_sender).await?;
         guard_clock(timekeeper::ledger_time_ms(&raft));
         let started = Self::start_around(raft.clone(), config, interference, fatal).await;
         if started.is_err() {
-            // The database's threads must have ended before the process does.
+            // The database threads must stop before the process exits.
             raft.shutdown().await;
         }
         started
@@ -184,11 +182,12 @@ impl Node {
         })
     }
 
-    /// Waits until the node is a member of a cluster that is set up, then serves miners and takes
-    /// part in the leader's duties.
+    /// Waits until the node is a member of a cluster that has settings, then starts serving miners
+    /// and running the leader's tasks.
     ///
     /// # Errors
-    /// When the default coin cannot start, or its configuration contradicts the cluster's settings.
+    /// Fails if the default coin cannot start, or its configuration contradicts the cluster's
+    /// settings.
     pub async fn serve(&self) -> anyhow::Result<()> {
         founding::wait_for_settings(&self.raft, &self.config, now_ms).await?;
         let mut starting = self.starting.lock().await;
@@ -208,7 +207,8 @@ impl Node {
         self.launcher.listening.notified().await;
     }
 
-    /// Where the node listens; miners' addresses only once it serves them.
+    /// Returns the listen addresses. Mining addresses are included only once the node serves
+    /// miners.
     pub fn addresses(&self) -> NodeAddresses {
         let listeners = |coin: &Arc<NodeCoin>| {
             Some((coin.name().to_owned(), coin.serving.stratum_addresses()?))
@@ -225,7 +225,7 @@ impl Node {
         }
     }
 
-    /// Waits until storage or consensus has stopped for good, and says why.
+    /// Waits for a fatal storage or consensus error, and returns its reason.
     pub async fn failed(&self) -> String {
         match self.fatal.lock().await.recv().await {
             Some(reason) => reason,
@@ -233,7 +233,7 @@ impl Node {
         }
     }
 
-    /// Leaves word of why it has failed to the next start, if that takes no time.
+    /// Records the failure reason for the next start, on a best-effort basis.
     pub async fn leave_word(&self, reason: &str) {
         let (raft, reason) = (self.raft.clone(), reason.to_owned());
         let directory = self.config.raw.node.data_directory.clone();
@@ -255,15 +255,15 @@ impl Node {
         }
     }
 
-    /// Lets miners go to other nodes in good order, and hands over the lead, before the node is shut
-    /// down; ends soon when there is no other node to go to. Nothing is lost when it is not waited for
-    /// to the end.
+    /// Drains the miners and transfers leadership before a shutdown. Returns quickly if no other
+    /// node can take the miners. Cancel-safe.
     pub async fn leave(&self) {
         self.drainer.leave().await;
     }
 
-    /// Stops every part: the log last, so that what miners were promised is still written. A
-    /// leader hands over first, so that the others need not wait for its silence.
+    /// Stops every component. The log stops last, so that work promised to miners is still written.
+    /// A leader transfers leadership first, so that the others need not wait for an election
+    /// timeout.
     pub async fn shutdown(self) {
         self.drainer.give_up();
         let mut starting = self.starting.into_inner();
@@ -271,7 +271,7 @@ impl Node {
         drop(self.naming);
         drop(self.backup_clock);
         drop(self.certificate_keeper);
-        // While it still leads, and can note what it has sent.
+        // Stop these while the node still leads and can record the notifications that it has sent.
         self.background.shutdown().await;
         if self.raft.peer_address().is_some() && !self.raft.hand_over().await {
             tracing::info!("cannot transfer leadership: no other voter is ready");
@@ -302,7 +302,7 @@ fn admin_parts(admin: &Arc<ClusterAdmin>) -> Vec<AdminCoinParts> {
     admin.coins.iter().map(parts).collect()
 }
 
-/// `live` is in the order of the coins.
+/// `live` must be in the same order as the coins.
 fn api_parts(admin: &Arc<ClusterAdmin>, live: Vec<Arc<Facts>>) -> Vec<CoinParts> {
     let parts = |(coin, live): (&Arc<NodeCoin>, Arc<Facts>)| CoinParts {
         id: coin.id,
@@ -315,7 +315,8 @@ fn api_parts(admin: &Arc<ClusterAdmin>, live: Vec<Arc<Facts>>) -> Vec<CoinParts>
     admin.coins.iter().zip(live).map(parts).collect()
 }
 
-/// Hands miners that connect to the API's listener to a coin's mining server, once it runs.
+/// Forwards getwork connections on the API listener to the coin's mining server, once it is
+/// running.
 fn getwork_router(coin: Arc<NodeCoin>) -> axum::Router {
     crate::coins::getwork_router(move || {
         let serving = &coin.serving;
@@ -378,7 +379,7 @@ fn drain_times(config: &Config) -> DrainTimes {
     }
 }
 
-/// The registry of the node's metrics, with those that it has from the beginning.
+/// Creates the metrics registry, with the Raft and storage metrics.
 fn start_registry(
     config: &Config,
     raft: &Arc<RaftNode>,
@@ -400,7 +401,7 @@ async fn start_raft(
     let directory = &config.raw.node.data_directory;
     let on_fatal: OnFatal = Arc::new(move |reason: &str| {
         tracing::error!(reason, "fatal storage or consensus error; the process must exit");
-        // A full channel holds a reason already.
+        // A full channel already holds a reason.
         let _ = fatal.try_send(reason.to_owned());
     });
     let mut raft = raft_config(config, on_fatal)?;
@@ -410,7 +411,7 @@ async fn start_raft(
         .with_context(|| format!("cannot open the ledger in {}", directory.display()))
 }
 
-/// The settings of a node's log and consensus.
+/// Builds the node's log and consensus configuration.
 pub(crate) fn raft_config(config: &Config, on_fatal: OnFatal) -> anyhow::Result<RaftNodeConfig> {
     let directory = &config.raw.node.data_directory;
     let identity = founding::data_identity(config)?;

@@ -1,9 +1,8 @@
-//! What commands print, also where nobody reads it any more.
+//! Command output that tolerates a closed pipe.
 //!
-//! `print!` of the standard library panics when the other end of a pipe is closed, as `head` and `less`
-//! do when they have seen enough. The macros here take its place in the whole crate: from then on nothing
-//! is printed, what the command was about to do is still done, and what would go on for ever ends
-//! ([`closed`]).
+//! The standard `print!` panics when the reader closes the pipe, as `head` and `less` do. These
+//! macros replace it throughout the crate. After the pipe closes, output is discarded, the command
+//! still completes its work, and commands that run indefinitely exit ([`closed`]).
 
 use std::fmt::Arguments;
 use std::io::{self, ErrorKind, Write};
@@ -11,9 +10,9 @@ use std::sync::OnceLock;
 
 use tokio::sync::watch;
 
-/// Why standard output takes nothing any more.
+/// The first error from writing to standard output.
 static FAILED: OnceLock<io::Error> = OnceLock::new();
-/// Whether its reader has gone.
+/// Whether the reader of standard output has closed it.
 static CLOSED: OnceLock<watch::Sender<bool>> = OnceLock::new();
 
 /// Prints to standard output.
@@ -34,17 +33,17 @@ macro_rules! eprintln {
 
 pub(crate) fn print(text: Arguments<'_>) {
     if FAILED.get().is_none() {
-        // What went wrong is kept, and told at the end.
+        // The error is recorded, and reported by `finish`.
         let _ = Output.write_fmt(text);
     }
 }
 
-/// Without a reader there is nobody to tell.
+/// Prints a line to standard error. Errors are ignored, because there is nowhere to report them.
 pub(crate) fn complain(text: Arguments<'_>) {
     let _ = writeln!(io::stderr().lock(), "{text}");
 }
 
-/// Standard output, for what is written in a stream.
+/// Standard output, for streaming writers.
 pub(crate) struct Output;
 
 impl Write for Output {
@@ -61,13 +60,13 @@ fn noted<T>(result: io::Result<T>) -> io::Result<T> {
     result.map_err(|error| {
         let kind = error.kind();
         if kind == ErrorKind::Interrupted {
-            // Whoever writes tries again.
+            // The caller retries.
             return error;
         }
         if kind == ErrorKind::BrokenPipe {
             closing().send_replace(true);
         }
-        // Only the first failure tells something.
+        // Only the first error is informative.
         let _ = FAILED.set(error);
         kind.into()
     })
@@ -77,21 +76,21 @@ fn closing() -> &'static watch::Sender<bool> {
     CLOSED.get_or_init(|| watch::Sender::new(false))
 }
 
-/// Whether whoever read the standard output has gone.
+/// Returns whether the reader of standard output has closed it.
 pub(crate) fn is_closed() -> bool {
     *closing().borrow()
 }
 
-/// Waits until whoever read the standard output has gone, which shows when something is printed.
+/// Waits until the reader of standard output has closed it. This is detected only on a write.
 pub(crate) async fn closed() {
     // The sender is never dropped.
     let _ = closing().subscribe().wait_for(|is_closed| *is_closed).await;
 }
 
-/// Prints what is left.
+/// Flushes standard output.
 ///
 /// # Errors
-/// When anything was not printed for another reason than that nobody reads it, such as a full disk.
+/// Fails if any write failed for a reason other than a closed pipe, such as a full disk.
 pub(crate) fn finish() -> io::Result<()> {
     let _ = Output.flush();
     match FAILED.get() {

@@ -1,7 +1,7 @@
-//! Who may write into a data directory: the user whose books they are.
+//! Ensures that only the ledger's owner writes to a data directory.
 //!
-//! Files that root leaves there keep the node's own user from its books, at once or at the next
-//! snapshot. Whoever only looks needs none of this: looking makes no files.
+//! Files that root leaves there lock the node's user out of the ledger, immediately or at the next
+//! snapshot. Read-only commands need no check, because they create no files.
 
 use std::os::unix::fs::MetadataExt;
 use std::os::unix::process::CommandExt;
@@ -12,23 +12,23 @@ use anyhow::Context;
 use rustix::fs::{Access, access};
 use rustix::process::geteuid;
 
-/// This very program, also where its path cannot be walked by another user.
+/// Path to this binary that works even if another user cannot traverse its real path.
 const THIS_PROGRAM: &str = "/proc/self/exe";
 
-/// The data belongs to somebody else.
+/// The data directory belongs to another user.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "{} is owned by {owner}: run this command as that user, for example with `runuser -u {owner} \
      -- raftpool ...`, or the node will lose access to its ledger", path.display()
 )]
 pub struct NotOwner {
-    /// What belongs to him.
+    /// The path whose owner was checked.
     path: PathBuf,
-    /// His name, or his number where he has none.
+    /// The owner's user name, or the user ID if it has none.
     owner: String,
 }
 
-/// The user and group of somebody, and where that was found.
+/// The user and group that own `path`.
 struct Owner {
     user: u32,
     group: u32,
@@ -36,13 +36,13 @@ struct Owner {
 }
 
 impl Owner {
-    /// Whose books are in a directory; of one without books, whose it is; of one that is yet to be
-    /// made, whose the place is.
+    /// Returns the owner of the ledger in `directory`. Falls back to the directory itself, and then
+    /// to its nearest existing ancestor.
     fn of(directory: &Path) -> anyhow::Result<Self> {
         let header = directory.join("FORMAT");
         let mut places = std::iter::once(header.as_path()).chain(directory.ancestors());
         let found = places.find_map(|path| {
-            // A relative path ends in nothing, which stands for the present directory.
+            // The last ancestor of a relative path is empty, and means the current directory.
             let path = match path.as_os_str().is_empty() {
                 true => Path::new("."),
                 false => path,
@@ -62,14 +62,15 @@ impl Owner {
     }
 }
 
-/// Refuses to go on where this process would write into the directory of somebody else.
+/// Checks that this process may write to `directory`.
 ///
 /// # Errors
-/// [`NotOwner`], when this process is root's and the directory is not, or may not write there.
+/// Returns [`NotOwner`] if another user owns the directory and this process either runs as root or
+/// lacks write access.
 pub(crate) fn must_own(directory: &Path) -> anyhow::Result<()> {
     let owner = Owner::of(directory)?;
     let user = geteuid();
-    // Of a volume that a group shares, the owner may be nobody in particular.
+    // A volume that is shared through a group may have an arbitrary owner.
     let may_write = !user.is_root() && access(&owner.path, Access::WRITE_OK).is_ok();
     match user.as_raw() == owner.user || may_write {
         true => Ok(()),
@@ -77,11 +78,11 @@ pub(crate) fn must_own(directory: &Path) -> anyhow::Result<()> {
     }
 }
 
-/// Has this command done by the user whose directory it writes into: root becomes him, and begins anew.
-/// Returns when this process may go on.
+/// Ensures that the command runs as the owner of `directory`. Under root, re-executes it as that
+/// user. Returns only if this process may continue, or on error.
 ///
 /// # Errors
-/// As [`must_own`], and when root cannot become that user.
+/// Fails like [`ensure_owner`], or if root cannot switch to the user.
 pub(crate) fn become_owner(directory: &Path) -> anyhow::Result<()> {
     let owner = Owner::of(directory)?;
     if !geteuid().is_root() || owner.user == 0 {
@@ -96,12 +97,12 @@ pub(crate) fn become_owner(directory: &Path) -> anyhow::Result<()> {
     );
     let mut words = std::env::args_os();
     let name = words.next().unwrap_or_else(|| "raftpool".into());
-    // Only comes back when it fails.
+    // `exec` returns only on failure.
     let error = Command::new(THIS_PROGRAM).arg0(name).args(words).uid(user).gid(group).exec();
     Err(anyhow::Error::new(error).context(refusal))
 }
 
-/// The name of a user, from the machine's own list.
+/// Looks up a user name in `/etc/passwd`.
 fn name_of(user: u32) -> Option<String> {
     let users = std::fs::read_to_string("/etc/passwd").ok()?;
     let mut names = users.lines().filter_map(|line| {

@@ -1,4 +1,4 @@
-//! The coin that a command is about: its paths, its amounts and its terms.
+//! The coin that a command applies to, with its API paths, amount formatting and terminology.
 
 use anyhow::Context;
 use raftpool_api::dto::Decimal;
@@ -8,10 +8,10 @@ use raftpool_api::dto::export::ExportCoin;
 use raftpool_api::paths;
 use raftpool_ledger::coin::{Coin, Currency};
 
-/// The commands that a node's messages suggest, and that concern one coin.
+/// Prefixes of the coin-specific commands that a node's messages suggest.
 const COIN_COMMANDS: [&str; 4] = ["payout ", "block ", "pool ", "miner "];
 
-/// A coin as a node or an export describes it, which this binary need not support.
+/// A coin as described by a node or an export. This binary need not support it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct PoolCoin {
     pub(crate) name: String,
@@ -22,10 +22,7 @@ pub(crate) struct PoolCoin {
 }
 
 impl PoolCoin {
-    /// The coins of a pool.
-    ///
-    /// # Errors
-    /// When a symbol or a number of decimals is invalid.
+    /// Converts a pool's coin summaries. Fails if a symbol or number of decimals is invalid.
     pub(crate) fn list(summaries: &[CoinSummary]) -> anyhow::Result<Vec<Self>> {
         let coin = |summary: &CoinSummary| -> anyhow::Result<Self> {
             Ok(Self {
@@ -38,10 +35,8 @@ impl PoolCoin {
         summaries.iter().map(coin).collect()
     }
 
-    /// The coin that the first line of an export names.
-    ///
-    /// # Errors
-    /// When its symbol or number of decimals is invalid.
+    /// Returns the coin named in the first line of an export. Fails if its symbol or number of
+    /// decimals is invalid.
     pub(crate) fn of_export(coin: Option<&ExportCoin>) -> anyhow::Result<Self> {
         let Some(coin) = coin else {
             return Ok(Self::default());
@@ -54,25 +49,26 @@ impl PoolCoin {
         })
     }
 
-    /// An amount of atomic units with all decimals and the symbol: "1.50000000 XEL".
+    /// Formats atomic units with all decimals and the symbol: "1.50000000 XEL".
     pub(crate) fn amount(&self, atomic: impl Into<Decimal>) -> String {
         let Decimal(atomic) = atomic.into();
         let number = self.currency.amount(atomic).fixed();
         format!("{number} {}", self.currency.symbol())
     }
 
-    /// The same for an amount that may be negative.
+    /// Formats an amount that may be negative.
     pub(crate) fn signed_amount(&self, atomic: i128) -> String {
         let sign = if atomic < 0 { "-" } else { "" };
         format!("{sign}{}", self.amount(atomic.unsigned_abs()))
     }
 
-    /// The text for an amount that is not known.
+    /// Returns the placeholder for an unknown amount.
     pub(crate) fn unknown_amount(&self) -> String {
         format!("? {}", self.currency.symbol())
     }
 
-    /// An endpoint's path for this coin. The default coin has no prefix, which older nodes do not serve.
+    /// Returns an endpoint's path for this coin. The default coin has no prefix, because older
+    /// nodes do not serve prefixed paths.
     pub(crate) fn path(&self, path: &str) -> String {
         match self.is_default {
             true => path.to_owned(),
@@ -80,7 +76,7 @@ impl PoolCoin {
         }
     }
 
-    /// The full name of a configuration key for this coin.
+    /// Returns the full name of a configuration key for this coin.
     pub(crate) fn key(&self, key: &str) -> String {
         match self.is_default {
             true => key.to_owned(),
@@ -88,7 +84,7 @@ impl PoolCoin {
         }
     }
 
-    /// A command to suggest for this coin, in backticks.
+    /// Formats a suggested command for this coin, in backticks.
     pub(crate) fn command(&self, words: &str) -> String {
         match self.is_one_of_several {
             true => format!("`raftpool {words} --coin {}`", self.name),
@@ -96,7 +92,7 @@ impl PoolCoin {
         }
     }
 
-    /// A node's message about this coin, with `--coin` in the commands that it suggests.
+    /// Adds `--coin` to the commands suggested in a node's message about this coin.
     pub(crate) fn qualify_commands(&self, message: &str) -> String {
         let mut text = String::new();
         let mut rest = message;
@@ -114,7 +110,8 @@ impl PoolCoin {
         text + rest
     }
 
-    /// The subject of an audit log entry, with the amount of a move in coins instead of atomic units.
+    /// Returns the subject of an audit log entry, with the amount of a move in coins instead of
+    /// atomic units.
     pub(crate) fn subject_of(&self, change: &ChangeByHand) -> Option<String> {
         let about = change.about.as_deref()?;
         let is_move = matches!(change.change.as_str(), "funds_moved" | "move_reversed");
@@ -128,13 +125,14 @@ impl PoolCoin {
         Some(converted.unwrap_or_else(|| about.to_owned()))
     }
 
-    /// The most payees of a payout, given the pool's setting.
+    /// Returns the maximum number of payees per payout, given the pool's setting.
     pub(crate) fn payees_max(&self, setting: u32) -> u32 {
         let kind = crate::coins::find(&self.name);
         kind.map_or(setting, |kind| setting.min(kind.payout_payees_max()))
     }
 
-    /// The commands that decide on a payout, with its ID if several payouts are open.
+    /// Formats the commands that approve or reject a payout, with its ID if several payouts are
+    /// open.
     pub(crate) fn approve_or_reject(&self, payout_id: u64, open_payouts: usize) -> String {
         let [approve, reject] = ["approve", "reject"].map(|verb| match open_payouts > 1 {
             true => self.command(&format!("payout {verb} CONFIG {payout_id}")),
@@ -143,12 +141,12 @@ impl PoolCoin {
         format!("{approve} or {reject}")
     }
 
-    /// Whether the API's nonces and topoheights mean anything to an operator of this coin.
+    /// Returns whether the API's nonces and topoheights are meaningful for this coin.
     pub(crate) fn shows_nonces(&self) -> bool {
         self.is_default
     }
 
-    /// The name of a block's position in the chain.
+    /// Returns this coin's term for a block's position in the chain.
     pub(crate) fn height_name(&self) -> &'static str {
         match self.shows_nonces() {
             true => "topoheight",
@@ -156,7 +154,7 @@ impl PoolCoin {
         }
     }
 
-    /// A second coin with 12 decimals.
+    /// Returns a non-default coin with 12 decimals.
     #[cfg(test)]
     pub(crate) fn sample() -> Self {
         Self {

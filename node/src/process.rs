@@ -1,4 +1,4 @@
-//! Running `raftpool` itself as a child process: for the demo and for tests of whole pools.
+//! Runs `raftpool` as a child process, for the demo and the system tests.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -12,30 +12,29 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::process::{Child, Command};
 
-/// Where a node listens, as written to `--addresses-file`.
+/// A node's listen addresses, as written to `--addresses-file`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeAddresses {
-    /// For the default coin's miners; empty while the node waits to become a member of a cluster.
+    /// The default coin's mining listeners. Empty while the node is waiting to join a cluster.
     pub stratum: Vec<std::net::SocketAddr>,
-    /// For the API.
     pub api: std::net::SocketAddr,
-    /// For the other nodes; none in a node that runs alone.
+    /// The peer listener, or `None` on a standalone node.
     pub peer: Option<std::net::SocketAddr>,
-    /// For probes; none where they are switched off.
+    /// The health check listener, if enabled.
     #[serde(default)]
     pub health: Option<std::net::SocketAddr>,
-    /// For questions about the pool's name, UDP and TCP; none in a node without a name server.
+    /// The name server's UDP and TCP address, if enabled.
     #[serde(default)]
     pub dns: Option<std::net::SocketAddr>,
-    /// For operators' browsers; none in a node without a panel.
+    /// The admin panel's listener, if enabled.
     #[serde(default)]
     pub panel: Option<std::net::SocketAddr>,
-    /// For miners, by coin name. A coin appears once the node mines it.
+    /// The mining listeners by coin name. A coin appears once the node mines it.
     #[serde(default)]
     pub coins: BTreeMap<String, Vec<std::net::SocketAddr>>,
 }
 
-/// Where a simulated network listens, as written to `--addresses-file`.
+/// A simulated network's addresses, as written to `--addresses-file`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DevnetAddresses {
     /// URL of the daemon.
@@ -46,10 +45,10 @@ pub struct DevnetAddresses {
     pub control: String,
     /// The wallet's own address.
     pub pool_address: String,
-    /// URLs of all daemons, the one above first.
+    /// URLs of all daemons, starting with `daemon`.
     #[serde(default)]
     pub daemons: Vec<String>,
-    /// URLs of all wallets, likewise.
+    /// URLs of all wallets, starting with `wallet`.
     #[serde(default)]
     pub wallets: Vec<String>,
 }
@@ -66,7 +65,7 @@ impl DevnetAddresses {
         }
     }
 
-    /// The URLs of the daemon and the wallet of a node; the first ones when it has none of its own.
+    /// Returns a node's daemon and wallet URLs, or the first ones if it has none of its own.
     pub fn of_node(&self, node_id: u64) -> (&str, &str) {
         let backends = self.daemons.iter().zip(&self.wallets);
         let own = (1..).zip(backends).find(|(id, _)| *id == node_id);
@@ -75,44 +74,36 @@ impl DevnetAddresses {
     }
 }
 
-/// A child did not come up.
+/// A child process failed to start.
 #[derive(Debug, thiserror::Error)]
 pub enum ProcessError {
     /// The program or its log file could not be opened.
     #[error("cannot start `{name}`")]
     Start {
-        /// Which child.
         name: String,
-        /// The system's answer.
         #[source]
         source: io::Error,
     },
-    /// It ended before it listened.
+    /// The child exited before it was listening.
     #[error("`{name}` exited with {status}; last lines of its log {}:\n{tail}", log.display())]
     Ended {
-        /// Which child.
         name: String,
-        /// How it ended.
         status: std::process::ExitStatus,
-        /// Its log.
         log: PathBuf,
-        /// The last lines of it.
+        /// The last lines of the log.
         tail: String,
     },
-    /// It did not say in time where it listens.
+    /// The child did not report its addresses in time.
     #[error("`{name}` did not start listening within {waited:?}; see its log {}", log.display())]
     Silent {
-        /// Which child.
         name: String,
-        /// How long was waited.
         waited: Duration,
-        /// Its log.
         log: PathBuf,
     },
 }
 
-/// A running child. It ends when this is dropped, and also when this process is killed: its
-/// standard input closes then.
+/// A running child process. It exits when this is dropped, and also when the parent is killed,
+/// because its standard input then closes.
 #[derive(Debug)]
 pub struct Process {
     name: String,
@@ -121,10 +112,7 @@ pub struct Process {
 }
 
 impl Process {
-    /// Starts `executable` with `arguments`, its output going to `log`.
-    ///
-    /// # Errors
-    /// When the program or the log cannot be opened.
+    /// Starts `executable` with `arguments`, and appends its output to `log`.
     pub fn start(
         name: &str,
         executable: &Path,
@@ -148,10 +136,8 @@ impl Process {
         Ok(Self { name: name.into(), child, log: log.into() })
     }
 
-    /// Waits until the child wrote `file`, and reads it.
-    ///
-    /// # Errors
-    /// When the child ends or stays silent.
+    /// Waits until the child has written `file`, and parses it. Fails if the child exits or the
+    /// deadline passes.
     pub async fn addresses<T: DeserializeOwned>(
         &mut self,
         file: &Path,
@@ -176,7 +162,7 @@ impl Process {
         }
     }
 
-    /// The error that tells of the child's end, if it has ended.
+    /// Returns an error that describes the child's exit, if it has exited.
     pub fn ended(&mut self) -> Option<ProcessError> {
         let status = self.child.try_wait().ok().flatten()?;
         let text = std::fs::read_to_string(&self.log).unwrap_or_default();
@@ -185,18 +171,18 @@ impl Process {
         Some(ProcessError::Ended { name: self.name.clone(), status, log: self.log.clone(), tail })
     }
 
-    /// The process id, while it runs.
+    /// Returns the process ID while the child is running.
     pub fn id(&self) -> Option<u32> {
         self.child.id()
     }
 
-    /// Kills the child at once, as a crash would, and waits until it is gone.
+    /// Kills the child to simulate a crash, and waits for it to exit.
     pub async fn kill(&mut self) {
-        // An error means that it is gone already.
+        // An error means that it has already exited.
         let _ = self.child.kill().await;
     }
 
-    /// Asks the child to stop by closing its standard input, and waits; kills it at the deadline.
+    /// Stops the child by closing its standard input, and waits. Kills it at the deadline.
     pub async fn stop(&mut self, deadline: Duration) -> Option<std::process::ExitStatus> {
         drop(self.child.stdin.take());
         match tokio::time::timeout(deadline, self.child.wait()).await {
@@ -208,25 +194,22 @@ impl Process {
         }
     }
 
-    /// Waits until the child ends by itself.
+    /// Waits for the child to exit on its own.
     pub async fn wait(&mut self) -> io::Result<std::process::ExitStatus> {
-        // `Child::wait` would close the standard input, which asks the child to stop.
+        // `Child::wait` would close standard input, which stops the child.
         let stdin = self.child.stdin.take();
         let status = self.child.wait().await;
         drop(stdin);
         status
     }
 
-    /// What the child printed so far.
+    /// Returns the child's output so far.
     pub fn log_text(&self) -> String {
         std::fs::read_to_string(&self.log).unwrap_or_default()
     }
 }
 
-/// Writes `addresses` so that a reader sees either nothing or all of it.
-///
-/// # Errors
-/// When the file cannot be written.
+/// Writes `addresses` to `file` atomically.
 pub fn write_addresses(file: &Path, addresses: &impl Serialize) -> io::Result<()> {
     crate::files::write(file, &serde_json::to_vec_pretty(addresses)?)
 }

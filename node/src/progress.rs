@@ -11,19 +11,19 @@ const TICK_INTERVAL: Duration = Duration::from_millis(250);
 pub(crate) struct Progress(ProgressBar);
 
 impl Progress {
-    /// A bar for `total` bytes.
+    /// Creates a bar for `total` bytes.
     pub(crate) fn bytes(action: &str, total: u64) -> Self {
         let template = "{msg} [{wide_bar}] {bytes}/{total_bytes}, {eta} left";
         Self::new(action, total, template)
     }
 
-    /// A bar for `total` things, such as records.
+    /// Creates a bar for `total` items, such as records.
     pub(crate) fn items(action: &str, total: u64) -> Self {
         let template = "{msg} [{wide_bar}] {human_pos}/{human_len}, {eta} left";
         Self::new(action, total, template)
     }
 
-    /// A spinner for work of unknown length.
+    /// Creates a spinner for work of unknown length.
     pub(crate) fn waiting(action: &str) -> Self {
         Self::new(action, 0, "{spinner} {msg}, {elapsed}")
     }
@@ -40,12 +40,10 @@ impl Progress {
         Self(bar)
     }
 
-    /// Adds to the work that is done.
     pub(crate) fn advance(&self, amount: u64) {
         self.0.inc(amount);
     }
 
-    /// Sets the work that is done, and the total.
     pub(crate) fn set(&self, done: u64, total: u64) {
         self.0.set_length(total);
         self.0.set_position(done);

@@ -1,5 +1,5 @@
-//! A new cluster out of books that exist: what `raftpool backup restore` and `raftpool cluster force-new`
-//! have in common.
+//! Creates a new cluster from an existing ledger. Shared by `raftpool backup restore` and `raftpool
+//! cluster force-new`.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use raftpool_store::{Founding, Identity, StillBooks, StoreOptions, stored_identi
 use crate::config::Config;
 use crate::system::{now_ms, user_name};
 
-/// What follows writes books: as the user whose they are, and for his eyes alone.
+/// Prepares to write a ledger: switches to the directory's owner and makes new files private.
 pub(crate) fn write_as_owner(directory: &Path) -> anyhow::Result<()> {
     crate::owner::become_owner(directory)?;
     crate::files::keep_private();
@@ -28,7 +28,7 @@ pub(crate) fn identity_of(directory: &Path) -> anyhow::Result<Identity> {
     stored.with_context(|| format!("{} contains no data", directory.display()))
 }
 
-/// The node of the configuration, in the cluster that its certificate names.
+/// Returns the configured node's identity in the cluster that its certificate names.
 pub(crate) fn new_identity(config: &Config, old_cluster: &str) -> anyhow::Result<Identity> {
     let cluster_id = match &config.raw.cluster {
         Some(cluster) => {
@@ -53,7 +53,7 @@ pub(crate) fn founding(config: &Config, reason: &str) -> Founding {
         until_reconciled: true,
         ..PausePayouts::default()
     };
-    // What was closed or revoked since is open in these books.
+    // Anything that was closed or revoked after this state was saved is open again in it.
     let anew = BeginAnew { version: COMMAND_VERSION, reason: reason.to_owned() };
     let commands = [Body::BeginAnew(anew), Body::PausePayouts(pause)];
     let command = |body| compose(user_name(), now_ms(), body);
@@ -69,7 +69,8 @@ pub(crate) fn options(directory: &Path, identity: Identity) -> StoreOptions {
     StoreOptions::new(directory, identity, on_fatal)
 }
 
-/// The first difference between a ledger's networks and addresses and the configured ones.
+/// Describes the first difference between a ledger's networks and addresses and the configured
+/// ones.
 pub(crate) fn other_pool(
     config: &Config,
     view: &LedgerView<'_>,
@@ -124,8 +125,8 @@ pub(crate) fn tell_what_comes_next(config: &Config, identity: Identity) {
     );
 }
 
-/// The configured coins, and those that only the recovered ledger has. The recovery is complete by now,
-/// so a failure to read the ledger must not be reported as its failure.
+/// Returns the names of the configured coins and of any others in the recovered ledger. The
+/// recovery is already complete, so a failure to read the ledger is ignored.
 fn coin_names(config: &Config) -> Vec<String> {
     let configured = config.coins().into_iter();
     let mut names: Vec<String> = configured.map(|it| it.kind.coin().name.clone()).collect();

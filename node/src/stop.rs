@@ -1,27 +1,28 @@
-//! When to stop: Ctrl-C, SIGTERM, or the end of whoever started us.
+//! Shutdown triggers: Ctrl-C, SIGTERM, or the exit of the parent process.
 
 use anyhow::Context;
 use tokio::io::AsyncReadExt;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// What can ask the process to stop.
+/// Listens for shutdown requests.
 pub(crate) struct Stop {
     terminate: Signal,
     interrupt: Signal,
     on_stdin_close: bool,
 }
 
-/// How it was asked.
+/// The source of a shutdown request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Asked {
-    /// By a signal: there is time to let go of things.
+    /// A signal, which allows time for a graceful shutdown.
     BySignal(&'static str),
-    /// Whoever started it is gone, or wants it to end now.
+    /// The parent process has exited or wants an immediate exit.
     StdinClosed,
 }
 
 impl Stop {
-    /// From now on no signal is lost, and none ends the process by itself.
+    /// Installs the signal handlers. Afterwards, no signal is lost and none terminates the process
+    /// by default.
     pub(crate) fn listen(on_stdin_close: bool) -> anyhow::Result<Self> {
         Ok(Self {
             terminate: signal(SignalKind::terminate())
@@ -32,7 +33,7 @@ impl Stop {
         })
     }
 
-    /// Waits until the process is asked to stop, once more with each call.
+    /// Waits for the next shutdown request.
     pub(crate) async fn asked(&mut self) -> Asked {
         tokio::select! {
             _ = self.terminate.recv() => Asked::BySignal("SIGTERM"),
@@ -42,7 +43,7 @@ impl Stop {
     }
 }
 
-/// Waits until the process is asked to stop, or nobody reads what it prints, and says by what.
+/// Waits for a shutdown request or for standard output to close, and returns the cause.
 pub(crate) async fn requested(on_stdin_close: bool) -> anyhow::Result<&'static str> {
     let mut stop = Stop::listen(on_stdin_close)?;
     let asked = tokio::select! {

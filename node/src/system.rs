@@ -1,4 +1,5 @@
-//! What only the binary may touch: the wall clock, who runs it, and the log's destination.
+//! Process-wide facilities that only the binary may access: the wall clock, the current user,
+//! resource limits and logging.
 
 use std::io::IsTerminal;
 use std::os::unix::fs::MetadataExt;
@@ -12,7 +13,7 @@ use tracing_subscriber::EnvFilter;
 use crate::clock::{ClockGuard, agree};
 use crate::config::{LogFormat, LogSection};
 
-/// Open files besides miners' connections: those of the store, of peers and of the API.
+/// File descriptors needed besides miner connections: for the store, peers and the API.
 pub const OTHER_FILES: u64 = 2_048;
 
 static SHIFT: OnceLock<fn(u64) -> u64> = OnceLock::new();
@@ -23,7 +24,7 @@ pub(crate) fn local_http_client() -> reqwest::ClientBuilder {
     reqwest::Client::builder().no_proxy()
 }
 
-/// The time that this process goes by: [`now_ms`].
+/// A clock that returns [`now_ms`].
 #[derive(Debug, Clone, Copy)]
 pub struct SystemClock;
 
@@ -33,7 +34,7 @@ impl Clock for SystemClock {
     }
 }
 
-/// The time at which other nodes' certificates are judged.
+/// The clock against which peer certificates are validated.
 pub(crate) struct CertificateClock;
 
 impl Clock for CertificateClock {
@@ -44,14 +45,14 @@ impl Clock for CertificateClock {
     }
 }
 
-/// Milliseconds since the Unix epoch. In a node, a jump of the host's clock counts only once it is
-/// confirmed.
+/// Returns the time in milliseconds since the Unix epoch. In a node, a jump of the system clock
+/// takes effect only once it is confirmed.
 pub fn now_ms() -> u64 {
     let wall_ms = wall_ms();
     GUARD.get().map_or(wall_ms, |guard| guard.now_ms(wall_ms))
 }
 
-/// A past moment of this process. Its time follows later corrections of the node's time.
+/// A past instant in this process, whose timestamp follows later corrections of the node's time.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Moment {
     at: Instant,
@@ -74,25 +75,25 @@ impl Moment {
     }
 }
 
-/// What the host's clock shows; 0 when it stands before the Unix epoch.
+/// Returns the unguarded system time, or 0 if it is before the Unix epoch.
 pub(crate) fn wall_ms() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let now_ms = u64::try_from(since.as_millis()).unwrap_or(u64::MAX);
     SHIFT.get().map_or(now_ms, |shift| shift(now_ms))
 }
 
-/// The guard of this process's time. The first call starts it, from the time of the node's ledger.
+/// Returns the process's clock guard. The first call initializes it from the ledger's time.
 pub(crate) fn guard_clock(ledger_time_ms: u64) -> &'static ClockGuard {
     GUARD.get_or_init(|| ClockGuard::new(ledger_time_ms, wall_ms()))
 }
 
-/// Has this process see the machine's time through `shift`, so that tests can pass midnight. The
-/// program that is shipped never calls it.
+/// Applies `shift` to the system time in this process, so that tests can cross midnight. The
+/// released binary never calls this.
 pub fn shift_clock(shift: fn(u64) -> u64) {
     SHIFT.get_or_init(|| shift);
 }
 
-/// Who runs this program, for the record: the user behind `sudo`, when there is one.
+/// Returns the invoking user's name for the audit log. Under `sudo`, this is the original user.
 pub fn user_name() -> String {
     let named = ["SUDO_USER", "USER", "LOGNAME"]
         .iter()
@@ -103,7 +104,7 @@ pub fn user_name() -> String {
     })
 }
 
-/// Logs readable lines to standard error; for commands without a configuration file.
+/// Sets up text logging to standard error, for commands without a configuration file.
 pub fn log_to_stderr(filter: &str) {
     let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(filter));
     let stderr = std::io::stderr;
@@ -115,18 +116,15 @@ pub fn log_to_stderr(filter: &str) {
         .init();
 }
 
-/// Logs as the configuration says.
-///
-/// # Errors
-/// When the filter is not one; the text says where.
+/// Sets up logging from the configuration. Fails if the filter is invalid.
 pub fn log_as_configured(log: &LogSection) -> Result<(), String> {
     let filter = EnvFilter::try_new(&log.filter).map_err(|error| error.to_string())?;
     let stderr = std::io::stderr;
     let builder = tracing_subscriber::fmt()
         .with_env_filter(filter)
         .with_writer(stderr)
-        // Without a reader it would complain to that very reader, which is a panic, and the pool needs
-        // nobody who reads its log.
+        // If standard error is closed, reporting the failure there would panic. The pool must keep
+        // running without a log reader.
         .log_internal_errors(false);
     match log.format {
         LogFormat::Text => builder.with_ansi(stderr().is_terminal()).init(),
@@ -135,11 +133,11 @@ pub fn log_as_configured(log: &LogSection) -> Result<(), String> {
     Ok(())
 }
 
-/// Lets this process have so many open files, each connection being one; programs are started with
-/// far fewer than the system allows.
+/// Raises the open file limit to `wanted`. Each connection needs a descriptor, and the default soft
+/// limit is far below the hard limit.
 ///
 /// # Errors
-/// How many it may have, when the system does not allow so many.
+/// Returns the effective limit if the system does not allow `wanted`.
 pub fn allow_open_files(wanted: u64) -> Result<(), u64> {
     let limit = getrlimit(Resource::Nofile);
     if limit.current.is_none_or(|current| current >= wanted) {
@@ -151,7 +149,7 @@ pub fn allow_open_files(wanted: u64) -> Result<(), u64> {
     };
     match limit.maximum {
         Some(maximum) if maximum < wanted => {
-            // More than the hard limit takes a privilege, which may be there.
+            // Exceeding the hard limit requires a privilege, which the process may have.
             if raise(wanted, Some(wanted)).is_ok() {
                 return Ok(());
             }

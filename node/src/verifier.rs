@@ -14,7 +14,7 @@ use raftpool_ledger::{Checkpoint, StateError};
 
 use crate::config::Config;
 
-/// In the data directory. A missing, damaged or outdated one only costs a full pass.
+/// File in the data directory. A missing, damaged or outdated checkpoint only costs a full pass.
 const CHECKPOINT_NAME: &str = "verify-checkpoint";
 
 pub(crate) struct NodeVerifier {
@@ -32,7 +32,7 @@ impl NodeVerifier {
         }
     }
 
-    /// Returns the result and the next checkpoint, and changes no file.
+    /// Returns the result and the next checkpoint, without changing any file.
     pub(crate) fn inspect(
         &self,
         view: &LedgerView<'_>,
@@ -97,13 +97,13 @@ impl Verifier for NodeVerifier {
     }
 }
 
-/// The segments of all coins whose rows the state no longer has in full.
+/// Returns the segments of all coins whose rows are partly or fully pruned from the state.
 pub(crate) fn pruned_segments(view: &LedgerView<'_>) -> Result<Vec<Segment>, StateError> {
     let segments = all_segments(view)?.into_iter().map(|(_, segment)| segment);
     Ok(segments.filter(|it| it.stage >= Stage::Pruning).collect())
 }
 
-/// Each with its coin's name.
+/// Returns every segment with its coin's name.
 fn all_segments(view: &LedgerView<'_>) -> Result<Vec<(String, Segment)>, StateError> {
     let mut all = Vec::new();
     for coin in view.coins()? {

@@ -1,10 +1,10 @@
-//! Times, errors and the texts of strangers, as people read them.
+//! Formats times, errors, tables and untrusted text for the terminal.
 
 use std::fmt::Write;
 
 pub(crate) use raftpool_ledger::text::{counted, duration};
 
-/// How long ago a moment was; in whole minutes from one minute on.
+/// Formats the age of a timestamp. Ages of a minute or more are rounded down to whole minutes.
 pub(crate) fn ago(time_ms: u64, now_ms: u64) -> String {
     let age_ms = match now_ms.saturating_sub(time_ms) {
         age_ms @ 0..60_000 => age_ms,
@@ -13,12 +13,13 @@ pub(crate) fn ago(time_ms: u64, now_ms: u64) -> String {
     format!("{} ago", duration(age_ms))
 }
 
-/// Reasons may quote what a wallet or a daemon said, which must not steer the terminal.
+/// Sanitizes untrusted text, such as a message from a wallet or daemon, so that it cannot control
+/// the terminal.
 pub(crate) fn plain(text: &str) -> String {
     raftpool_ledger::text::shown(text).into_owned()
 }
 
-/// Rows as lines with aligned columns.
+/// Formats rows with aligned columns.
 pub(crate) fn table<const COLUMNS: usize>(rows: &[[String; COLUMNS]]) -> String {
     let width = |column: usize| {
         let cells = rows.iter().map(|row| row[column].chars().count());
@@ -36,7 +37,7 @@ pub(crate) fn table<const COLUMNS: usize>(rows: &[[String; COLUMNS]]) -> String 
     text
 }
 
-/// The error and its causes on one line.
+/// Formats an error and its causes on one line.
 pub(crate) fn chain_of(error: &anyhow::Error) -> String {
     error.chain().map(ToString::to_string).collect::<Vec<_>>().join(": ")
 }

@@ -21,7 +21,7 @@ pub use raftpool::command::v1 as command;
 pub use raftpool::ledger::v1 as ledger;
 pub use raftpool::node::v1 as node;
 
-/// The protobuf packages, nested as the generated code expects to find them.
+/// The protobuf packages, nested as the generated code expects.
 #[allow(missing_docs)]
 mod raftpool {
     pub mod command {
@@ -37,7 +37,7 @@ mod raftpool {
         }
     }
     pub mod node {
-        /// What nodes ask each other beside consensus; see `proto/node.proto` for each field.
+        /// Node-to-node requests outside of consensus; see `proto/node.proto` for each field.
         pub mod v1 {
             include!(concat!(env!("OUT_DIR"), "/raftpool.node.v1.rs"));
         }

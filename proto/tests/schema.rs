@@ -1,10 +1,10 @@
-//! The form of everything that is stored in the ledger or crosses to another node, field by field.
+//! Snapshot test for every field that is stored in the ledger or sent to another node.
 //!
-//! `UPDATE_EXPECT=1` records it anew. A new line is a new field, which an older program ignores or
-//! stops at; a line that changes or goes is a message that older programs and stored books read
-//! wrongly, and takes a new version of what holds it.
+//! Run with `UPDATE_EXPECT=1` to update the snapshot. An added line is a new field, which an older
+//! binary either ignores or stops at. A changed or removed line means that older binaries or stored
+//! data would be misread, and requires a new version of the containing format.
 
-// What tests are made of may stop a test like the tests themselves.
+// Test helpers may panic, like the tests themselves.
 #![allow(clippy::unwrap_used)]
 
 use std::path::Path;

@@ -1,9 +1,10 @@
-//! What a node's age costs: the real store after one and after ten retention periods. Prints numbers.
+//! Benchmarks how costs grow with a node's age, using the real store after one and after ten
+//! retention periods.
 //!
-//! `RAFTPOOL_BENCH_MINERS` (1,000) and `RAFTPOOL_BENCH_BLOCKS` (4 per day) set the scale; 20 and 1 suit
-//! an unoptimised build. Both points are a day before a month is archived, so they hold 131 and 130 days
-//! of detail, which is the most that a ledger has. Samples alternate between the points, so that a
-//! change in the machine's speed affects both.
+//! `RAFTPOOL_BENCH_MINERS` (default 1,000) and `RAFTPOOL_BENCH_BLOCKS` (4 per day) set the scale;
+//! 20 and 1 suit an unoptimised build. Both nodes are one day short of archiving a month, so they
+//! hold 131 and 130 days of detail, the most that a ledger ever has. Samples alternate between the
+//! nodes, so that a change in the machine's speed affects both.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -32,12 +33,12 @@ const RETENTION_DAYS: u32 = 100;
 /// One month and thirty months, each followed by the retention period.
 const DAYS: [u64; 2] = [131, 1_012];
 const SAMPLES: usize = 11;
-/// The pages of one sample.
+/// Pages read per sample.
 const PAGES: u64 = 50;
 const PROJECTED_MINERS: f64 = 10_000.0;
 const PROJECTED_DAYS: f64 = 1_096.0;
 
-/// A node that has run for some days.
+/// A node with a simulated history of a given length.
 struct Point {
     root: TempDir,
     node: Arc<RaftNode>,
@@ -48,7 +49,7 @@ struct Point {
     checkpoint: Option<Checkpoint>,
 }
 
-/// The samples of each measurement at both points.
+/// Samples of each measurement for both nodes.
 #[derive(Default)]
 struct Times(BTreeMap<&'static str, [Vec<Duration>; 2]>);
 
@@ -160,7 +161,7 @@ impl Point {
         Ok(started.elapsed())
     }
 
-    /// What `raftpool ledger verify` does: starts at the checkpoint, and advances it.
+    /// Verifies from the checkpoint and advances it, like `raftpool ledger verify`.
     fn verify(&mut self) -> Result<Duration> {
         let started = Instant::now();
         let (verified, segments) = self.history.writer.view(|view| {

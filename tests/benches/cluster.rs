@@ -1,13 +1,12 @@
-//! What a cluster of three costs, as real processes on this machine, without hashing, with fsync, and
-//! with the load from the same machine.
+//! Benchmarks a three-node cluster of real processes, with fsync, without hashing, and with load
+//! generated on the same machine.
 //!
-//! Prints, in one run: accepted shares per second and the latency of an answer with one node and
-//! with three, in rounds that take turns, so that other load on the machine hits both; and the
-//! lag and memory of the nodes while load goes on, for `RAFTPOOL_BENCH_LOAD_SECONDS` (60). The usual
-//! timing is used, not that of the tests.
+//! Prints accepted shares per second and response latency for one node and for three, in
+//! alternating rounds so that background load affects both. Then prints replication lag and memory
+//! under load for `RAFTPOOL_BENCH_LOAD_SECONDS` (default 60). Both use production timing.
 //!
-//! Then it prints how long a due payout takes under each partial fault of the leader (promise P10),
-//! with the timing of the chaos tests.
+//! Finally prints how long a due payout takes under each partial fault of the leader (guarantee
+//! P10), with the timing of the chaos tests.
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
@@ -25,9 +24,9 @@ use raftpool_tests::processes::{MINERS, PoolOptions};
 
 const ROUNDS: usize = 5;
 const ROUND: Duration = Duration::from_secs(4);
-/// Shares of one connection without an answer.
+/// Maximum shares in flight per connection.
 const DEPTH: u64 = 64;
-/// For one answer; a cluster without a leader gives up after 10 s.
+/// A cluster without a leader fails a share after 10 s.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 
 fn main() -> Result<()> {
@@ -84,7 +83,7 @@ fn options(nodes: u64) -> ClusterOptions {
     }
 }
 
-/// One node against three, in turns.
+/// Compares one node with three, in alternating rounds.
 async fn compare(one: &Arc<ClusterPool>, three: &Arc<ClusterPool>) -> Result<()> {
     println!("accepted shares per second without hashing, and the time of an answer");
     for (connections, depth) in [(3, 1), (24, 8), (24, DEPTH)] {
@@ -101,7 +100,7 @@ async fn compare(one: &Arc<ClusterPool>, three: &Arc<ClusterPool>) -> Result<()>
     Ok(())
 }
 
-/// Rate of one round, and how long each answer took.
+/// Runs one round. Returns the share rate and each response latency in microseconds.
 async fn measure(pool: &ClusterPool, connections: usize, depth: u64) -> Result<(f64, Vec<u64>)> {
     let nodes = serving(pool)?;
     let start = Instant::now();
@@ -126,7 +125,7 @@ fn serving(pool: &ClusterPool) -> Result<Vec<SocketAddr>> {
     nodes.context("a node does not serve miners")
 }
 
-/// Keeps `depth` shares in flight until `end`, and returns the answers' latencies.
+/// Keeps `depth` shares in flight until `end`, and returns the response latencies in microseconds.
 async fn send_shares(
     node: SocketAddr,
     worker: String,
@@ -166,7 +165,7 @@ fn report(what: &str, rounds: Vec<(f64, Vec<u64>)>) -> f64 {
     median
 }
 
-/// Lag and memory under load.
+/// Measures replication lag and memory under sustained load.
 async fn steady(pool: &Arc<ClusterPool>, seconds: u64) -> Result<()> {
     let nodes = serving(pool)?;
     let end = Instant::now() + Duration::from_secs(seconds);
@@ -200,13 +199,13 @@ async fn steady(pool: &Arc<ClusterPool>, seconds: u64) -> Result<()> {
     Ok(())
 }
 
-/// Sends shares over one connection after the other: a node remembers a bounded number of shares of
-/// each for the jobs it may still work on, far fewer than come here. Returns how many were accepted.
+/// Sends shares over a series of connections, and returns the number accepted. A node remembers a
+/// bounded number of shares per connection for its active jobs, far fewer than are sent here.
 async fn keep_sending(node: SocketAddr, worker: String, end: Instant) -> Result<usize> {
     let mut shares = 0;
     while Instant::now() < end {
         let until = end.min(Instant::now() + ROUND);
-        // Below the limit of a connection, which an answer on its way may still fill.
+        // Stay below the per-connection limit, which a response in transit may still count against.
         shares += send_shares(node, worker.clone(), DEPTH / 2, until).await?.len();
     }
     Ok(shares)

@@ -1,12 +1,14 @@
-//! Many miners on one node, as real processes on this machine: how fast they come, what each costs
-//! the node in memory, and how long a new job takes to the last of them. Prints numbers.
+//! Benchmarks many miners on one node, using real processes: connection rate, node memory per
+//! miner, and the time for a new job to reach the last miner.
 //!
-//! The miners are `raftpool loadgen` in a process of its own, so that the memory is the node's
-//! alone; it shares the node's cores, and its own cost is printed, with a warning where it may have
-//! been what was slow. Each round has a fresh node, because memory that was given back would be used
-//! again, and what is printed are medians over the rounds. `RAFTPOOL_BENCH_IDLE` (50,000),
-//! `RAFTPOOL_BENCH_CONNECTIONS` (10,000) and `RAFTPOOL_BENCH_ROUNDS` (3) set how many miners and
-//! rounds there are; what the system's limit on open files does not allow is cut, and said.
+//! The miners run in a separate `raftpool loadgen` process, so that the node's memory is measured
+//! in isolation. It shares the node's cores, so its own cost is printed, with a warning if it may
+//! have been the bottleneck. Each round uses a fresh node, because freed memory would be reused.
+//! Results are medians over the rounds.
+//!
+//! `RAFTPOOL_BENCH_IDLE` (default 50,000), `RAFTPOOL_BENCH_CONNECTIONS` (10,000) and
+//! `RAFTPOOL_BENCH_ROUNDS` (3) set the numbers of miners and rounds. Miner counts are reduced, with
+//! a message, to fit the open file limit.
 
 use std::time::{Duration, Instant};
 
@@ -17,13 +19,13 @@ use raftpool_tests::loadgen::Loadgen;
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 use serde_json::json;
 
-/// New jobs, of which the medians are printed.
+/// Number of jobs over which the fan-out medians are taken.
 const JOBS: usize = 15;
-/// Time for the miners to become quiet between two jobs, and between two looks at the node.
+/// Pause between jobs, which lets the miners go idle, and between polls of the node.
 const PAUSE: Duration = Duration::from_millis(700);
-/// Longest time until all miners are connected.
+/// Maximum time for all miners to connect.
 const CONNECT_DEADLINE: Duration = Duration::from_secs(300);
-/// Open files of a node or a load besides connections.
+/// File descriptors that a node or load generator needs in addition to its connections.
 const OTHER_FILES: usize = 300;
 
 fn main() -> Result<()> {
@@ -37,7 +39,7 @@ async fn run() -> Result<()> {
     let rounds = number("RAFTPOOL_BENCH_ROUNDS", 3)?.max(1);
     for (has_tls, protection) in [(false, "plain"), (true, "TLS")] {
         let name = format!("{many} miners, {protection}");
-        // So many that all of them are there after ten seconds, as after a fail-over.
+        // All miners connect within ten seconds, as after a failover.
         let rate = format!("--connects-per-second={}", many as f64 / 10.0);
         let mut measured = Vec::new();
         for _ in 0..rounds {
@@ -54,9 +56,9 @@ async fn run() -> Result<()> {
     Ok(())
 }
 
-/// What one round has found.
+/// Result of one round.
 struct Round {
-    /// Memory of the node that came with the miners.
+    /// Growth of the node's resident memory while the miners connected.
     grown_bytes: u64,
     report: LoadReport,
 }
@@ -64,7 +66,7 @@ struct Round {
 async fn measure(count: usize, has_tls: bool, arguments: &[&str]) -> Result<Round> {
     let pool = Pool::start(PoolOptions {
         has_tls,
-        // A node keeps its last places for workers it knows, and these are all new.
+        // A node reserves its last connection slots for known workers, and these are all new.
         connections_max: count + count / 10,
         ..PoolOptions::default()
     })
@@ -90,7 +92,7 @@ async fn measure(count: usize, has_tls: bool, arguments: &[&str]) -> Result<Roun
     Ok(Round { grown_bytes, report })
 }
 
-/// Asks rarely: an answer costs the node as much as many connections.
+/// Polls infrequently, because a metrics request costs the node as much as many connections.
 async fn wait_for_miners(pool: &Pool, count: usize) -> Result<()> {
     let started = Instant::now();
     loop {
@@ -107,7 +109,7 @@ async fn wait_for_miners(pool: &Pool, count: usize) -> Result<()> {
     Ok(())
 }
 
-/// Prints medians over the rounds, and every warning of the load about itself.
+/// Prints the medians over all rounds, and the load generator's warnings.
 fn print(name: &str, count: usize, rounds: &[Round]) {
     let of = |figure: fn(&Round) -> f64| median(rounds.iter().map(figure).collect());
     let failures = of(|round| round.report.connect_failures.values().sum::<u64>() as f64);
@@ -147,10 +149,10 @@ fn median(mut values: Vec<f64>) -> f64 {
     values[values.len() / 2]
 }
 
-/// How many miners, cut to what the system allows.
+/// Returns the configured number of miners, capped by the open file limit.
 fn count(variable: &str, usual: u64) -> Result<usize> {
     let wanted = usize::try_from(number(variable, usual)?)?;
-    // Children inherit it.
+    // Child processes inherit the limit.
     let files = (wanted + OTHER_FILES) as u64;
     match raftpool::system::allow_open_files(files) {
         Ok(()) => Ok(wanted),

@@ -1,10 +1,10 @@
-//! How long shares wait while the daily run credits a crowd: a Sunday's rebates, commissions and bonus,
-//! by the leader's real loop, on the log and RocksDB of a node that runs alone.
+//! Benchmarks share latency while the daily run credits a Sunday's rebates, commissions and bonus
+//! to many miners. Uses the leader's real loop with the Raft log and RocksDB of a single node.
 //!
-//! `RAFTPOOL_BENCH_MINERS` (100,000) have worked on each of `RAFTPOOL_BENCH_DAYS` (7). A step reads up
-//! to 90 days of a miner, so fewer miners with 90 days show what it costs in an old pool.
-//! `RAFTPOOL_BENCH_SHARES` (2,000) a second are proposed in batches at times fixed beforehand, from
-//! which their waits count; sockets and hashing are left out.
+//! `RAFTPOOL_BENCH_MINERS` (default 100,000) miners have worked on each of `RAFTPOOL_BENCH_DAYS`
+//! (7) days. A step reads up to 90 days per miner, so fewer miners with 90 days show the cost in an
+//! old pool. `RAFTPOOL_BENCH_SHARES` (2,000) shares per second are proposed in batches on a fixed
+//! schedule, and latency is measured from the scheduled time. Sockets and hashing are excluded.
 
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
@@ -21,9 +21,9 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 const BATCHES_PER_SECOND: u32 = 200;
-/// How long shares are measured without a run.
+/// Duration of each baseline measurement, before and after the run.
 const QUIET: Duration = Duration::from_secs(15);
-/// One of so many miners is new on the Sunday, and has a referrer of its own.
+/// One in this many miners is new on the Sunday and has its own referrer.
 const REFERRED_EVERY: u64 = 100;
 
 #[tokio::main]
@@ -54,7 +54,7 @@ fn number(variable: &'static str, usual: u64) -> Result<u64> {
     std::env::var(variable).map_or(Ok(usual), |text| text.parse().context(variable))
 }
 
-/// As long as real ones, and like them in no order.
+/// Returns an address of realistic length that does not sort by miner number.
 fn address(miner: u64) -> String {
     format!("xet:a{:058x}", miner.wrapping_mul(0x9e37_79b9_7f4a_7c15))
 }
@@ -92,7 +92,7 @@ async fn measure(load: &mut Load) -> Result<()> {
     }));
     let service = PayoutService::start(PayoutConfig::default(), parts)?;
     let quiet = |time| Ok(time < QUIET);
-    // RocksDB is still compacting what was written.
+    // Warm-up round: RocksDB is still compacting the seeded data.
     load.send_while(quiet).await?;
     println!("{:24}{:>9}{:>10}{:>10}{:>10}", "", "count", "p50", "p99", "longest");
     show("batches before the run", load.send_while(quiet).await?);
@@ -117,7 +117,7 @@ async fn measure(load: &mut Load) -> Result<()> {
     Ok(())
 }
 
-/// Shares of all miners in turn.
+/// Submits shares for all miners, round robin.
 struct Load {
     writer: Arc<Writer>,
     miners: u64,
@@ -126,7 +126,7 @@ struct Load {
 }
 
 impl Load {
-    /// How long each batch waited.
+    /// Sends batches while `should_continue` returns `true`, and returns the latency of each.
     async fn send_while(
         &mut self,
         goes_on: impl Fn(Duration) -> Result<bool>,
@@ -142,8 +142,10 @@ impl Load {
         batches.join_all().await.into_iter().collect()
     }
 
-    /// A miner's first share of a span costs the most, and after midnight every share is one. With a
-    /// new span for each round that is so at all times, and the run alone makes the difference.
+    /// Returns the next miner, starting a new span for each pass over the miners.
+    ///
+    /// A miner's first share in a span is the most expensive, and after midnight every share is a
+    /// first share. Making that true at all times isolates the effect of the daily run.
     fn next_miner(&mut self) -> String {
         let miner = self.sent % self.miners;
         if miner == 0 {

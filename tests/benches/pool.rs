@@ -1,12 +1,15 @@
-//! Accepted shares per second through a whole node, as real processes on this machine.
+//! Benchmarks accepted shares per second through a whole node, using real processes.
 //!
-//! Prints, as medians over rounds in one run: shares per second without hashing (the price of the
-//! line codec, the session, the Raft log with its fsync, and the answer), with the latency of an
-//! answer; with hashing on one verifier thread and on as many as there are cores, beside the bare
-//! hash rate of as many threads before and after each round, which is the aim of 95 percent; and the
-//! latency of an answer when shares come half as fast as that, at random times. The
-//! load is `raftpool loadgen`, whose own cost is printed: it shares the machine's cores.
-//! `RAFTPOOL_BENCH_ROUNDS` (5) says how many rounds there are.
+//! Prints medians over the rounds for:
+//!
+//! - Throughput and response latency without hashing, which is the cost of the line codec, the
+//!   session, the Raft log with fsync, and the response.
+//! - Throughput with hashing, on one verifier thread and on one per core, relative to the bare hash
+//!   rate of as many threads before and after each round. The target is 95 percent.
+//! - Response latency when shares arrive at random times at half that rate.
+//!
+//! The load comes from `raftpool loadgen`, whose own cost is printed because it shares the
+//! machine's cores. `RAFTPOOL_BENCH_ROUNDS` (default 5) sets the number of rounds.
 
 use std::time::{Duration, Instant};
 
@@ -61,7 +64,7 @@ async fn without_hashing(count: u64) -> Result<()> {
     Ok(())
 }
 
-/// Of all threads of the node, in the program and in the kernel.
+/// Returns the user and system CPU time of all threads of the node.
 async fn processor_time(pool: &Pool) -> Result<Duration> {
     let id = pool.node.id().await.context("the node does not run")?;
     let stat = std::fs::read_to_string(format!("/proc/{id}/stat"))?;
@@ -73,7 +76,7 @@ async fn processor_time(pool: &Pool) -> Result<Duration> {
 
 async fn with_hashing(threads: usize, count: u64) -> Result<()> {
     println!("accepted shares per second with v3 hashing, {threads} verifier threads");
-    // At difficulty 1 every hash is a share, so that the load costs nothing to make.
+    // At difficulty 1 every hash is a share, so generating the load requires no hashing.
     let pool = start(PoolOptions {
         share_difficulty: 1,
         hashing: true,
@@ -83,7 +86,7 @@ async fn with_hashing(threads: usize, count: u64) -> Result<()> {
     .await?;
     let (mut rounds, mut ratios) = (Vec::new(), Vec::new());
     for _ in 0..count {
-        // The machine may become slower or faster meanwhile.
+        // Measure before and after, because the machine's speed may drift.
         let before = tokio::task::spawn_blocking(move || bare_hash_rate(threads)).await?;
         let round = measure(&pool, 4, &["--saturate", "--in-flight=32"]).await?;
         let after = tokio::task::spawn_blocking(move || bare_hash_rate(threads)).await?;
@@ -104,7 +107,7 @@ async fn with_hashing(threads: usize, count: u64) -> Result<()> {
     Ok(())
 }
 
-/// Hashes per second of so many threads together.
+/// Returns the combined hash rate of `threads` threads.
 fn bare_hash_rate(threads: usize) -> f64 {
     std::thread::scope(|scope| {
         let all: Vec<_> = (0..threads).map(|_| scope.spawn(hash_rate)).collect();
@@ -136,7 +139,7 @@ async fn measure(pool: &Pool, connections: usize, arguments: &[&str]) -> Result<
     Ok(report)
 }
 
-/// Prints medians, and returns that of the accepted shares a second.
+/// Prints the medians, and returns the median of accepted shares per second.
 fn print(what: &str, rounds: &[LoadReport]) -> f64 {
     let of = |figure: fn(&LoadReport) -> f64| median(rounds.iter().map(figure).collect());
     let rate = of(|round| round.accepted_per_second);

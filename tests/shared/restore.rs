@@ -1,10 +1,12 @@
-//! The restore property (promises P3, P4 and P12), for any coin.
+//! Property test for restoring from a backup (guarantees P3, P4 and P12), generic over the coin.
 //!
-//! A random history has a backup at any point, and loses its cluster at any later one. After any wait, an
-//! operator follows the runbook and the pool goes on. The chain's own transfers and balance then show that
-//! nobody received more than they earned or was charged for another's payment.
+//! A random history takes a backup at any point and loses its cluster at any later point. After a
+//! random delay, an operator follows the runbook and the pool resumes. The chain's transfers and
+//! balance must then show that no address received more than it earned or was charged for another's
+//! payment.
 //!
-//! The including module names the payout crate `service`. `RAFTPOOL_TEST_SEED` repeats one history.
+//! The including module must import the payout crate as `service`. Set `RAFTPOOL_TEST_SEED` to
+//! replay one history.
 
 #[path = "restore/outcome.rs"]
 mod outcome;
@@ -39,24 +41,25 @@ const HOUR_MS: u64 = 3_600_000;
 
 /// A chain with the pool's wallet.
 pub(super) trait Network {
-    /// When the pool is created: over a minute after the wallet's own past.
+    /// Creation time of the pool. Must be over a minute after the wallet's prior history.
     const CREATED_AT_MS: u64;
 
-    /// A wallet that has paid one of the miners before the pool existed, or a new one.
+    /// Creates a chain. With `has_prior_history`, the wallet paid one of the miners before the pool
+    /// existed.
     fn new(has_past: bool) -> Self;
     fn coin(&self) -> PayoutCoin;
-    /// The operator's address, then those of the miners.
+    /// Returns the operator's address, followed by the miners' addresses.
     fn addresses() -> Vec<String>;
     fn mine(&self, blocks: u64);
     fn height(&self) -> u64;
-    /// Pays the wallet at least this much in a new block.
+    /// Pays the wallet at least `amount_atomic` in a new block.
     fn receive(&self, amount_atomic: u64) -> Income;
     fn drop_pending(&self);
-    /// The wallet of the next [`Self::coin`] knows nothing below this height.
+    /// Makes the wallet returned by the next [`Self::coin`] lack all history below `height`.
     fn restore_wallet(&self, height: u64);
-    /// The wallet's executed transactions, oldest first.
+    /// Returns the wallet's executed transactions, oldest first.
     fn transactions(&self) -> Vec<Transaction>;
-    /// What the wallet's address holds according to the chain.
+    /// Returns the on-chain balance of the wallet's address.
     fn balance_atomic(&self) -> u64;
 }
 
@@ -73,7 +76,7 @@ pub(super) struct Transaction {
     pub(super) transfers: Vec<(String, u64)>,
 }
 
-/// How often the histories met each situation, so that a test can reject a generator that misses one.
+/// Number of histories that hit each situation, used to detect a generator that misses one.
 type Coverage = BTreeMap<&'static str, u32>;
 
 pub(super) async fn check<N: Network>(also_expected: &[&str]) {
@@ -113,10 +116,10 @@ impl Clock for Time {
     }
 }
 
-/// What really happened, which the operator can look up outside of the ledger.
+/// The actual events, which the operator can look up outside the ledger.
 #[derive(Default)]
 struct Records {
-    /// With the finder and the time.
+    /// Each block with its finder and the time it was found.
     blocks: Vec<(Income, String, u64)>,
     imports: BTreeMap<String, u64>,
     reserve_atomic: u64,
@@ -142,7 +145,7 @@ struct Pool<N> {
     situations: BTreeSet<&'static str>,
 }
 
-/// The history.
+/// History generation.
 impl<N: Network> Pool<N> {
     fn new(seed: u64) -> Self {
         let network = N::new(seed.is_multiple_of(3));
@@ -211,7 +214,7 @@ impl<N: Network> Pool<N> {
             self.event(true).await;
         }
         if self.below(3) == 0 {
-            // The loss comes while a payout is on its way.
+            // Lose the cluster while a payout is in flight.
             self.network.mine(STABLE_BLOCKS);
             self.settle_blocks();
             self.work(8).await;
@@ -300,7 +303,8 @@ impl<N: Network> Pool<N> {
         }));
     }
 
-    /// The operator asks for all the fees and bought coins that the ledger shows; it may reject that.
+    /// The operator withdraws all fees and bought coins that the ledger shows. The ledger may
+    /// reject this.
     fn withdraw(&self) {
         let (fees, accounts) = self.view(|view| Ok((view.pool_fees()?, view.accounts()?)));
         self.propose(Body::WithdrawFees(WithdrawFees {
@@ -319,7 +323,7 @@ impl<N: Network> Pool<N> {
         }));
     }
 
-    /// The first miner with a balance chooses fiat, and sells from then on.
+    /// The first miner with a balance chooses fiat payouts, and is the only seller from then on.
     fn sell(&mut self) {
         let miners = self.view(|view| view.miners(None, usize::MAX));
         let sold = self.records.sales.first().map(|sale| &sale.miner);

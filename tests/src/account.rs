@@ -1,4 +1,4 @@
-//! Somebody who uses an account over HTTP as a browser does, on whichever node.
+//! An HTTP client that uses the account API like a browser, on any node.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -11,69 +11,56 @@ use crate::command::tell;
 use crate::processes::DEADLINE;
 use crate::wait;
 
-/// The key file of all nodes, beside the wallet's password.
+/// Name of the key file that all nodes share, stored next to the wallet password.
 pub const KEY_FILE: &str = "accounts.key";
-/// What [`Visitor::register`] chooses.
+/// The password used by [`TestBrowser::register`].
 pub const PASSWORD: &str = "seven rigs hum in the cellar";
 
-/// Makes [`KEY_FILE`] in a directory, as an operator does.
-///
-/// # Errors
-/// When it is there already.
+/// Creates [`KEY_FILE`] in `directory` through the CLI. Fails if it already exists.
 pub fn make_key(directory: &Path) -> Result<()> {
     let file = directory.join(KEY_FILE).display().to_string();
     tell(&["account", "key", &file]).map(drop)
 }
 
-/// What a node has answered.
+/// An HTTP response from a node.
 #[derive(Debug)]
 pub struct Reply {
-    /// Its status.
     pub status: u16,
-    /// Its JSON; null without any.
+    /// The JSON body, or null if there is none.
     pub body: Value,
 }
 
 impl Reply {
-    /// The body.
-    ///
-    /// # Errors
-    /// When the status is another one.
+    /// Returns the body if the response has the given status.
     pub fn expect(self, status: u16) -> Result<Value> {
         ensure!(self.status == status, "{status} was expected: {self:?}");
         Ok(self.body)
     }
 
-    /// Checks that it is a refusal with this code.
-    ///
-    /// # Errors
-    /// When it is not.
+    /// Checks that the response is an error with the given code.
     pub fn is_refused(&self, code: &str) -> Result<()> {
         ensure!(self.body["code"] == code, "{code} was expected: {self:?}");
         Ok(())
     }
 }
 
-/// One browser.
+/// An HTTP client with a session cookie.
 #[derive(Clone)]
 pub struct Visitor {
     http: reqwest::Client,
-    /// The listener that it asks.
+    /// Address of the API listener that receives the requests.
     pub node: SocketAddr,
-    /// `NAME=VALUE` of the newest cookie that it was given.
+    /// The most recently received cookie, as `NAME=VALUE`.
     pub cookie: String,
 }
 
 impl Visitor {
-    /// One that was never there.
+    /// Creates a browser without a cookie.
     pub fn new(node: SocketAddr) -> Self {
         Self { http: reqwest::Client::new(), node, cookie: String::new() }
     }
 
-    /// One that has made an account with [`PASSWORD`], and is logged in.
-    ///
-    /// # Errors
-    /// When it is refused.
+    /// Registers an account with [`PASSWORD`] and returns the logged-in browser.
     pub async fn register(node: SocketAddr, name: &str) -> Result<Self> {
         let mut visitor = Self::new(node);
         let body = json!({"name": name, "password": PASSWORD});
@@ -81,41 +68,29 @@ impl Visitor {
         Ok(visitor)
     }
 
-    /// The same browser, led to another node.
+    /// Returns a copy that sends its requests to another node.
     #[must_use]
     pub fn at(&self, node: SocketAddr) -> Self {
         Self { node, ..self.clone() }
     }
 
-    /// Tries a password.
-    ///
-    /// # Errors
-    /// As [`Visitor::ask`].
+    /// Attempts to log in.
     pub async fn log_in(&mut self, name: &str, password: &str) -> Result<Reply> {
         let body = json!({"name": name, "password": password});
         self.send("POST", "/session", body).await
     }
 
-    /// Reads a path below `/api/v1/account`.
-    ///
-    /// # Errors
-    /// As [`Visitor::ask`].
+    /// Sends a GET request to a path under `/api/v1/account`.
     pub async fn get(&mut self, below: &str) -> Result<Reply> {
         self.send("GET", below, Value::Null).await
     }
 
-    /// Sends to a path below `/api/v1/account`.
-    ///
-    /// # Errors
-    /// As [`Visitor::ask`].
+    /// Sends a request to a path under `/api/v1/account`.
     pub async fn send(&mut self, method: &str, below: &str, body: Value) -> Result<Reply> {
         self.ask(method, &format!("/api/v1/account{below}"), body).await
     }
 
-    /// Asks, and again for as long as the node says "later", as it does during an election.
-    ///
-    /// # Errors
-    /// When there is no other answer in time.
+    /// Sends a request, retrying until the deadline on 429 and 503, which occur during elections.
     pub async fn ask(&mut self, method: &str, path: &str, body: Value) -> Result<Reply> {
         let (visitor, reply) = wait::until(path, DEADLINE, || async {
             let mut visitor = self.clone();
@@ -128,10 +103,7 @@ impl Visitor {
         Ok(reply)
     }
 
-    /// Asks once; a body that is null is not sent.
-    ///
-    /// # Errors
-    /// When there is no answer.
+    /// Sends a request without retrying. A null body is omitted.
     pub async fn ask_once(&mut self, method: &str, path: &str, body: &Value) -> Result<Reply> {
         let url = format!("http://{}{path}", self.node);
         let mut request = self.http.request(method.parse()?, url).timeout(DEADLINE);

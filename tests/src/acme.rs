@@ -1,5 +1,5 @@
-//! An authority that gives certificates by ACME: Let's Encrypt's test server `pebble`, which now and
-//! then rejects a name's old proof, and validates names at a port of our choice.
+//! An ACME certificate authority for tests. Runs Let's Encrypt's `pebble`, which occasionally
+//! rejects a name's earlier authorization, and validates names on a configurable port.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -18,12 +18,12 @@ use crate::cluster::free_address;
 use crate::processes::DEADLINE;
 use crate::{names, wait};
 
-/// For how long its certificates are good. They are renewed when a third of it is left.
+/// Validity period of issued certificates. They are renewed when a third of it remains.
 const LIFE_S: u64 = 75;
 
-/// A running authority. It ends when this is dropped.
+/// A running `pebble` server, which is killed on drop.
 pub struct Authority {
-    // Dropped before their files go.
+    // Declared first, so that the processes are killed before their files are removed.
     _children: Vec<Child>,
     directory: TempDir,
     address: SocketAddr,
@@ -31,11 +31,8 @@ pub struct Authority {
 }
 
 impl Authority {
-    /// Starts one for which every name is on this machine. `dns` is the name server that it asks; one
-    /// of its own without.
-    ///
-    /// # Errors
-    /// When it does not come up.
+    /// Starts a server that resolves names through `dns`. Without `dns`, it starts its own name
+    /// server, which resolves every name to this machine.
     pub async fn start(dns: Option<SocketAddr>) -> Result<Self> {
         let directory = tempfile::tempdir().context("make a directory")?;
         let at = |name: &str| directory.path().join(name);
@@ -102,12 +99,12 @@ impl Authority {
         Ok(authority)
     }
 
-    /// Where names are looked at: one after the other of these, as resolvers would choose.
+    /// Sets the hosts that receive validation requests. They are used round robin, as with DNS.
     pub fn ask_at(&self, hosts: Vec<SocketAddr>) {
         *self.hosts.lock().unwrap_or_else(PoisonError::into_inner) = hosts;
     }
 
-    /// The keys of a section `[api.tls.acme]` that asks here, in one line.
+    /// Returns the keys of an `[api.tls.acme]` section that uses this server, on one line.
     pub fn section(&self, names: &[&str]) -> String {
         format!(
             "names = {names:?}, agrees_to_terms = true, directory = \"https://{}/dir\", trust = {:?}",
@@ -120,13 +117,13 @@ impl Authority {
         self.directory.path().join("server.crt")
     }
 
-    /// What it printed.
+    /// Returns the server's output.
     pub fn log(&self) -> String {
         std::fs::read_to_string(self.directory.path().join("log")).unwrap_or_default()
     }
 }
 
-/// Leads each connection to the next of the hosts.
+/// Forwards each connection to the next host, round robin.
 async fn pass_on(door: TcpListener, hosts: Arc<Mutex<Vec<SocketAddr>>>) {
     let mut turn = 0;
     while let Ok((mut from, _)) = door.accept().await {
@@ -143,7 +140,8 @@ async fn pass_on(door: TcpListener, hosts: Arc<Mutex<Vec<SocketAddr>>>) {
     }
 }
 
-/// Has the authority's own name server say of every name that it is on this machine, and nothing else.
+/// Returns arguments that make `pebble-challtestsrv` serve only DNS and resolve every name to this
+/// machine.
 fn name_server_arguments(address: SocketAddr) -> Result<Vec<String>> {
     let options = [
         ("-dns01", address.to_string()),

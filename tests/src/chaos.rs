@@ -1,12 +1,12 @@
-//! Runs of a whole cluster under faults, with miners, payouts and readers, and the audit after
-//! each.
+//! Chaos tests: runs a whole cluster under faults with miners, payouts and register clients, and
+//! audits the result.
 //!
-//! A run forms a cluster, loads it, carries out a schedule of faults, mends everything, checks
-//! liveness under each partial fault, waits until the cluster is healthy and quiet, and then compares what everybody was told with what the
-//! ledger and the simulated chain have. Answers that leave something open are counted as
-//! "unknown" and never dropped; they widen what is allowed and nothing else.
+//! A run forms a cluster, applies load, executes a fault schedule, heals all faults, and checks
+//! liveness under each partial fault. Once the cluster is healthy and idle, it compares the
+//! responses that clients received with the ledger and the simulated chain. Indeterminate responses
+//! are counted as "unknown" and never dropped; they only widen the range of allowed outcomes.
 //!
-//! What must not happen is collected and not thrown, so that one run tells everything it saw.
+//! Violations are collected instead of returned immediately, so that one run reports all of them.
 
 mod audit;
 mod fault;
@@ -39,36 +39,34 @@ pub use schedule::{Schedule, Step};
 pub use tally::{Tallies, Tally};
 pub use timeline::Timeline;
 
-/// Time between blocks of other miners; the chain must move for payouts to come to an end.
+/// Interval between blocks of other miners. The chain must advance for payouts to complete.
 const FOREIGN_BLOCK_EVERY_MS: u64 = 300;
-/// How far their clocks are ahead, which the network bears and the pool's own blocks have to.
+/// How far other miners' clocks are ahead. The network tolerates this, so the pool's blocks must
+/// too.
 const FOREIGN_CLOCK_AHEAD_MS: u64 = 1_500;
-/// Shares that must be accepted before and after the faults, so that a run shows something.
+/// Shares that must be accepted before and after the faults for a run to be meaningful.
 const PROGRESS_SHARES: u64 = 20;
-/// Reads, and as many writes, that the history needs for its check to mean something.
+/// Minimum number of reads, and of writes, for a meaningful linearizability check.
 const OPERATIONS_MIN: usize = 10;
 
-/// How a run is made.
+/// Configuration of a run.
 #[derive(Debug, Clone)]
 pub struct RunOptions {
-    /// The cluster.
     pub cluster: ClusterOptions,
-    /// The miners.
     pub load: LoadOptions,
-    /// The readers and writers of the register.
     pub register: RegisterOptions,
-    /// Decides everything that is random besides the schedule.
+    /// Seeds all randomness except the schedule.
     pub seed: u64,
-    /// How long a cluster may need to be well again when nothing disturbs it any more.
+    /// Maximum time for the cluster to recover after the faults end.
     pub patience: Duration,
     /// How long the liveness check waits for a due payout before it reports a violation.
     pub confirmation_timeout: Duration,
-    /// Whether the files of a run with violations are kept.
+    /// Whether to keep the files of a run with violations.
     pub keeps_files: bool,
 }
 
 impl RunOptions {
-    /// Shares that are checked by hashing, some of which are blocks and are paid.
+    /// Options for a run in which shares are hashed, and some are blocks that get paid out.
     pub fn with_payouts(seed: u64) -> Self {
         Self {
             cluster: ClusterOptions {
@@ -104,7 +102,7 @@ impl RunOptions {
         }
     }
 
-    /// As many shares as can be, none of which is hashed.
+    /// Options for a run with maximum share volume and no hashing.
     pub fn with_volume(seed: u64) -> Self {
         Self {
             cluster: ClusterOptions {
@@ -130,30 +128,29 @@ impl RunOptions {
     }
 }
 
-/// The words of the simulated network in a run with payouts: those that are wished for, or others
-/// for other seeds.
+/// Returns the simulated network's dialect for a run with payouts: the one set in the environment,
+/// or else one derived from the seed.
 pub fn dialect_of(seed: u64) -> Dialect {
     let drawn = seed / 10 % Dialect::ALL.len() as u64;
     environment::dialect().unwrap_or(Dialect::ALL[drawn as usize])
 }
 
-/// What came of a run.
+/// Result of a run.
 #[derive(Debug, Clone)]
 pub struct Report {
-    /// What all miners were told.
+    /// Share responses, summed over all miners.
     pub shares: Tally,
-    /// Payouts, each of which was executed once.
+    /// Number of payouts, each of which executed exactly once.
     pub payouts: u64,
-    /// Reads and writes of the register, and how many of the writes are unknown.
+    /// Numbers of register reads, writes, and writes with an unknown outcome.
     pub register: (usize, usize, usize),
     /// The longest time from a payout being due to its confirmation, under each partial fault.
     pub confirmations: Vec<(PartialFault, Duration)>,
-    /// What must not happen and did.
     pub violations: Vec<String>,
 }
 
 impl Report {
-    /// One line of figures.
+    /// Returns a one-line summary.
     pub fn in_short(&self) -> String {
         let (reads, writes, unknown) = self.register;
         let Tally { accepted, refused, unknown: unknown_shares } = self.shares;
@@ -165,10 +162,7 @@ impl Report {
         )
     }
 
-    /// Fails when anything happened that must not.
-    ///
-    /// # Errors
-    /// With all violations.
+    /// Returns an error that lists all violations, if there are any.
     pub fn ensure_clean(&self) -> Result<()> {
         let list = self.violations.join("\n");
         ensure!(self.violations.is_empty(), "{list}");
@@ -176,10 +170,9 @@ impl Report {
     }
 }
 
-/// Carries out one run. When anything is wrong the files of all processes are kept.
+/// Executes one run. On failure, the files of all processes are kept if `keeps_files` is set.
 ///
-/// # Errors
-/// When the cluster could not be formed.
+/// Violations are returned in the report; an error means that the run could not be set up.
 pub async fn run(options: RunOptions, schedule: &Schedule, is_alone: bool) -> Result<Report> {
     let timeline = Timeline::begin();
     let pool = ClusterPool::start(options.cluster.clone()).await?;
@@ -259,8 +252,8 @@ impl Run {
         }
     }
 
-    /// Keeps the miners running until there is something to pay. Blocks are found by chance, and on a
-    /// busy machine most of them arrive too late to be ordered.
+    /// Keeps the miners running until a block is settled. Blocks are found by chance, and on a busy
+    /// machine most of them arrive too late to be ordered.
     async fn wait_for_settled_block(&self) -> Result<()> {
         wait::until("a block is settled", self.options.patience, || async {
             for member in self.pool.running().await {
@@ -289,7 +282,7 @@ impl Run {
         Ok(())
     }
 
-    /// Turns an error into a violation.
+    /// Records an error as a violation.
     fn record<T>(&self, result: Result<T>) -> Option<T> {
         match result {
             Ok(value) => Some(value),

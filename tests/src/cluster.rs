@@ -1,7 +1,7 @@
-//! A whole pool of several nodes as real processes, with a proxy on every link between them.
+//! A multi-node pool of real processes, with a proxy on every link between nodes.
 //!
-//! Members come and go while other tasks mine and ask, so everything is behind shared references:
-//! whoever needs the nodes asks for [`ClusterPool::members`] each time.
+//! Membership can change while other tasks use the cluster, so all methods take shared references.
+//! Call [`ClusterPool::members`] each time instead of caching its result.
 
 mod clock;
 mod commands;
@@ -30,44 +30,43 @@ use crate::wait;
 pub use commands::Health;
 pub use member::{Member, copy_all, free_address};
 
-/// Longest time a cluster may need to be healthy again when nothing disturbs it any more.
+/// Maximum time for a cluster to become healthy after all faults have ended.
 pub const HEALING_DEADLINE: Duration = Duration::from_secs(90);
 
-/// For tests that replace many leaders and tolerate unplanned elections: a silent leader is replaced
-/// after 0.9 to 1.4 s.
+/// For tests that replace many leaders and tolerate unplanned elections: an unresponsive leader is
+/// replaced after 0.9 to 1.4 s.
 pub const SHORT_ELECTION_TIMEOUT_MS: u64 = 400;
 
-/// How a cluster is made.
+/// Configuration of a test cluster.
 #[derive(Debug, Clone)]
 pub struct ClusterOptions {
-    /// Nodes it is formed of, all of which vote.
+    /// Number of initial nodes, all of which are voters.
     pub nodes: u64,
-    /// What is not about the cluster.
+    /// Options that are not specific to clusters.
     pub pool: PoolOptions,
-    /// Time between two signs of life of the leader.
     pub heartbeat_ms: u64,
-    /// Shortest time without one before an election.
+    /// Minimum time without a heartbeat before an election.
     pub election_timeout_ms: u64,
-    /// Entries from one snapshot to the next.
+    /// Log entries between snapshots.
     pub snapshot_entries: u64,
-    /// Entries kept behind a snapshot.
+    /// Log entries retained before a snapshot.
     pub log_entries_kept: u64,
-    /// What `RAFTPOOL_TEST_SABOTAGE` is set to.
+    /// Value of `RAFTPOOL_TEST_SABOTAGE`.
     pub sabotage: Option<&'static str>,
-    /// Whether [`ClusterPool::order_crash`] can end a node at a step of a payout.
+    /// Enables [`ClusterPool::request_crash`], which aborts a node at a payout step.
     pub has_crash_file: bool,
-    /// Whether [`ClusterPool::set_clock`] moves the nodes' clocks.
+    /// Enables [`ClusterPool::set_clock`].
     pub has_clock_file: bool,
-    /// Whether every node gets the authority's key, as the manual says.
+    /// Whether every node gets the CA key, as the manual recommends.
     pub renews_certificates: bool,
-    /// Decides the jitter of slow links.
+    /// Seeds the jitter of slow links.
     pub seed: u64,
-    /// Each node has a host of its own; such a cluster is plain.
+    /// Runs each node on its own host. Requires `is_plain`.
     pub hosts: Option<Hosts>,
-    /// What the nodes run, instead of the program that belongs to the test. Each has a copy of its own,
-    /// which may be replaced while it runs: [`Member::program`].
+    /// The binary to run instead of the one built for the tests. Each node gets its own copy, which
+    /// may be replaced while it runs; see [`Member::program`].
     pub program: Option<PathBuf>,
-    /// Without proxies and without ways to order faults: for measuring.
+    /// Disables proxies and fault injection, for example for benchmarks.
     pub is_plain: bool,
 }
 
@@ -76,12 +75,13 @@ impl Default for ClusterOptions {
         Self {
             nodes: 3,
             pool: PoolOptions::default(),
-            // All processes of a test share few cores, so a leader must outlast a stall of 2 s. A
-            // silent one is replaced after 2.2 to 3.4 s, a killed one in a plain cluster at once.
+            // All processes of a test share few cores, so a leader must survive a 2 s stall. An
+            // unresponsive leader is replaced after 2.2 to 3.4 s; a killed one immediately if there
+            // are no proxies.
             heartbeat_ms: 150,
             election_timeout_ms: 1_000,
-            // Small enough that snapshots are made all the time and that a node which was away
-            // for some seconds needs one.
+            // Small enough that snapshots are taken constantly, and that a node which was down for
+            // a few seconds needs one.
             snapshot_entries: 200,
             log_entries_kept: 100,
             sabotage: None,
@@ -96,13 +96,12 @@ impl Default for ClusterOptions {
     }
 }
 
-/// A simulated network, and the nodes of a cluster.
+/// A simulated network and the nodes of a cluster.
 pub struct ClusterPool {
-    // Dropped in this order: processes end before their files go.
+    // Field order matters: processes must exit before their files are removed.
     members: Mutex<BTreeMap<u64, Arc<Member>>>,
-    /// What the pool mines on.
     pub network: SimulatedNetwork,
-    /// How bytes pass between the nodes.
+    /// The links between the nodes.
     pub ways: Ways,
     options: ClusterOptions,
     next_id: AtomicU64,
@@ -111,10 +110,7 @@ pub struct ClusterPool {
 }
 
 impl ClusterPool {
-    /// Starts everything, forms the cluster, and waits until every node serves miners.
-    ///
-    /// # Errors
-    /// When a process does not come up or a command fails.
+    /// Starts all processes, forms the cluster, and waits until every node serves miners.
     pub async fn start(options: ClusterOptions) -> Result<Arc<Self>> {
         let directory = tempfile::tempdir().context("make a directory")?;
         let root = directory.path().to_owned();
@@ -169,11 +165,8 @@ impl ClusterPool {
         .await
     }
 
-    /// Makes a further node, with certificates and configuration, and starts it. It is no member
-    /// yet and waits to be added.
-    ///
-    /// # Errors
-    /// When it does not come up.
+    /// Creates and starts another node with its certificates and configuration. It is not yet a
+    /// member and waits to be added.
     pub async fn start_newcomer(&self) -> Result<Arc<Member>> {
         let member = self.prepare_member().await?;
         self.write_configuration(&member)?;
@@ -182,10 +175,7 @@ impl ClusterPool {
         Ok(member)
     }
 
-    /// Writes the configuration of a node that does not run, so that it asks the present members.
-    ///
-    /// # Errors
-    /// When the file cannot be written.
+    /// Writes the configuration of a stopped node, with the current members as its peers.
     pub fn write_configuration(&self, member: &Member) -> Result<()> {
         let present = self.members();
         let peers: Vec<SocketAddr> = present.iter().map(|member| member.address()).collect();
@@ -194,7 +184,7 @@ impl ClusterPool {
 
     async fn prepare_member(&self) -> Result<Arc<Member>> {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
-        // One disk that can be full is enough; the others are as durable as this machine's.
+        // One size-limited disk is enough; the other nodes use the machine's real disk.
         let has_limited_disk = id == self.options.nodes && !self.options.is_plain;
         let member = Member::new(id, &self.root, &self.options, &self.ways, has_limited_disk);
         let member = Arc::new(member.await?);
@@ -202,26 +192,22 @@ impl ClusterPool {
         Ok(member)
     }
 
-    /// Forgets a node, which should not run any more. Its files stay.
+    /// Removes a stopped node from the member list, keeping its files.
     pub fn forget(&self, id: u64) {
         self.lock().remove(&id);
     }
 
-    /// The nodes, running or not, in the order of their ids.
+    /// Returns all nodes, running or not, ordered by id.
     pub fn members(&self) -> Vec<Arc<Member>> {
         self.lock().values().cloned().collect()
     }
 
-    /// One node.
-    ///
-    /// # Errors
-    /// When it was removed.
     pub fn member(&self, id: u64) -> Result<Arc<Member>> {
         let found = self.lock().get(&id).cloned();
         found.with_context(|| format!("there is no node {id}"))
     }
 
-    /// The nodes that run.
+    /// Returns the running nodes.
     pub async fn running(&self) -> Vec<Arc<Member>> {
         let mut running = Vec::new();
         for member in self.members() {
@@ -232,15 +218,13 @@ impl ClusterPool {
         running
     }
 
-    /// The node that leads, by the word of whoever knows of the newest term.
-    ///
-    /// # Errors
-    /// When nobody knows a leader in time.
+    /// Waits until a leader is known and returns its id, as reported by the node with the highest
+    /// term.
     pub async fn leader(&self) -> Result<u64> {
         wait::until("a leader is known", DEADLINE, || async { Ok(self.leader_now().await) }).await
     }
 
-    /// As `leader`, but without waiting; `None` when nobody knows one.
+    /// Like `leader`, but returns `None` instead of waiting.
     pub async fn leader_now(&self) -> Option<u64> {
         let mut newest: (u64, Option<u64>) = (0, None);
         for member in self.running().await {
@@ -255,10 +239,7 @@ impl ClusterPool {
         newest.1
     }
 
-    /// Checks that every connection between nodes went through a proxy that knew whose it is.
-    ///
-    /// # Errors
-    /// When one did not.
+    /// Checks that the proxies could attribute every connection to a node.
     pub fn check_links(&self) -> Result<()> {
         for member in self.members() {
             let strangers = member.strangers();
@@ -271,17 +252,17 @@ impl ClusterPool {
         Ok(())
     }
 
-    /// How many entries the log must grow until a node that is away needs a snapshot.
+    /// Returns the number of log entries after which an offline node needs a snapshot.
     pub fn entries_until_purged(&self) -> u64 {
         2 * (self.options.snapshot_entries + self.options.log_entries_kept)
     }
 
-    /// Where all files are.
+    /// Returns the directory that contains all files.
     pub fn root(&self) -> &Path {
         &self.root
     }
 
-    /// Keeps the files when this is dropped, for whoever wants to know what happened.
+    /// Keeps the files after drop, for debugging.
     pub fn keep_files(&self) {
         for member in self.members() {
             member.save_files();

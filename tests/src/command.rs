@@ -1,7 +1,7 @@
-//! `raftpool` as an operator types it: run to its end, and what it printed or complained of.
+//! Runs the `raftpool` CLI to completion and captures its output.
 //!
-//! Nobody sits at a terminal, so a question is never answered; and whoever runs the tests, the
-//! books name `otto` as the author of what a command changes.
+//! Stdin is closed, so prompts are never answered. The ledger records `otto` as the author of all
+//! changes, regardless of which user runs the tests.
 
 use std::ffi::OsStr;
 use std::fmt::Debug;
@@ -13,10 +13,7 @@ use serde_json::Value;
 use crate::node::NodeProcess;
 use crate::processes::{executable, strings};
 
-/// Runs `raftpool` with these words and waits for its end, however it ends.
-///
-/// # Errors
-/// When it cannot be started.
+/// Runs `raftpool` and returns its output, regardless of the exit status.
 pub fn run<Word: AsRef<OsStr>>(words: &[Word]) -> Result<Output> {
     Command::new(executable()?)
         .args(words)
@@ -26,20 +23,14 @@ pub fn run<Word: AsRef<OsStr>>(words: &[Word]) -> Result<Output> {
         .context("run raftpool")
 }
 
-/// What a command printed.
-///
-/// # Errors
-/// When it does not succeed, with all it said.
+/// Runs a command that must succeed, and returns its stdout.
 pub fn tell<Word: AsRef<OsStr> + Debug>(words: &[Word]) -> Result<String> {
     let output = run(words)?;
     ensure!(output.status.success(), "{}", account(words, &output));
     Ok(String::from_utf8(output.stdout)?)
 }
 
-/// What a command complained of when it was refused.
-///
-/// # Errors
-/// When it does not end with exit code 1, with all it said.
+/// Runs a command that must exit with code 1, and returns its stderr.
 pub fn refusal<Word: AsRef<OsStr> + Debug>(words: &[Word]) -> Result<String> {
     let output = run(words)?;
     let is_refused = output.status.code() == Some(1);
@@ -47,48 +38,33 @@ pub fn refusal<Word: AsRef<OsStr> + Debug>(words: &[Word]) -> Result<String> {
     Ok(String::from_utf8(output.stderr)?)
 }
 
-/// Checks that a part of a text is there.
-///
-/// # Errors
-/// When it is not, with the whole text.
+/// Checks that `text` contains `expected`.
 pub fn holds(text: &str, what: &str) -> Result<()> {
     ensure!(text.contains(what), "`{what}` is not in: {text}");
     Ok(())
 }
 
-/// Commands about one node, which need not run: the words of the command, the node's
-/// configuration file, and what is said after it.
+/// CLI commands for one node, which need not be running. Its configuration file is inserted between
+/// `command` and `options`.
 impl NodeProcess {
-    /// What a command about this node printed.
-    ///
-    /// # Errors
-    /// When it does not succeed, with all it said.
+    /// Runs a command that must succeed, and returns its stdout.
     pub fn tell(&self, command: &[&str], options: &[&str]) -> Result<String> {
         tell(&self.words(command, options))
     }
 
-    /// What a command about this node printed as JSON, which it is asked for.
-    ///
-    /// # Errors
-    /// When it does not succeed, or prints something else.
+    /// Runs a command with `--output json` and parses its stdout.
     pub fn tell_json(&self, command: &[&str], options: &[&str]) -> Result<Value> {
         let options = [options, &["--output", "json"]].concat();
         Ok(serde_json::from_str(&self.tell(command, &options)?)?)
     }
 
-    /// What a command about this node complained of when it was refused.
-    ///
-    /// # Errors
-    /// When it does not end with exit code 1, with all it said.
+    /// Runs a command that must exit with code 1, and returns its stderr.
     pub fn refusal(&self, command: &[&str], options: &[&str]) -> Result<String> {
         refusal(&self.words(command, options))
     }
 
-    /// Puts lines into the `[settings]` of the node's file, applies them to the pool, and returns
-    /// what was printed.
-    ///
-    /// # Errors
-    /// When the file cannot be changed, or the pool refuses it.
+    /// Adds `lines` to `[settings]` in the node's configuration, runs `pool apply`, and returns its
+    /// stdout.
     pub fn apply(&self, lines: &str) -> Result<String> {
         let file = std::fs::read_to_string(self.config_file())?;
         let changed = file.replace("[settings]", &format!("[settings]\n{lines}"));
@@ -102,7 +78,7 @@ impl NodeProcess {
     }
 }
 
-/// How a command ended and all it said, for whoever expected something else.
+/// Formats a command's exit status and output for an error message.
 fn account(words: &[impl Debug], output: &Output) -> String {
     let errors = String::from_utf8_lossy(&output.stderr);
     let printed = String::from_utf8_lossy(&output.stdout);

@@ -1,4 +1,4 @@
-//! The configuration files of the nodes of a test.
+//! Generates configuration files for test nodes.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
@@ -9,41 +9,39 @@ use crate::account::KEY_FILE;
 use crate::hosts::Hosts;
 use crate::processes::PoolOptions;
 
-/// How one node is a member of a cluster.
+/// Cluster settings of one node.
 #[derive(Debug, Clone)]
 pub struct MemberSettings {
-    /// Its id.
     pub node_id: u64,
-    /// The hosts that it and the others live on; they share this machine's loopback without.
+    /// The hosts that the nodes run on. If `None`, they share this machine's loopback interface.
     pub hosts: Option<Hosts>,
-    /// Where it keeps its data, relative to the file.
+    /// Relative to the configuration file.
     pub data_directory: String,
-    /// Where the others find it.
+    /// The address advertised to peers.
     pub address: SocketAddr,
-    /// Where it connects to others from.
+    /// Source address of outgoing peer connections.
     pub connect_from: IpAddr,
-    /// Where it listens for the others.
+    /// Address of the peer listener.
     pub listen: SocketAddr,
-    /// Whom it asks at its first start.
+    /// Peers to contact at the first start.
     pub peers: Vec<SocketAddr>,
-    /// Time between two signs of life of a leader.
     pub heartbeat_ms: u64,
-    /// Shortest time without one before a node asks for votes.
+    /// Minimum time without a heartbeat before an election.
     pub election_timeout_ms: u64,
-    /// Entries from one snapshot to the next.
+    /// Log entries between snapshots.
     pub snapshot_entries: u64,
-    /// Entries kept behind a snapshot.
+    /// Log entries retained before a snapshot.
     pub log_entries_kept: u64,
 }
 
-/// The file of a node that runs alone.
+/// Returns the configuration of a standalone node.
 pub fn alone(options: &PoolOptions, network: &DevnetAddresses, password_file: &Path) -> String {
     let node = format!("data_directory = \"data\"\n{}", draining(options));
     common(options, network, password_file, None, 1).replace(NODE, &node)
         + &further(options, password_file)
 }
 
-/// The file of a member of a cluster, with its certificates beside it.
+/// Returns the configuration of a cluster member, whose certificates are next to the file.
 pub fn member(
     options: &PoolOptions,
     network: &DevnetAddresses,
@@ -84,9 +82,9 @@ log_entries_kept = {kept}
         + &further(options, password_file)
 }
 
-/// The sections of accounts and panel.
+/// Returns the `[accounts]` and `[panel]` sections.
 pub fn accounts(key_file: &Path) -> String {
-    // Hashing stands back for nothing, or a log-in would wait for all other tests.
+    // Hash at normal priority, or a login would be starved by all other tests.
     format!(
         "[accounts]\nkey_file = {key_file:?}\nurl = \"https://pool.example\"\nhashing_nice = 0\n\
          [panel]\nlisten = \"127.0.0.1:0\"\n"
@@ -100,7 +98,7 @@ fn further(options: &PoolOptions, password_file: &Path) -> String {
     }
 }
 
-/// Short enough for a test, long enough to be seen.
+/// Returns drain timings that are short enough for tests but still observable.
 fn draining(options: &PoolOptions) -> String {
     format!(
         "drain_wait_ms = 500\ndrain_over_ms = 500\nstop_wait_ms = {}\nstop_over_ms = 500\n",
@@ -108,25 +106,26 @@ fn draining(options: &PoolOptions) -> String {
     )
 }
 
-/// The port that miners use on a host of its own.
+/// Stratum port of a node on its own host.
 pub const STRATUM_PORT: u16 = 5_077;
-/// The port of the name server there.
+/// DNS port of a node on its own host.
 pub const DNS_PORT: u16 = 53;
 
 impl MemberSettings {
-    /// Its address when it has a host of its own.
+    /// Returns the node's address if it has its own host.
     fn ip(&self) -> Option<IpAddr> {
         let hosts = self.hosts.as_ref()?;
         Some(hosts.host(self.node_id).ip)
     }
 }
 
-/// Where to listen: on this port of an own host, or on any of the loopback.
+/// Returns `port` on the node's own host, or an ephemeral loopback port if it has none.
 fn listen(ip: Option<IpAddr>, port: u16) -> SocketAddr {
     ip.map_or(SocketAddr::from(([127, 0, 0, 1], 0)), |ip| (ip, port).into())
 }
 
-/// A name server. Without hosts, its nodes have addresses that nobody has.
+/// Returns the `[dns]` section. Without hosts, the nodes get addresses from the documentation
+/// ranges.
 fn dns(options: &PoolOptions, settings: &MemberSettings) -> String {
     if !options.has_dns {
         return String::new();
@@ -146,7 +145,7 @@ fn dns(options: &PoolOptions, settings: &MemberSettings) -> String {
     )
 }
 
-/// Stands where the keys of `[node]` come.
+/// Placeholder for the keys of `[node]`.
 const NODE: &str = "#node\n";
 
 fn common(
@@ -218,7 +217,7 @@ filter = "info,openraft=warn"
     )
 }
 
-/// The certificate lies beside the wallet's password.
+/// Returns the TLS sections. The certificate is next to the wallet's password file.
 fn tls(password_file: &Path) -> String {
     let [certificate, key] = crate::tls::paths(password_file.parent().unwrap_or(Path::new(".")));
     format!(

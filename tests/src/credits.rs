@@ -1,4 +1,5 @@
-//! Books that wait for a daily run, written straight into the log, and the leader's loops over them.
+//! Writes ledger state for the daily credit run directly to the log, and provides the dependencies
+//! of the leader's loops.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -24,19 +25,19 @@ use raftpool_xelis_payout::XelisPayouts;
 
 use crate::processes::MINERS;
 
-/// A Sunday, for books that need no real time.
+/// A Sunday, for tests that do not need the real time.
 pub const SUNDAY: u64 = 20_002;
-/// What a share of weight 1 is worth before its fee of 2 %.
+/// Value of a share of weight 1 before its 2% fee.
 pub const SHARE_ATOMIC: u64 = 2_500_000;
-/// What the operator puts into the pot.
+/// The operator's deposit into the bonus pool.
 pub const POT_ATOMIC: u64 = 10_000_007;
 
-/// The middle of a day, from which no test lasts until midnight.
+/// Returns noon of `day`, early enough that no test runs past midnight.
 pub fn noon_ms(day: u64) -> u64 {
     start_ms(day).midpoint(start_ms(day + 1))
 }
 
-/// A share of PPS; each unit of its weight is 1.6 hashes per second over 30 days.
+/// Creates a PPS share. Each unit of weight equals 1.6 hashes per second over 30 days.
 pub fn paid_share(miner: &str, weight: u64) -> Share {
     Share {
         scheme: Scheme::Pps.into(),
@@ -45,9 +46,9 @@ pub fn paid_share(miner: &str, weight: u64) -> Share {
     }
 }
 
-/// Proposes commands by a clock of its own, which stands until it is set.
+/// Proposes commands using its own manually set clock.
 ///
-/// Every method fails when the books cannot be read, or a command is not committed or is refused.
+/// Methods fail if the ledger cannot be read, or if a command is rejected or not committed.
 pub struct Writer {
     cluster: Arc<dyn Cluster>,
     time_ms: AtomicU64,
@@ -61,17 +62,16 @@ impl Clock for Writer {
 }
 
 impl Writer {
-    /// Begins at noon of a day.
+    /// Creates a writer whose clock is at noon of `day`.
     pub fn new(cluster: Arc<dyn Cluster>, day: u64) -> Arc<Self> {
         Arc::new(Self { cluster, time_ms: noon_ms(day).into(), sequence: 1.into() })
     }
 
-    /// Moves its clock.
     pub fn set_clock(&self, time_ms: u64) {
         self.time_ms.store(time_ms, Ordering::SeqCst);
     }
 
-    /// Reads the books.
+    /// Runs a query on the ledger.
     pub fn view<T: Send>(
         &self,
         query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
@@ -79,12 +79,11 @@ impl Writer {
         Ok(read(&*self.cluster, |state| query(&LedgerView::new(state)))?)
     }
 
-    /// Whether the daily run has steps left.
+    /// Returns whether the daily run has steps left.
     pub fn is_due(&self) -> Result<bool> {
         self.view(|view| view.is_credit_due(self.now_ms()))
     }
 
-    /// Proposes one command.
     pub async fn propose(&self, body: Body) -> Result<()> {
         let command = compose("test", self.now_ms(), body);
         let outcome = self.cluster.propose(command).await?.outcome;
@@ -97,7 +96,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Books a batch, as a node that no cluster has.
+    /// Credits a batch of shares under a node id that no cluster uses.
     pub async fn book(&self, shares: Vec<Share>) -> Result<()> {
         let batch = BatchId {
             node_id: 99,
@@ -108,8 +107,9 @@ impl Writer {
         self.propose(Body::CreditShares(command)).await
     }
 
-    /// Offers PPS with a rebate of 10 %, or 25 % from 4 hashes per second; of the rest 20 % go to the
-    /// referrer and 10 % into a weekly pot for all. Takes yesterday's run, which has nothing to credit.
+    /// Enables PPS with a rebate of 10%, or 25% from 4 hashes per second. Of the remaining fee, 20%
+    /// goes to the referrer and 10% to a weekly bonus pool. Also completes yesterday's run, which
+    /// has nothing to credit.
     pub async fn offer(&self, settings: Settings, reserve_atomic: u64) -> Result<()> {
         let tier = |hashrate_min, rebate_bps| FeeTier { hashrate_min, days_min: 1, rebate_bps };
         let incentives = Incentives {
@@ -136,9 +136,9 @@ impl Writer {
         Ok(())
     }
 
-    /// Makes a user whose commissions go to `payee`, and binds a miner to it.
+    /// Creates a user whose commissions go to `payee`, and binds `miner` to its referral code.
     pub async fn refer(&self, user_id: u64, payee: &str, miner: &str) -> Result<()> {
-        // Its name, its session and its code.
+        // Used as the user name, session and referral code.
         let word = format!("referrer{user_id}");
         let (code, hash) = (word.clone(), session_hash(&word));
         let referrer = SetReferrer { code, payee: payee.into() };
@@ -166,7 +166,8 @@ impl Writer {
         Ok(())
     }
 
-    /// What the leader's loops work with: these books and this clock, and neither wallet nor daemon.
+    /// Returns dependencies for the leader's loops that use this ledger and clock, with no wallet
+    /// or daemon.
     pub fn payout_parts(self: &Arc<Self>) -> Result<PayoutParts> {
         Ok(PayoutParts {
             cluster: self.cluster.clone(),

@@ -1,4 +1,5 @@
-//! The simulated network as a process: what pools mine on, and the judge of their payouts.
+//! Runs the simulated network as a process. Test pools mine on it, and it is the oracle for their
+//! payouts.
 
 use std::path::{Path, PathBuf};
 
@@ -18,15 +19,13 @@ pub struct SimulatedNetwork {
     http: reqwest::Client,
     password_file: PathBuf,
     stable_depth: u64,
-    /// Where it listens, and the pool's address on it.
+    /// The network's listeners and the pool's address.
     pub addresses: DevnetAddresses,
 }
 
 impl SimulatedNetwork {
-    /// Starts one with its files in `directory`.
-    ///
-    /// # Errors
-    /// When it does not come up; the error holds the end of its log.
+    /// Starts a network with its files in `directory`. A startup error includes the tail of its
+    /// log.
     pub async fn start(directory: &Path, options: &PoolOptions) -> Result<Self> {
         let at = |name: &str| directory.join(name);
         let password_file = at("wallet-password");
@@ -66,20 +65,17 @@ impl SimulatedNetwork {
         })
     }
 
-    /// File with the password of its wallet.
+    /// Returns the wallet's password file.
     pub fn password_file(&self) -> &Path {
         &self.password_file
     }
 
-    /// The file with the true time, which nodes may share.
+    /// Returns the file with the network's clock offset, which nodes may share.
     pub fn clock_file(&self) -> PathBuf {
         self.password_file.with_file_name("clock")
     }
 
-    /// Lets time pass until `time_ms`, and the chain grow until a block of that time is stable.
-    ///
-    /// # Errors
-    /// When the file cannot be written, or the network refuses.
+    /// Advances the time to `time_ms`, and produces blocks until one with that time is stable.
     pub async fn pass_to(&self, time_ms: u64) -> Result<()> {
         let offset_ms = time_ms.cast_signed() - now_ms().cast_signed();
         write_clock_file(&self.clock_file(), offset_ms)?;
@@ -87,10 +83,7 @@ impl SimulatedNetwork {
         self.control("produce_blocks", blocks).await.map(drop)
     }
 
-    /// Tells the network to do something.
-    ///
-    /// # Errors
-    /// When it refuses.
+    /// Sends a request to the network's control endpoint.
     pub async fn control(&self, action: &str, body: Value) -> Result<Value> {
         let url = format!("{}/control/{action}", self.addresses.control);
         let answer = self.http.post(url).json(&body).send().await?;
@@ -102,11 +95,8 @@ impl SimulatedNetwork {
         Ok(if text.is_empty() { json!(null) } else { serde_json::from_str(&text)? })
     }
 
-    /// Produces a block, and waits until each of these nodes that runs has a job on top of it. A chain
-    /// that grows only this way cannot leave a stalled node behind and make its shares stale.
-    ///
-    /// # Errors
-    /// When the network does not respond, or a node does not follow.
+    /// Produces a block, and waits until each running node in `nodes` has a job on top of it. If
+    /// the chain grows only this way, a stalled node cannot fall behind and make its shares stale.
     pub async fn produce_block_for(&self, nodes: &[&NodeProcess]) -> Result<()> {
         self.control("produce_blocks", json!({"count": 1})).await?;
         let height = self.state().await?["height"].as_u64();
@@ -123,20 +113,14 @@ impl SimulatedNetwork {
         Ok(())
     }
 
-    /// Everything the network knows: the oracle of the payout tests.
-    ///
-    /// # Errors
-    /// When it does not answer.
+    /// Returns the full state of the network, which is the oracle of the payout tests.
     pub async fn state(&self) -> Result<Value> {
         let url = format!("{}/control/state", self.addresses.control);
         let answer = self.http.get(url).send().await?;
         Ok(answer.error_for_status()?.json().await?)
     }
 
-    /// Whether the first daemon has a block.
-    ///
-    /// # Errors
-    /// When it does not answer.
+    /// Returns whether the first daemon has the block.
     pub async fn has_block(&self, hash: &str) -> Result<bool> {
         let call = json!({"jsonrpc": "2.0", "id": 1, "method": "get_block_by_hash",
             "params": {"hash": hash}});
@@ -146,7 +130,7 @@ impl SimulatedNetwork {
         Ok(answer["result"]["hash"] == json!(hash))
     }
 
-    /// What it printed.
+    /// Returns the process's output.
     pub fn log(&self) -> String {
         self.process.log_text()
     }

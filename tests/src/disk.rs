@@ -1,4 +1,4 @@
-//! A disk that can be full: a small file system in memory, filled by a ballast file.
+//! A size-limited disk: a small tmpfs that can be filled with a ballast file.
 
 use std::fs::File;
 use std::io::{self, ErrorKind, Write};
@@ -9,24 +9,20 @@ use rustix::fs::{FallocateFlags, fallocate, statvfs};
 use rustix::io::Errno;
 use rustix::mount::{MountFlags, UnmountFlags, mount, unmount};
 
-/// Enough for what RocksDB allocates in advance for two write-ahead logs, and some data.
+/// Enough for the space that RocksDB preallocates for two write-ahead logs, plus some data.
 const SIZE: &std::ffi::CStr = c"size=512m,mode=0700";
-/// File that takes up the rest of the space.
+/// The file that takes up the remaining space.
 const BALLAST: &str = "ballast";
 const PIECE_BYTES: usize = 1 << 20;
 
-/// A mounted disk of limited size. It is unmounted, and what was on it is gone, when this is
-/// dropped.
+/// A mounted disk of limited size. Dropping it unmounts it and discards its contents.
 #[derive(Debug)]
 pub struct LimitedDisk {
     directory: PathBuf,
 }
 
 impl LimitedDisk {
-    /// Mounts a disk at `directory`. `None` when this user may not mount anything.
-    ///
-    /// # Errors
-    /// When the directory cannot be made, or mounting fails for another reason.
+    /// Mounts a disk at `directory`. Returns `None` if this user is not permitted to mount.
     pub fn mount(directory: &Path) -> Result<Option<Self>> {
         std::fs::create_dir_all(directory).context("make the directory of the disk")?;
         match mount("tmpfs", directory, "tmpfs", MountFlags::empty(), SIZE) {
@@ -36,11 +32,8 @@ impl LimitedDisk {
         }
     }
 
-    /// Takes up all space that is left. What others give back later is free again: RocksDB
-    /// allocates in advance, and shortens its files.
-    ///
-    /// # Errors
-    /// When writing fails for another reason than that.
+    /// Takes up all remaining space. More can become free later, because RocksDB preallocates and
+    /// then truncates its files.
     pub fn fill(&self) -> io::Result<()> {
         let mut ballast = File::options().create(true).append(true).open(self.ballast())?;
         let mut bytes = PIECE_BYTES;
@@ -55,10 +48,7 @@ impl LimitedDisk {
         Ok(())
     }
 
-    /// Takes up all space but for so many bytes.
-    ///
-    /// # Errors
-    /// When the ballast cannot be allocated.
+    /// Takes up all but `bytes` of the remaining space.
     pub fn leave_free(&self, bytes: u64) -> io::Result<()> {
         let ballast = File::options().create(true).append(true).open(self.ballast())?;
         let space = statvfs(&self.directory)?;
@@ -66,10 +56,7 @@ impl LimitedDisk {
         Ok(fallocate(&ballast, FallocateFlags::empty(), 0, length)?)
     }
 
-    /// Gives the space back.
-    ///
-    /// # Errors
-    /// When the ballast cannot be removed.
+    /// Removes the ballast.
     pub fn relieve(&self) -> io::Result<()> {
         match std::fs::remove_file(self.ballast()) {
             Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
@@ -84,7 +71,7 @@ impl LimitedDisk {
 
 impl Drop for LimitedDisk {
     fn drop(&mut self) {
-        // Detached: a process that still has files open keeps them until it ends.
+        // Lazy unmount: a process with open files keeps them until it exits.
         if let Err(error) = unmount(&self.directory, UnmountFlags::DETACH) {
             eprintln!("unmount {}: {error}", self.directory.display());
         }

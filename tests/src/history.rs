@@ -1,4 +1,4 @@
-//! Months of a pool's history, written straight into a ledger.
+//! Writes months of pool history directly into a ledger.
 
 use std::sync::Arc;
 
@@ -18,17 +18,19 @@ const REWARD_ATOMIC: u64 = 143_000_011;
 const RESERVE_ATOMIC: u64 = 500_000_000_000_000;
 const SHARES_PER_BATCH: usize = 1_000;
 
-/// A miner's address. Only the first two are valid; the others are as long as real ones.
+/// Returns a miner's address. Only the first two are valid; the others merely have a realistic
+/// length.
 pub fn address(miner: u64) -> String {
     let valid = MINERS.get(miner as usize).map(|it| (*it).to_owned());
     valid.unwrap_or_else(|| format!("xet:a{miner:058x}"))
 }
 
-/// A pool in which every miner has a part of every block, PPS work and a rebate on every day.
+/// A pool history in which every miner has a part in every block, and PPS work and a rebate on
+/// every day.
 pub struct History {
-    /// Proposes the commands, and is the clock.
+    /// Proposes the commands and provides the clock.
     pub writer: Arc<Writer>,
-    /// The next day.
+    /// The next day to write.
     pub day: u64,
     miners: u64,
     blocks_per_day: u64,
@@ -36,10 +38,8 @@ pub struct History {
 }
 
 impl History {
-    /// Sets up an empty ledger, whose version is finalized, on `first_day`.
-    ///
-    /// # Errors
-    /// When a command fails.
+    /// Sets up a history starting on `first_day`. The ledger must be empty, with its version
+    /// finalized.
     pub async fn begin(
         cluster: Arc<dyn Cluster>,
         settings: Settings,
@@ -51,10 +51,7 @@ impl History {
         Ok(Self { writer, day: first_day, miners, blocks_per_day, blocks: 0 })
     }
 
-    /// Writes the next days.
-    ///
-    /// # Errors
-    /// When a command fails.
+    /// Writes the next `days` days.
     pub async fn pass(&mut self, days: u64) -> Result<()> {
         for _ in 0..days {
             self.credit_at(noon_ms(self.day)).await?;
@@ -68,10 +65,7 @@ impl History {
         Ok(())
     }
 
-    /// Moves the clock, and completes the daily run that is then due.
-    ///
-    /// # Errors
-    /// When a command fails.
+    /// Sets the clock, and completes the daily run that is then due.
     pub async fn credit_at(&self, time_ms: u64) -> Result<()> {
         self.writer.set_clock(time_ms);
         while self.writer.is_due()? {

@@ -1,8 +1,8 @@
-//! Hosts of their own on one machine: network namespaces on one bridge, each with its own address
-//! and its own ports, of which any can be cut off.
+//! Separate hosts on one machine: network namespaces on one bridge, each with its own address and
+//! ports. Any host can be disconnected.
 //!
-//! A test that wants them is run a second time, inside the namespace that has the bridge: there it
-//! reaches every host, and nothing of the machine's own network is touched.
+//! A test that needs hosts is re-executed inside the bridge's namespace. From there it can reach
+//! every host without touching the machine's own network.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::process::{Command, Output};
@@ -11,43 +11,40 @@ use anyhow::{Context, Result, bail, ensure};
 
 use crate::environment;
 
-/// Names the hosts to the test that runs among them: a prefix and how many there are.
+/// Passes the namespace prefix and host count to the re-executed test.
 const HOSTS_VARIABLE: &str = "RAFTPOOL_TEST_HOSTS_AMONG";
 
-/// The hosts, seen from among them.
+/// The hosts, as seen from inside the bridge's namespace.
 #[derive(Debug, Clone)]
 pub struct Hosts {
     prefix: String,
     count: u8,
 }
 
-/// The program that makes namespaces; an ordinary user has it in no path.
+/// Absolute path of `ip`, which is not on an ordinary user's `PATH`.
 pub const PROGRAM: &str = "/usr/sbin/ip";
 
-/// Where a test finds itself.
+/// Result of trying to enter the bridge's namespace.
 enum Entry {
-    /// Among the hosts: this is the place to do something.
+    /// This process is inside the namespace and should run the scenario.
     Among(Hosts),
-    /// It has run among the hosts and passed there.
+    /// The test was re-executed inside the namespace and passed.
     Passed,
-    /// This user may not make hosts.
+    /// This user is not permitted to create namespaces.
     NotAllowed,
 }
 
-/// One host.
 #[derive(Debug, Clone)]
 pub struct Host {
-    /// Its network namespace.
+    /// Name of the host's network namespace.
     pub namespace: String,
-    /// Its address.
     pub ip: IpAddr,
 }
 
-/// Creates `count` hosts, runs the test with this full name again among them, and there the story.
-/// The test is [skipped](environment::skip) when this user may not create hosts.
+/// Creates `count` hosts, re-executes the test with the full name `test` inside the bridge's
+/// namespace, and runs `scenario` there.
 ///
-/// # Errors
-/// When there is no such test, hosts cannot be created, or the story fails.
+/// The test is [skipped](environment::skip) if this user is not permitted to create hosts.
 pub fn among<Story, Told>(test: &str, count: u8, story: Story) -> Result<()>
 where
     Story: FnOnce(Hosts) -> Told,
@@ -81,7 +78,7 @@ fn enter(test: &str, count: u8) -> Result<Entry> {
         .arg(program)
         .args([test, "--exact", "--nocapture"])
         .env(HOSTS_VARIABLE, format!("{} {count}", hosts.prefix))
-        // Its frames would push the cause out of the end of the output.
+        // A backtrace would push the cause out of the tail of the output.
         .env("RUST_LIB_BACKTRACE", "0")
         .status()
         .context("run the test among the hosts")?;
@@ -90,7 +87,7 @@ fn enter(test: &str, count: u8) -> Result<Entry> {
 }
 
 impl Hosts {
-    /// The host of this number, from 1.
+    /// Returns the host with this number, counting from 1.
     pub fn host(&self, number: u64) -> Host {
         let last = u8::try_from(number).unwrap_or(u8::MAX);
         Host {
@@ -99,32 +96,23 @@ impl Hosts {
         }
     }
 
-    /// The address among the hosts that is the test's own.
+    /// Returns the test's own address on the bridge.
     pub fn own_ip(&self) -> IpAddr {
         Ipv4Addr::new(10, 77, 0, 254).into()
     }
 
-    /// Gives the test a further address of its own, for a server with a fixed port; `number` is from 1.
-    ///
-    /// # Errors
-    /// When the system refuses.
+    /// Adds another address for the test, for a server with a fixed port. `number` counts from 1.
     pub fn add_own_ip(&self, number: u8) -> Result<IpAddr> {
         let own = IpAddr::from([10, 77, 0, 254 - number]);
         ip(&["addr", "add", &format!("{own}/24"), "dev", "bridge"]).map(|_| own)
     }
 
-    /// Cuts a host off from all others: nothing passes, and nobody is told.
-    ///
-    /// # Errors
-    /// When the system refuses.
+    /// Disconnects a host from all others. Packets are dropped silently.
     pub fn cut_off(&self, number: u64) -> Result<()> {
         ip(&["link", "set", &port(number), "down"]).map(drop)
     }
 
     /// Undoes [`Hosts::cut_off`].
-    ///
-    /// # Errors
-    /// When the system refuses.
     pub fn connect(&self, number: u64) -> Result<()> {
         ip(&["link", "set", &port(number), "up"]).map(drop)
     }
@@ -134,7 +122,7 @@ impl Hosts {
     }
 }
 
-/// The hosts while they exist; they are gone when this is dropped.
+/// Deletes the namespaces on drop.
 struct Made<'hosts>(&'hosts Hosts);
 
 impl<'hosts> Made<'hosts> {
@@ -145,7 +133,7 @@ impl<'hosts> Made<'hosts> {
             println!("no hosts: {}", String::from_utf8_lossy(&first.stderr));
             return Ok(None);
         }
-        // From here on they are removed whatever happens.
+        // From here on, the guard cleans up on any error.
         let made = Self(hosts);
         let among = ["-n", &street];
         let own = format!("{}/24", hosts.own_ip());
@@ -173,13 +161,13 @@ impl Drop for Made<'_> {
     fn drop(&mut self) {
         let hosts = (1..=u64::from(self.0.count)).map(|number| self.0.host(number).namespace);
         for namespace in hosts.chain([self.0.street()]) {
-            // Not every one needs to be there when making them failed.
+            // Some may not exist if creation failed partway.
             let _ = run_ip(&["netns", "del", &namespace]);
         }
     }
 }
 
-/// The bridge's end of the cable to a host.
+/// Returns the name of the bridge's end of the veth pair to a host.
 fn port(number: u64) -> String {
     format!("port{number}")
 }

@@ -1,9 +1,10 @@
-//! Tests that need several crates or processes: end-to-end flows, faults, crashes and the structure of
-//! the workspace.
+//! Tests that need several crates or processes: end-to-end flows, faults, crashes and the structure
+//! of the workspace.
 //!
-//! This library holds their shared support: pools and clusters as real processes, proxies between nodes,
-//! operator commands, a scripted miner, a load generator, chaos runs with their audit, waiting for
-//! conditions, and seeds.
+//! This library contains their shared support: pools and clusters as real processes, proxies
+//! between nodes, CLI commands, a scripted miner, a load generator, audited chaos runs, polling and
+//! seeds. Start with [`processes::Pool`] for a single node and [`cluster::ClusterPool`] for a
+//! cluster.
 
 #![forbid(unsafe_code)]
 

@@ -1,4 +1,4 @@
-//! `raftpool loadgen` as a process beside the nodes it loads.
+//! Runs `raftpool loadgen` as a child process.
 
 use std::net::SocketAddr;
 use std::process::Stdio;
@@ -10,18 +10,15 @@ use tokio::process::{Child, ChildStdin, Command};
 
 use crate::processes::{DEADLINE, executable};
 
-/// A load that runs. It ends when this is dropped.
+/// A running load generator, which is killed on drop.
 pub struct Loadgen {
     child: Child,
-    /// Closing it ends the load, and so would waiting for the child while it has it.
+    /// Closing stdin stops the load. Held separately, because waiting for the child would close it.
     stdin: Option<ChildStdin>,
 }
 
 impl Loadgen {
-    /// Starts to load these nodes; `arguments` are added to the command line.
-    ///
-    /// # Errors
-    /// When the program cannot be started.
+    /// Starts generating load on `pools`. `arguments` are appended to the command line.
     pub fn start(pools: &[SocketAddr], address: &str, arguments: &[&str]) -> Result<Self> {
         let mut command = Command::new(executable()?);
         command.args(["loadgen", "--output=json", "--exit-on-stdin-close"]);
@@ -34,10 +31,7 @@ impl Loadgen {
         Ok(Self { stdin: child.stdin.take(), child })
     }
 
-    /// Waits until it ends by itself, within `duration` and some more, and returns its report.
-    ///
-    /// # Errors
-    /// When it fails, or does not end in time.
+    /// Waits for the process to exit, for at most `duration` plus a margin, and returns its report.
     pub async fn report_within(self, duration: Duration) -> Result<LoadReport> {
         let output = tokio::time::timeout(duration + DEADLINE, self.child.wait_with_output());
         let output = output.await.context("the load does not end")??;
@@ -45,10 +39,7 @@ impl Loadgen {
         Ok(serde_json::from_slice(&output.stdout)?)
     }
 
-    /// Ends it now and returns its report.
-    ///
-    /// # Errors
-    /// When it fails, or does not end in time.
+    /// Stops the load and returns its report.
     pub async fn stop(mut self) -> Result<LoadReport> {
         drop(self.stdin.take());
         self.report_within(Duration::ZERO).await

@@ -1,4 +1,4 @@
-//! A storm of wrong logins, and people who know their password beside it.
+//! A flood of failed logins, and legitimate logins during it.
 
 use std::convert::Infallible;
 use std::net::{IpAddr, SocketAddr};
@@ -14,19 +14,18 @@ use serde_json::json;
 
 use crate::account::PASSWORD;
 
-/// Addresses of the loopback, each of which tries once a second: as often as the node lets it.
+/// Number of loopback source addresses. Each tries once per second, the most that the node allows.
 pub const SOURCES: u8 = 100;
-/// Each tries once from an address of his own, a second after the one before.
+/// Number of legitimate users. Each tries once from its own address, one second after the previous
+/// one.
 const PEOPLE: u8 = 20;
-/// How long the storm has lasted when the first of them comes.
+/// How long the flood runs before the first legitimate login.
 const LEAD: Duration = Duration::from_secs(5);
-/// The account that people log in to.
+/// The account that legitimate users log in to.
 pub const NAME: &str = "person";
 
-/// Says how many people got in at the first try, and how soon.
-///
-/// # Errors
-/// When a login gets an unexpected response.
+/// Returns a summary of how many legitimate logins succeeded at the first attempt during a flood,
+/// and their latency.
 pub async fn people_beside_storm(api: SocketAddr) -> Result<String> {
     let tries = AtomicU64::new(0);
     tokio::select! {
@@ -52,10 +51,8 @@ async fn people(api: SocketAddr) -> Result<String> {
     Ok(format!("{} of {PEOPLE} people got in at the first try{times}", took.len()))
 }
 
-/// Wrong logins at fixed times, whether the earlier ones were answered or not.
-///
-/// # Errors
-/// When one gets an unexpected response.
+/// Sends failing logins at a fixed rate, without waiting for earlier responses. Returns only on an
+/// error or an unexpected response.
 pub async fn storm(api: SocketAddr, tries: &AtomicU64) -> Result<Infallible> {
     let clients = clients(1, SOURCES)?;
     let mut ticks = tokio::time::interval(Duration::from_secs(1) / u32::from(SOURCES));
@@ -75,14 +72,14 @@ pub async fn storm(api: SocketAddr, tries: &AtomicU64) -> Result<Infallible> {
     }
 }
 
-/// Gives the status of the answer.
+/// Attempts a login and returns the HTTP status.
 async fn log_in(client: &Client, api: SocketAddr, name: String, password: &str) -> Result<u16> {
     let request = client.post(format!("http://{api}/api/v1/account/session"));
     let body = json!({"name": name, "password": password});
     Ok(request.json(&body).send().await?.status().as_u16())
 }
 
-/// Each with an address of the loopback of its own.
+/// Creates clients that each have their own loopback source address.
 fn clients(group: u8, count: u8) -> reqwest::Result<Vec<Client>> {
     let address = |number| IpAddr::from([127, group, number, 1]);
     let client = |number| Client::builder().local_address(address(number)).build();

@@ -1,4 +1,4 @@
-//! A scripted stratum client: it sends what a test tells it to and remembers every answer.
+//! A scripted stratum client that sends messages on behalf of a test and records every response.
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
@@ -11,33 +11,30 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 
-/// One connection.
+/// One stratum connection.
 pub struct ScriptedMiner {
     reader: tokio::io::Lines<BufReader<OwnedReadHalf>>,
     writer: OwnedWriteHalf,
     next_id: u64,
     next_nonce: u64,
     hasher: Hasher,
-    /// Extra nonce the pool gave.
+    /// The extra nonce assigned by the pool.
     pub extra_nonce: String,
-    /// Key of the pool.
+    /// The pool's public key.
     pub pool_key: String,
-    /// Newest job: id, timestamp, work hash, algorithm.
+    /// The latest job: id, timestamp, work hash, algorithm.
     pub job: Option<[String; 4]>,
-    /// Newest difficulty.
+    /// The latest difficulty.
     pub difficulty: u64,
     unanswered: HashMap<u64, ()>,
-    /// Shares answered "accepted".
+    /// Number of accepted shares.
     pub accepted: u64,
-    /// Messages of the shares that were refused.
+    /// Error messages of rejected shares.
     pub refused: Vec<String>,
 }
 
 impl ScriptedMiner {
-    /// Connects, subscribes and authorizes, and waits for the first job.
-    ///
-    /// # Errors
-    /// When the pool refuses or does not answer.
+    /// Connects, subscribes, authorizes, and waits for the first job.
     pub async fn connect(
         pool: SocketAddr,
         address: &str,
@@ -71,18 +68,11 @@ impl ScriptedMiner {
         Ok(miner)
     }
 
-    /// Sends one message.
-    ///
-    /// # Errors
-    /// When the connection is gone.
     pub async fn send(&mut self, message: &Value) -> Result<()> {
         self.writer.write_all(format!("{message}\n").as_bytes()).await.context("send")
     }
 
-    /// Submits a nonce for the newest job without waiting for the answer.
-    ///
-    /// # Errors
-    /// When the connection is gone.
+    /// Submits a nonce for the latest job without waiting for the response. Returns the request id.
     pub async fn submit(&mut self, nonce: u64) -> Result<u64> {
         let job = self.job.as_ref().context("a job")?[0].clone();
         let id = self.next_id;
@@ -95,10 +85,7 @@ impl ScriptedMiner {
         Ok(id)
     }
 
-    /// Submits `count` further nonces that this connection has not used.
-    ///
-    /// # Errors
-    /// When the connection is gone.
+    /// Submits `count` nonces that this connection has not used yet.
     pub async fn submit_fresh(&mut self, count: u64) -> Result<()> {
         for _ in 0..count {
             self.next_nonce += 1;
@@ -107,11 +94,8 @@ impl ScriptedMiner {
         Ok(())
     }
 
-    /// Finds a share that meets `difficulty`, submits it and reads the answer. New jobs are taken up
-    /// meanwhile: a search of bad luck outlasts the job that it began with.
-    ///
-    /// # Errors
-    /// When a job's fields are not what they should be, or the pool does not answer.
+    /// Finds a share that meets `difficulty`, submits it and reads the response. Switches to new
+    /// jobs as they arrive, because an unlucky search can outlast its job.
     pub async fn mine(&mut self, difficulty: u64) -> Result<()> {
         loop {
             while self.read_within(Duration::ZERO).await?.is_some() {}
@@ -137,24 +121,18 @@ impl ScriptedMiner {
         Ok(target.is_met_by(&self.hasher.hash(algorithm, &work)?))
     }
 
-    /// Shares that were sent and have no answer.
+    /// Returns the number of shares that await a response.
     pub fn unanswered(&self) -> u64 {
         self.unanswered.len() as u64
     }
 
-    /// Reads one message and takes note of it.
-    ///
-    /// # Errors
-    /// When none comes in time, or the connection is gone.
+    /// Reads and handles one message, failing on timeout.
     pub async fn read_one(&mut self, deadline: Duration) -> Result<Value> {
         let message = tokio::time::timeout(deadline, self.read()).await;
         message.context("no message in time")?
     }
 
-    /// As `read_one`, but `None` when no message comes in time.
-    ///
-    /// # Errors
-    /// When the connection is gone.
+    /// Like `read_one`, but returns `None` on timeout.
     pub async fn read_within(&mut self, wait: Duration) -> Result<Option<Value>> {
         let message = tokio::time::timeout(wait, self.read()).await;
         message.ok().transpose()
@@ -168,10 +146,7 @@ impl ScriptedMiner {
         Ok(message)
     }
 
-    /// Reads until every share has its answer.
-    ///
-    /// # Errors
-    /// When the answers do not come in time.
+    /// Reads until every share has a response.
     pub async fn read_answers(&mut self) -> Result<()> {
         while !self.unanswered.is_empty() {
             self.read_one(Duration::from_secs(20)).await?;

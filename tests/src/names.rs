@@ -1,4 +1,4 @@
-//! Questions to the pool's name servers, over real sockets.
+//! Queries the pool's name servers over real sockets.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
@@ -9,27 +9,20 @@ use hickory_proto::op::{Message, Query};
 use hickory_proto::rr::{Name, RecordType};
 use tokio::net::UdpSocket;
 
-/// Longest wait for an answer.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// How often a query is sent before the server is considered silent.
+/// Number of attempts before the server is considered unresponsive.
 const ATTEMPTS: u32 = 5;
-/// Longest wait of a resolver before it asks the next server; what resolvers usually wait.
+/// Typical time that a resolver waits before it tries the next server.
 const RESOLVER_PATIENCE: Duration = Duration::from_secs(1);
 
-/// The bytes of a question.
-///
-/// # Errors
-/// When `name` is none.
+/// Encodes a DNS query.
 pub fn question(name: &str, kind: RecordType) -> Result<Vec<u8>> {
     let mut message = Message::query();
     message.add_query(Query::query(Name::from_ascii(name)?, kind));
     Ok(message.to_vec()?)
 }
 
-/// An answer over UDP; `None` when none comes.
-///
-/// # Errors
-/// When there is no socket, or the answer is none.
+/// Sends a query over UDP, with retries. Returns `None` if there is no response.
 pub async fn ask(server: SocketAddr, name: &str, kind: RecordType) -> Result<Option<Message>> {
     for _ in 0..ATTEMPTS {
         if let Some(response) = ask_within(server, name, kind, PATIENCE).await? {
@@ -39,17 +32,14 @@ pub async fn ask(server: SocketAddr, name: &str, kind: RecordType) -> Result<Opt
     Ok(None)
 }
 
-/// What an answer holds, in text.
+/// Returns the answer records of a response as text.
 pub fn texts(message: &Message) -> BTreeSet<String> {
     let answers = message.answers.iter();
     answers.map(|record| record.data.to_string()).collect()
 }
 
-/// The addresses of a name, from the first of these servers that answers, as the resolver of a
-/// miner's site finds them. It keeps nothing.
-///
-/// # Errors
-/// When no server answers.
+/// Resolves a name with the first server that responds, like the resolver at a mining site, but
+/// without caching.
 pub async fn resolve(servers: &[SocketAddr], name: &str) -> Result<Vec<IpAddr>> {
     for server in servers {
         let asked = ask_within(*server, name, RecordType::A, RESOLVER_PATIENCE).await;

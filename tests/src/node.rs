@@ -1,4 +1,4 @@
-//! One node as a process: started, killed, paused and asked at will.
+//! A node process that tests can start, kill, suspend and query.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -14,30 +14,27 @@ use tokio::sync::Mutex;
 use crate::hosts::Host;
 use crate::processes::{DEADLINE, executable, strings};
 
-/// Longest wait for one answer of the API; a paused node gives none.
+/// Timeout of an API request; a suspended node never responds.
 const API_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A node with its configuration file, which may be running or not.
+/// A node and its configuration file. The process may or may not be running.
 pub struct NodeProcess {
     name: String,
     directory: PathBuf,
     environment: Vec<(String, String)>,
-    /// The network namespace it runs in, when that is not the test's own.
+    /// The node's network namespace, if it differs from the test's.
     namespace: Option<String>,
-    /// What it runs; nothing for the program that belongs to the test.
+    /// The binary to run; `None` for the one built for the tests.
     program: Option<PathBuf>,
-    /// The coin whose API and mining ports are meant; `None` for the default coin.
+    /// The coin whose API and mining ports are used; `None` for the default coin.
     coin: Option<String>,
     process: Mutex<Option<Process>>,
     http: reqwest::Client,
 }
 
 impl NodeProcess {
-    /// A node that is configured by `pool.toml` in `directory` and not running. `name` is that of
-    /// its log; `environment` is what each of its processes gets.
-    ///
-    /// # Errors
-    /// When there can be no HTTP client.
+    /// Creates a stopped node that is configured by `pool.toml` in `directory`. `name` names its
+    /// log file, and `environment` is passed to each of its processes.
     pub fn new(name: &str, directory: &Path, environment: Vec<(String, String)>) -> Result<Self> {
         Ok(Self {
             name: name.into(),
@@ -51,24 +48,22 @@ impl NodeProcess {
         })
     }
 
-    /// The same node as another coin's miners and visitors see it. It cannot start or stop the process.
-    ///
-    /// # Errors
-    /// When there can be no HTTP client.
+    /// Returns a view of this node that uses another coin's API and mining ports. The view cannot
+    /// start or stop the process.
     pub fn of_coin(&self, coin: &str) -> Result<Self> {
         let mut view = Self::new(&self.name, &self.directory, Vec::new())?;
         view.coin = Some(coin.to_owned());
         Ok(view)
     }
 
-    /// The same node, on a host of its own.
+    /// Runs the node on a separate host.
     #[must_use]
     pub fn on_host(mut self, host: &Host) -> Self {
         self.namespace = Some(host.namespace.clone());
         self
     }
 
-    /// Has the node run whatever program this file holds at each start.
+    /// Runs the binary that is at `file` at each start.
     #[must_use]
     pub fn with_program(mut self, file: PathBuf) -> Self {
         self.program = Some(file);
@@ -76,9 +71,6 @@ impl NodeProcess {
     }
 
     /// Starts the node, which must not be running, and waits until it listens.
-    ///
-    /// # Errors
-    /// When it does not come up.
     pub async fn start(&self, environment: &[(&str, &str)]) -> Result<()> {
         let mut slot = self.process.lock().await;
         ensure!(slot.is_none(), "{} runs already", self.name);
@@ -88,10 +80,7 @@ impl NodeProcess {
         Ok(())
     }
 
-    /// Starts the node, expects that it refuses to run, and returns what it printed.
-    ///
-    /// # Errors
-    /// When it runs on.
+    /// Starts the node, expects it to exit, and returns its output.
     pub async fn start_in_vain(&self) -> Result<String> {
         let before = self.log().len();
         let mut process = self.spawn(&[])?;
@@ -121,18 +110,18 @@ impl NodeProcess {
         Ok(started?)
     }
 
-    /// The command line that runs another one where the node lives.
+    /// Wraps a command line so that it runs in the node's network namespace.
     fn on_its_host(&self, program: PathBuf, arguments: Vec<String>) -> (PathBuf, Vec<String>) {
         let Some(namespace) = &self.namespace else {
             return (program, arguments);
         };
-        // It becomes the program, so that the process id stays the node's.
+        // `ip netns exec` execs the program, so the process id is the node's.
         let program = program.display().to_string();
         let way = strings(&["netns", "exec", namespace, &program]);
         (PathBuf::from(crate::hosts::PROGRAM), [way, arguments].concat())
     }
 
-    /// Kills the node as a crash would.
+    /// Kills the node to simulate a crash.
     pub async fn kill(&self) {
         let mut slot = self.process.lock().await;
         self.forget_addresses();
@@ -141,7 +130,7 @@ impl NodeProcess {
         }
     }
 
-    /// Stops the node as an operator would, and says whether it ended cleanly.
+    /// Stops the node gracefully. Returns whether it exited cleanly.
     pub async fn stop(&self) -> bool {
         let mut slot = self.process.lock().await;
         let Some(mut process) = slot.take() else {
@@ -152,18 +141,12 @@ impl NodeProcess {
         status.is_some_and(|status| status.success())
     }
 
-    /// Sends the process SIGTERM, as systemd does.
-    ///
-    /// # Errors
-    /// When it does not run.
+    /// Sends SIGTERM, as systemd does.
     pub async fn terminate(&self) -> Result<()> {
         self.signal(Signal::TERM).await
     }
 
-    /// Waits until the node ends by itself, and returns its exit code.
-    ///
-    /// # Errors
-    /// When it does not within the deadline.
+    /// Waits for the node to exit and returns its exit code.
     pub async fn exit_code(&self) -> Result<Option<i32>> {
         let mut slot = self.process.lock().await;
         let mut process = slot.take().context("not running")?;
@@ -175,10 +158,7 @@ impl NodeProcess {
         }
     }
 
-    /// The status that its health listener answers `GET path` with.
-    ///
-    /// # Errors
-    /// When there is no answer.
+    /// Returns the HTTP status of `GET path` on the health listener.
     pub async fn probe(&self, path: &str) -> Result<u16> {
         let addresses = self.addresses().context("the node does not run")?;
         let health = addresses.health.context("no health listener")?;
@@ -186,10 +166,7 @@ impl NodeProcess {
         Ok(answer.await?.status().as_u16())
     }
 
-    /// Waits until the node ends by itself.
-    ///
-    /// # Errors
-    /// When it does not within the deadline.
+    /// Waits for the node to exit.
     pub async fn ends(&self) -> Result<()> {
         let mut slot = self.process.lock().await;
         let Some(mut process) = slot.take() else {
@@ -203,7 +180,7 @@ impl NodeProcess {
         }
     }
 
-    /// Whether it runs. A node that has ended by itself does not, and is forgotten.
+    /// Returns whether the node is running, and cleans up if it has exited.
     pub async fn is_running(&self) -> bool {
         let mut slot = self.process.lock().await;
         if slot.as_mut().is_some_and(|process| process.ended().is_some()) {
@@ -213,23 +190,17 @@ impl NodeProcess {
         slot.is_some()
     }
 
-    /// Stops the process where it stands, as a machine that is frozen.
-    ///
-    /// # Errors
-    /// When it does not run.
+    /// Suspends the process with SIGSTOP to simulate a frozen machine.
     pub async fn freeze(&self) -> Result<()> {
         self.signal(Signal::STOP).await
     }
 
-    /// Lets a frozen process go on.
-    ///
-    /// # Errors
-    /// When it does not run.
+    /// Resumes a suspended process.
     pub async fn thaw(&self) -> Result<()> {
         self.signal(Signal::CONT).await
     }
 
-    /// Its process id, while it runs.
+    /// Returns the process id if the node is running.
     pub async fn id(&self) -> Option<u32> {
         self.process.lock().await.as_ref().and_then(Process::id)
     }
@@ -241,12 +212,12 @@ impl NodeProcess {
         Ok(kill_process(pid, signal)?)
     }
 
-    /// Where it listens, as it says itself at present; `None` while it does not.
+    /// Returns the listeners from the node's addresses file, or `None` if it is not listening.
     pub fn addresses(&self) -> Option<NodeAddresses> {
         addresses_in(&self.addresses_file())
     }
 
-    /// Where miners connect; `None` while it does not serve them.
+    /// Returns the stratum address, or `None` if the node is not serving miners.
     pub fn stratum(&self) -> Option<SocketAddr> {
         let addresses = self.addresses()?;
         let listeners = match &self.coin {
@@ -256,19 +227,13 @@ impl NodeProcess {
         listeners.first().copied()
     }
 
-    /// The answer of the API to `GET path`.
-    ///
-    /// # Errors
-    /// When there is none, or it is not a success.
+    /// Returns the API's JSON response to `GET path`. Fails on an error status.
     pub async fn api(&self, path: &str) -> Result<Value> {
         let found = self.api_if_found(path).await?;
         found.with_context(|| format!("{path} is not found"))
     }
 
-    /// As `api`, but `None` when what is asked for does not exist.
-    ///
-    /// # Errors
-    /// When there is no answer, or it is neither a success nor "not found".
+    /// Like `api`, but returns `None` on 404.
     pub async fn api_if_found(&self, path: &str) -> Result<Option<Value>> {
         let path = match &self.coin {
             Some(coin) => raftpool_api::paths::for_coin(path, coin),
@@ -282,21 +247,15 @@ impl NodeProcess {
         Ok(Some(answer.error_for_status()?.json().await?))
     }
 
-    /// All metrics, as Prometheus reads them.
-    ///
-    /// # Errors
-    /// When there is no answer, or it is not a success.
+    /// Returns all metrics in the Prometheus text format.
     pub async fn metrics(&self) -> Result<String> {
         let api = self.addresses().context("the node does not run")?.api;
         let answer = self.http.get(format!("http://{api}/metrics")).send();
         Ok(answer.await?.error_for_status()?.text().await?)
     }
 
-    /// The value of a metric, named with its labels, or without them for the sum over all; 0 while
-    /// there is none of this name.
-    ///
-    /// # Errors
-    /// When there is no answer.
+    /// Returns the value of a metric, or 0 if it does not exist. If `name` has no labels, returns
+    /// the sum over all label sets.
     pub async fn metric(&self, name: &str) -> Result<f64> {
         let text = self.metrics().await?;
         let values = text.lines().filter_map(|line| {
@@ -307,10 +266,7 @@ impl NodeProcess {
         Ok(values.sum())
     }
 
-    /// The memory it has, in bytes.
-    ///
-    /// # Errors
-    /// When it does not run, or the system does not say.
+    /// Returns the process's resident memory.
     pub async fn resident_bytes(&self) -> Result<u64> {
         let id = self.id().await.context("the node does not run")?;
         let status = std::fs::read_to_string(format!("/proc/{id}/status"))?;
@@ -320,26 +276,21 @@ impl NodeProcess {
         Ok(1_024 * kib)
     }
 
-    /// Runs `raftpool ledger verify` on the stopped node.
-    ///
-    /// # Errors
-    /// When an invariant of the books is broken.
+    /// Runs `raftpool ledger verify` on the stopped node. Fails if a ledger invariant is violated.
     pub fn verify_books(&self) -> Result<()> {
         let verified = self.tell(&["ledger", "verify"], &[]);
         verified.map(drop).context("the books do not verify")
     }
 
-    /// Its name.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Its configuration file.
     pub fn config_file(&self) -> PathBuf {
         self.directory.join("pool.toml")
     }
 
-    /// What it printed, over all its starts.
+    /// Returns the node's output across all its starts.
     pub fn log(&self) -> String {
         let bytes = std::fs::read(self.log_file()).unwrap_or_default();
         String::from_utf8_lossy(&bytes).into_owned()
@@ -349,18 +300,18 @@ impl NodeProcess {
         self.directory.join(format!("{}.log", self.name))
     }
 
-    /// The file in which it says where it listens.
+    /// Returns the file to which the node writes its listen addresses.
     pub fn addresses_file(&self) -> PathBuf {
         self.directory.join(format!("{}.json", self.name))
     }
 
-    /// A file of an ended process names ports that others may get.
+    /// The file of an exited process lists ports that may be reassigned.
     fn forget_addresses(&self) {
         let _ = std::fs::remove_file(self.addresses_file());
     }
 }
 
-/// Where a node listens, from the file in which it says so; `None` while it does not.
+/// Reads a node's addresses file. Returns `None` if the node is not listening.
 pub fn addresses_in(file: &Path) -> Option<NodeAddresses> {
     let text = std::fs::read(file).ok()?;
     // The file is renamed into place, so a file that parses is complete.

@@ -1,4 +1,4 @@
-//! Somebody who mines, has the key of the address, and so may change what is his.
+//! A miner that holds the key of its address and can therefore change the address's settings.
 
 use std::net::SocketAddr;
 
@@ -10,23 +10,19 @@ use serde_json::{Value, json};
 use crate::account::Visitor;
 use crate::miner::ScriptedMiner;
 
-/// An owner with an accepted share.
+/// An address owner with an accepted share.
 pub struct Owner {
     key: SigningKey,
-    /// What is mined to.
     pub address: String,
 }
 
 impl Owner {
-    /// Makes a key out of a number and mines a share to its address.
-    ///
-    /// # Errors
-    /// When the pool does not accept the share.
+    /// Derives a key from `number` and mines a share to its address.
     pub async fn with_work(stratum: SocketAddr, number: u8) -> Result<Self> {
         let key = SigningKey::from_uniform_bytes(&[number; 64]);
         let address = Address::from_key(key.public_key(), Network::Devnet)?.to_string();
         let mut miner = ScriptedMiner::connect(stratum, &address, "rig", "x").await?;
-        // Some pools of tests take any nonce, and all others one that was looked for.
+        // Some test pools accept any nonce; the others need a real solution.
         miner.submit_fresh(1).await?;
         miner.read_answers().await?;
         if miner.accepted == 0 {
@@ -36,18 +32,12 @@ impl Owner {
         Ok(Self { key, address })
     }
 
-    /// The wallet's signature of a text, in hexadecimal.
-    ///
-    /// # Errors
-    /// When the text cannot be signed.
+    /// Returns the wallet's signature of `text`, in hexadecimal.
     pub fn sign(&self, text: &str) -> Result<String> {
         Ok(hex::encode(self.key.sign_text(text)?))
     }
 
-    /// Signs a text of the pool, and gives the session that it opens.
-    ///
-    /// # Errors
-    /// When the node does not open one.
+    /// Signs a challenge from the pool and returns the resulting session token.
     pub async fn session(&self, api: SocketAddr) -> Result<String> {
         let client = reqwest::Client::new();
         let challenge = client.post(self.url(api, "challenge")).send().await?;
@@ -60,10 +50,7 @@ impl Owner {
         Ok(opened["session"].as_str().context("a session")?.to_owned())
     }
 
-    /// Signs for the payment destination that an account has chosen for the address.
-    ///
-    /// # Errors
-    /// When the node rejects it.
+    /// Signs the payment destination that an account has chosen for the address.
     pub async fn sign_destination(&self, account: &mut Visitor) -> Result<()> {
         let path = |rest| format!("/api/v1/miners/{}/destination/{rest}", self.address);
         let challenge = account.ask("POST", &path("challenge"), Value::Null).await?;
@@ -74,10 +61,6 @@ impl Owner {
         reply.expect(204).map(drop)
     }
 
-    /// Ends a session.
-    ///
-    /// # Errors
-    /// When the node does not do it.
     pub async fn close(&self, api: SocketAddr, session: &str) -> Result<()> {
         let request = reqwest::Client::new().delete(self.url(api, "session"));
         let closed = request.bearer_auth(session).send().await?;
@@ -85,10 +68,7 @@ impl Owner {
         Ok(())
     }
 
-    /// The status with which a node answers whoever asks for the settings with a session.
-    ///
-    /// # Errors
-    /// When it does not answer.
+    /// Requests the settings with `session` and returns the HTTP status.
     pub async fn status_of(&self, api: SocketAddr, session: &str) -> Result<u16> {
         let request = reqwest::Client::new().get(self.url(api, "settings"));
         let answer = request.bearer_auth(session).send().await?;

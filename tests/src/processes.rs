@@ -1,4 +1,5 @@
-//! A whole pool as real processes: a simulated network and a node, killed and restarted at will.
+//! A single-node pool as real processes: a simulated network and a node that tests can kill and
+//! restart.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
@@ -14,59 +15,59 @@ use crate::devnet::SimulatedNetwork;
 use crate::node::NodeProcess;
 use crate::{configuration, environment, wait};
 
-/// How long a process may take to come up, or a condition to become true, on a busy machine.
+/// Maximum time for a process to start or a condition to become true, allowing for a busy machine.
 pub const DEADLINE: Duration = Duration::from_secs(60);
 
-/// Valid addresses of the test networks that are nobody's in particular.
+/// Valid test network addresses with no particular owner.
 pub const MINERS: [&str; 2] = [
     "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca",
     "xet:gpw20kcesg7dfpxwvwtrmj7ygumysq92xv3wl4fpr7327yhcaywqqjdh97c",
 ];
 
-/// What a test wants to be different from the usual.
+/// Configuration of a test pool.
 #[derive(Debug, Clone)]
 pub struct PoolOptions {
-    /// Network difficulty of the simulated network.
     pub network_difficulty: u64,
-    /// How its daemon and its wallet word their answers.
+    /// Response dialect of the simulated daemon and wallet.
     pub dialect: Dialect,
-    /// Its proof of work.
+    /// Proof-of-work algorithm of the simulated network.
     pub algorithm: Algorithm,
-    /// Further arguments of `raftpool devnet`.
+    /// Additional arguments for `raftpool devnet`.
     pub network_arguments: Vec<String>,
-    /// Where it listens.
+    /// Listen address of the simulated network.
     pub network_host: IpAddr,
-    /// Its daemons, each with a wallet; node N uses the Nth, or the first when there are fewer.
+    /// Number of daemons, each with a wallet. Node N uses the Nth, or the first if there are fewer.
     pub backends: u8,
     /// Heights until a block is stable.
     pub stable_depth: u64,
-    /// Time between foreign blocks; 0 lets the test produce every block.
+    /// Interval between foreign blocks; with 0, the test produces every block.
     pub foreign_block_every_ms: u64,
-    /// Difficulty of every worker.
+    /// Starting difficulty of every worker.
     pub share_difficulty: u64,
-    /// Check shares by hashing.
+    /// Whether shares are verified by hashing.
     pub hashing: bool,
-    /// Smallest balance that is paid.
+    /// Minimum balance for a payout.
     pub payout_threshold_atomic: u64,
-    /// Earliest time between two payouts.
+    /// Minimum time between payouts.
     pub payout_interval_ms: u64,
-    /// The pool's part of what PPLNS pays, in hundredths of a percent.
+    /// PPLNS fee in basis points.
     pub pplns_fee_bps: u32,
-    /// Longest wait for one answer of the wallet.
+    /// Timeout of a wallet request.
     pub wallet_timeout_ms: u64,
     /// How long a node reports not ready after SIGTERM before it disconnects its miners.
     pub stop_wait_ms: u64,
-    /// Threads of a node that check shares.
+    /// Share verification threads per node.
     pub verifier_threads: usize,
-    /// There is a second listener, for getwork, and miners may use TLS on the same ports; the certificate is the one of [`crate::tls`].
+    /// Adds a getwork listener and enables TLS on the mining ports, with the certificate from
+    /// [`crate::tls`].
     pub has_tls: bool,
-    /// Members of a cluster answer for the name `pool.example`, in which node N is 192.0.2.N.
+    /// Whether cluster members serve DNS for `pool.example`, in which node N is 192.0.2.N.
     pub has_dns: bool,
-    /// Most connections of miners, in all as well as from one address.
+    /// Maximum miner connections, both in total and per address.
     pub connections_max: usize,
-    /// Nodes have accounts and a panel, and one key file: see [`crate::account`].
+    /// Enables accounts and the panel, with a shared key file; see [`crate::account`].
     pub has_accounts: bool,
-    /// Further sections of every node's configuration.
+    /// Additional sections for every node's configuration.
     pub sections: String,
 }
 
@@ -98,20 +99,15 @@ impl Default for PoolOptions {
     }
 }
 
-/// A simulated network and a node that runs alone.
+/// A simulated network and a standalone node.
 pub struct Pool {
     directory: TempDir,
-    /// The node.
     pub node: NodeProcess,
-    /// What it mines on.
     pub network: SimulatedNetwork,
 }
 
 impl Pool {
-    /// Starts both.
-    ///
-    /// # Errors
-    /// When one does not come up; the error holds the end of its log.
+    /// Starts the network and the node. A startup error includes the tail of the process's log.
     pub async fn start(options: PoolOptions) -> Result<Self> {
         let directory = tempfile::tempdir().context("make a directory")?;
         let network = SimulatedNetwork::start(directory.path(), &options).await?;
@@ -123,84 +119,66 @@ impl Pool {
     }
 
     /// Starts the node, which must not be running, and waits until it listens.
-    ///
-    /// # Errors
-    /// When it does not come up.
     pub async fn start_node(&mut self, environment: &[(&str, &str)]) -> Result<()> {
         self.node.start(environment).await
     }
 
-    /// Kills the node as a crash would.
+    /// Kills the node to simulate a crash.
     pub async fn kill_node(&mut self) {
         self.node.kill().await;
     }
 
-    /// Stops the node as an operator would, and says whether it ended cleanly.
+    /// Stops the node gracefully. Returns whether it exited cleanly.
     pub async fn stop_node(&mut self) -> bool {
         self.node.stop().await
     }
 
-    /// Where miners connect.
+    /// Returns the stratum address.
     pub fn stratum(&self) -> std::net::SocketAddr {
         self.node.stratum().expect("a node was started")
     }
 
-    /// The answer of the API to `GET path`.
-    ///
-    /// # Errors
-    /// When there is none, or it is not a success.
+    /// Returns the API's JSON response to `GET path`. Fails on an error status.
     pub async fn api(&self, path: &str) -> Result<Value> {
         self.node.api(path).await
     }
 
-    /// Tells the simulated network to do something.
-    ///
-    /// # Errors
-    /// When it refuses.
+    /// Sends a request to the simulated network's control endpoint.
     pub async fn control(&self, action: &str, body: Value) -> Result<Value> {
         self.network.control(action, body).await
     }
 
-    /// Everything the simulated network knows: the oracle of the payout tests.
-    ///
-    /// # Errors
-    /// When it does not answer.
+    /// Returns the full state of the simulated network, which is the oracle of the payout tests.
     pub async fn network_state(&self) -> Result<Value> {
         self.network.state().await
     }
 
-    /// Runs `raftpool ledger verify` on the stopped node.
-    ///
-    /// # Errors
-    /// When an invariant of the books is broken.
+    /// Runs `raftpool ledger verify` on the stopped node. Fails if a ledger invariant is violated.
     pub fn verify_books(&self) -> Result<()> {
         self.node.verify_books()
     }
 
-    /// The node's configuration file.
     pub fn config_file(&self) -> PathBuf {
         self.node.config_file()
     }
 
-    /// What the node printed, over all its starts.
+    /// Returns the node's output across all its starts.
     pub fn node_log(&self) -> String {
         self.node.log()
     }
 
-    /// What the simulated network printed.
+    /// Returns the simulated network's output.
     pub fn network_log(&self) -> String {
         self.network.log()
     }
 
-    /// Where the files of the processes are, until this is dropped.
+    /// Returns the directory with the processes' files, which is removed on drop.
     pub fn directory(&self) -> &Path {
         self.directory.path()
     }
 
-    /// Waits until `path` of the API answers something that `probe` accepts.
-    ///
-    /// # Errors
-    /// At the deadline, with the node's last log lines.
+    /// Polls `path` until `probe` returns a value. The timeout error includes the tail of the
+    /// node's log.
     pub async fn api_until<T>(
         &self,
         what: &str,
@@ -214,17 +192,14 @@ impl Pool {
     }
 }
 
-/// The last `count` lines.
+/// Returns the last `count` lines.
 pub fn tail(text: &str, count: usize) -> String {
     let lines: Vec<&str> = text.lines().collect();
     lines[lines.len().saturating_sub(count)..].join("\n")
 }
 
-/// The program that belongs to this test: `raftpool` with the switches of [`crate::switches`]. It lies
-/// beside the test's own directory.
-///
-/// # Errors
-/// When it was not built.
+/// Returns the path of `raftpool-under-test`, which is `raftpool` with the test hooks of
+/// [`crate::switches`]. It is next to the directory of the test binary.
 pub fn executable() -> Result<PathBuf> {
     let test = std::env::current_exe().context("find this test's file")?;
     let path = test
@@ -238,7 +213,6 @@ pub fn executable() -> Result<PathBuf> {
     Ok(path)
 }
 
-/// Arguments of a program.
 pub(crate) fn strings(arguments: &[&str]) -> Vec<String> {
     arguments.iter().map(|argument| (*argument).to_owned()).collect()
 }

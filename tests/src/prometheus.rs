@@ -1,7 +1,8 @@
-//! Prometheus itself, with the alert rules of `ops/prometheus`, asking the nodes of a test.
+//! Runs a real Prometheus server that scrapes the test's nodes and evaluates the alert rules in
+//! `ops/prometheus`.
 //!
-//! The rules are the committed ones in a hurry: what has to last for minutes or hours has to last
-//! for a second, rates are taken over [`WINDOW`], and what grows old is old after five seconds.
+//! The committed rules are used with shortened durations: `for` clauses become one second, rates
+//! use [`WINDOW`], and age thresholds become five seconds.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -17,11 +18,11 @@ use crate::node::NodeProcess;
 use crate::processes::DEADLINE;
 use crate::wait;
 
-/// What the windows of rates are shortened to.
+/// The shortened rate window.
 const WINDOW: &str = "[10s]";
-/// Windows in the rules, other than the one of a day, in which the fate of blocks is counted.
+/// The windows to shorten. Excludes the one-day window over which block outcomes are counted.
 const WINDOWS: [&str; 4] = ["[5m]", "[10m]", "[15m]", "[6h]"];
-/// Ages in the rules, and what they are shortened to.
+/// Age thresholds in the rules, and their replacements.
 const AGES: [(&str, &str); 2] = [
     ("raftpool_template_age_seconds > 60", "raftpool_template_age_seconds > 5"),
     (
@@ -30,9 +31,9 @@ const AGES: [(&str, &str); 2] = [
     ),
 ];
 
-/// A running Prometheus. It ends when this is dropped.
+/// A running Prometheus server, which is killed on drop.
 pub struct Prometheus {
-    // Dropped before its files go.
+    // Declared first, so that the process is killed before its files are removed.
     _child: Child,
     directory: TempDir,
     http: reqwest::Client,
@@ -41,16 +42,13 @@ pub struct Prometheus {
 }
 
 impl Prometheus {
-    /// Starts it, without anybody to ask.
-    ///
-    /// # Errors
-    /// When it does not come up, or the rules are not as expected.
+    /// Starts a server with no scrape targets.
     pub async fn start() -> Result<Self> {
         let directory = tempfile::tempdir().context("make a directory")?;
         let at = |name: &str| directory.path().join(name);
         std::fs::write(at("rules.yml"), hurried(&committed_rules()?)?)?;
         std::fs::write(at("targets.json"), "[]")?;
-        // JSON is YAML.
+        // JSON is valid YAML.
         let configuration = json!({
             "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
             "rule_files": ["rules.yml"],
@@ -87,10 +85,7 @@ impl Prometheus {
         Ok(prometheus)
     }
 
-    /// Asks these nodes from now on, where they are now; one that does not run, where it was.
-    ///
-    /// # Errors
-    /// When the file with the targets cannot be written.
+    /// Scrapes these nodes at their current addresses. A stopped node keeps its previous address.
     pub fn watch(&mut self, nodes: &[&NodeProcess]) -> Result<()> {
         for node in nodes {
             if let Some(address) = node.addresses().and_then(|known| known.health) {
@@ -104,10 +99,7 @@ impl Prometheus {
         std::fs::rename(&new, &file).context("place the targets")
     }
 
-    /// Waits until every node that is watched has been asked for a whole window.
-    ///
-    /// # Errors
-    /// At the deadline.
+    /// Waits until every target has been scraped for a whole window.
     pub async fn has_seen_enough(&self) -> Result<()> {
         let query = "min(count_over_time(up[1h]))";
         wait::until("every node was asked again and again", DEADLINE, || async {
@@ -120,10 +112,7 @@ impl Prometheus {
         .with_context(|| self.log())
     }
 
-    /// The alerts that fire.
-    ///
-    /// # Errors
-    /// When it does not answer.
+    /// Returns the names of the firing alerts.
     pub async fn firing(&self) -> Result<BTreeSet<String>> {
         let answer = self.get("/api/v1/alerts").await?;
         let alerts = answer["data"]["alerts"].as_array().context("alerts")?;
@@ -132,10 +121,7 @@ impl Prometheus {
         Ok(names.map(str::to_owned).collect())
     }
 
-    /// Waits until all of these alerts fire.
-    ///
-    /// # Errors
-    /// At the deadline, with those that do.
+    /// Waits until all of these alerts are firing.
     pub async fn fires(&self, wanted: &[&str]) -> Result<()> {
         wait::until(&format!("{wanted:?} fire"), DEADLINE, || async {
             let firing = self.firing().await?;
@@ -148,10 +134,7 @@ impl Prometheus {
         Ok(())
     }
 
-    /// Waits until none of these alerts fires.
-    ///
-    /// # Errors
-    /// At the deadline, with those that do.
+    /// Waits until none of these alerts is firing.
     pub async fn is_over(&self, ended: &[&str]) -> Result<()> {
         wait::until(&format!("{ended:?} end"), DEADLINE, || async {
             let firing = self.firing().await?;

@@ -1,14 +1,14 @@
-//! A small TCP proxy on every link between nodes: delay, stalls, and cuts in one or both
-//! directions.
+//! A TCP proxy on every link between nodes, which injects delays, stalls, and partitions in one or
+//! both directions.
 //!
-//! Every node advertises the address of its front, a listener of this process, which carries each
-//! connection on to the node's own listener. Who connects is told by the source address: node `i`
-//! connects from `127.0.0.(10 + i)`. Bytes from node `i` to node `j` pass the way `(i, j)`,
-//! whichever of the two opened the connection; so a cut of one way strikes the requests of one
-//! node and the answers of the other, as a broken wire would.
+//! Every node advertises the address of its proxy, a listener in this process that forwards each
+//! connection to the node's own listener. The connecting node is identified by its source address:
+//! node `i` connects from `127.0.0.(10 + i)`. Bytes from node `i` to node `j` use the directed link
+//! `(i, j)`, regardless of which node opened the connection. Cutting one direction therefore
+//! affects the requests of one node and the responses of the other, as a broken wire would.
 //!
-//! Surprising: a held way loses nothing. TCP repeats what was lost, so bytes wait until the way
-//! is open again, or until one end gives the connection up.
+//! A held link loses no data. TCP would retransmit it, so bytes wait until the link reopens or one
+//! end closes the connection.
 
 mod connection;
 mod ways;
@@ -23,22 +23,24 @@ use tokio::task::{JoinHandle, JoinSet};
 
 pub use ways::{Passage, Way, Ways};
 
-/// Added to a node's id in the last byte of the address it connects from.
+/// Added to a node's id to form the last byte of its source address.
 const SOURCE_OFFSET: u64 = 10;
 
-/// Says where a node listens at present, if it does.
+/// Returns the node's current listen address, if it is listening.
 pub type Backend = Arc<dyn Fn() -> Option<SocketAddr> + Send + Sync>;
 
-/// The address from which a node connects to others.
+/// Returns the source address from which a node connects to its peers.
 ///
 /// # Panics
-/// When the id is larger than 245, more than any test has nodes.
+///
+/// Panics if the id is larger than 245, which no test reaches.
 pub fn source_address(node_id: u64) -> IpAddr {
     let last = u8::try_from(SOURCE_OFFSET + node_id).expect("tests have few nodes");
     IpAddr::V4(Ipv4Addr::new(127, 0, 0, last))
 }
 
-/// The listener in front of one node. Dropping it ends it and all its connections.
+/// The proxy listener in front of one node. Dropping it closes the listener and all its
+/// connections.
 pub struct Front {
     address: SocketAddr,
     strangers: Arc<AtomicU64>,
@@ -46,10 +48,7 @@ pub struct Front {
 }
 
 impl Front {
-    /// Opens a listener for connections to `node_id`, which are carried on to `backend`.
-    ///
-    /// # Errors
-    /// When there is no free port.
+    /// Opens a listener for connections to `node_id`, which are forwarded to `backend`.
     pub async fn open(ways: Ways, node_id: u64, backend: Backend) -> io::Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let address = listener.local_addr()?;
@@ -58,13 +57,13 @@ impl Front {
         Ok(Self { address, strangers, accepting: tokio::spawn(accepting) })
     }
 
-    /// Where the others find the node.
+    /// Returns the address at which peers reach the node.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Connections that came from no node's address. Their links could not be cut, so a test that
-    /// sees one proves nothing.
+    /// Returns the number of connections whose source address belongs to no node. Link faults
+    /// cannot apply to them, so any such connection invalidates a test.
     pub fn strangers(&self) -> u64 {
         self.strangers.load(Ordering::Relaxed)
     }
@@ -111,8 +110,8 @@ fn node_of(source: SocketAddr) -> Option<u64> {
     u64::from(last).checked_sub(SOURCE_OFFSET).filter(|node_id| *node_id > 0)
 }
 
-/// Closes a connection so that its other end notices at once.
+/// Closes a connection with a TCP reset, which the peer detects immediately.
 fn reset(stream: TcpStream) {
-    // Without it the system would close in order, as a peer that has finished.
+    // Without zero linger, the close would be graceful, as if the peer had finished.
     let _ = stream.set_zero_linger();
 }

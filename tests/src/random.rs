@@ -1,9 +1,9 @@
-//! Seeds of random tests: printed first, and settable to repeat a run.
+//! Seeds for randomized tests. They are printed, and can be set to reproduce a run.
 
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 
-/// A generator from `RAFTPOOL_TEST_SEED`, or from a fixed seed; the seed is printed either way.
+/// Returns a generator seeded from `RAFTPOOL_TEST_SEED` or a fixed seed, and prints the seed.
 pub fn seeded() -> StdRng {
     let seed = match std::env::var("RAFTPOOL_TEST_SEED") {
         Ok(text) => text.parse().expect("RAFTPOOL_TEST_SEED is a number"),
@@ -13,7 +13,7 @@ pub fn seeded() -> StdRng {
     StdRng::seed_from_u64(seed)
 }
 
-/// How many rounds a crash test runs: `RAFTPOOL_TEST_ROUNDS`, or `usual`.
+/// Returns the number of rounds for a crash test: `RAFTPOOL_TEST_ROUNDS`, or `default`.
 pub fn rounds(usual: u32) -> u32 {
     match std::env::var("RAFTPOOL_TEST_ROUNDS") {
         Ok(text) => text.parse().expect("RAFTPOOL_TEST_ROUNDS is a number"),
@@ -21,8 +21,8 @@ pub fn rounds(usual: u32) -> u32 {
     }
 }
 
-/// The seeds of a test that runs several: `RAFTPOOL_TEST_SEED` alone, or `RAFTPOOL_TEST_SEEDS` new
-/// ones, or `usual`.
+/// Returns the seeds for a multi-seed test: only `RAFTPOOL_TEST_SEED` if set, else
+/// `RAFTPOOL_TEST_SEEDS` random seeds if set, else `default`.
 pub fn seeds(usual: &[u64]) -> Vec<u64> {
     let number = |name: &str| {
         let text = std::env::var(name).ok()?;

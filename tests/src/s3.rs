@@ -16,19 +16,17 @@ const BUCKET: &str = "pool";
 const KEY_ID: &str = "raftpooltestkey";
 const SECRET_KEY: &str = "s3cr3t0fth3t3stbuck3t";
 
-/// A server with one bucket. It ends when this is dropped.
+/// A server with one bucket, which is killed on drop.
 pub struct S3Server {
-    // Dropped before its files are removed.
+    // Declared first, so that the process is killed before its files are removed.
     child: Option<Child>,
     directory: TempDir,
     address: SocketAddr,
 }
 
 impl S3Server {
-    /// Starts a server with an empty bucket; `None` if the test must be skipped for lack of rclone.
-    ///
-    /// # Errors
-    /// When it does not come up, or rclone is missing in CI.
+    /// Starts a server with an empty bucket. Returns `None` if rclone is missing and the test must
+    /// be skipped; in CI that is an error.
     pub async fn start() -> Result<Option<Self>> {
         let help = Command::new("rclone").args(["serve", "s3", "--help"]).output();
         let help = help.await.map(|output| output.stdout).unwrap_or_default();
@@ -44,10 +42,7 @@ impl S3Server {
         Ok(Some(server))
     }
 
-    /// Kills the server, which keeps its objects and its address.
-    ///
-    /// # Errors
-    /// When it cannot be killed.
+    /// Kills the server, keeping its objects and its address.
     pub async fn stop(&mut self) -> Result<()> {
         if let Some(mut child) = self.child.take() {
             child.kill().await?;
@@ -55,10 +50,7 @@ impl S3Server {
         Ok(())
     }
 
-    /// Starts a stopped server again.
-    ///
-    /// # Errors
-    /// When it does not come up.
+    /// Restarts a stopped server.
     pub async fn resume(&mut self) -> Result<()> {
         let root = self.directory.path();
         let log = std::fs::File::create(root.join("log"))?;
@@ -87,7 +79,7 @@ impl S3Server {
         Ok(())
     }
 
-    /// The TOML table `[name]` for a location under `prefix`.
+    /// Returns the TOML table `[name]` for a location under `prefix`.
     pub fn section(&self, name: &str, prefix: &str) -> String {
         let (address, secret) = (self.address, self.directory.path().join("secret"));
         format!(
@@ -96,7 +88,7 @@ impl S3Server {
         )
     }
 
-    /// The settings for a location under `prefix`.
+    /// Returns the settings for a location under `prefix`.
     pub fn bucket(&self, prefix: &str) -> Bucket {
         Bucket {
             url: format!("http://{}", self.address),
@@ -109,10 +101,7 @@ impl S3Server {
         }
     }
 
-    /// A client for the location under `prefix`.
-    ///
-    /// # Errors
-    /// When the prefix is invalid.
+    /// Returns a client for the location under `prefix`.
     pub fn storage(&self, prefix: &str) -> Result<Storage> {
         Ok(Storage::bucket(&self.bucket(prefix))?)
     }

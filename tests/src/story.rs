@@ -1,4 +1,4 @@
-//! What the end-to-end tests do again and again: find a block, let the chain move on, audit.
+//! Common steps of the end-to-end tests: finding a block, advancing the chain, and auditing.
 
 use std::collections::BTreeMap;
 
@@ -11,12 +11,12 @@ use crate::node::NodeProcess;
 use crate::processes::{DEADLINE, MINERS, Pool, PoolOptions, tail};
 use crate::wait;
 
-/// Network difficulty of the tests that hash: a block is found in less than a second.
+/// Network difficulty for tests that hash, low enough to find a block in under a second.
 const NETWORK_DIFFICULTY: u64 = 24;
 const BLOCK_SUBMISSIONS: &str = "raftpool_stratum_block_submissions_total";
 
-/// A network on which a scripted miner finds blocks by real hashing, and on which only the test
-/// makes other blocks.
+/// Returns options for a network on which a scripted miner finds blocks by real hashing, and all
+/// other blocks are produced by the test.
 pub fn hashing_options() -> PoolOptions {
     PoolOptions {
         network_difficulty: NETWORK_DIFFICULTY,
@@ -27,12 +27,11 @@ pub fn hashing_options() -> PoolOptions {
     }
 }
 
-/// A pool as one of its nodes shows it.
+/// A pool as seen through one of its nodes.
 #[derive(Clone, Copy)]
 pub struct Through<'a> {
-    /// What the pool mines on.
     pub network: &'a SimulatedNetwork,
-    /// The node that is asked.
+    /// The node to query.
     pub node: &'a NodeProcess,
 }
 
@@ -44,9 +43,6 @@ impl<'a> From<&'a Pool> for Through<'a> {
 
 /// Waits until the node's template extends the chain's tip. A test can produce blocks faster than a
 /// node follows them, and a block on an old template is lost.
-///
-/// # Errors
-/// At the deadline.
 pub async fn wait_for_current_template<'a>(pool: impl Into<Through<'a>>) -> Result<()> {
     let Through { network, node } = pool.into();
     let tip = network.state().await?["height"].as_u64();
@@ -62,9 +58,6 @@ pub async fn wait_for_current_template<'a>(pool: impl Into<Through<'a>>) -> Resu
 
 /// Finds a block as the first of [`MINERS`], and returns its hash once the ledger has it and the
 /// node has submitted it to the network.
-///
-/// # Errors
-/// When the share is refused, or the block is not recorded in time.
 pub async fn find_block<'a>(pool: impl Into<Through<'a>>) -> Result<String> {
     let Through { network, node } = pool.into();
     wait_for_current_template(Through { network, node }).await?;
@@ -75,11 +68,12 @@ pub async fn find_block<'a>(pool: impl Into<Through<'a>>) -> Result<String> {
     let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "finder", "x").await?;
     miner.mine(NETWORK_DIFFICULTY).await?;
     ensure!(miner.accepted == 1, "the solving share was refused: {:?}", miner.refused);
-    // Answered after the block's entry was committed, so it is there at once.
+    // The share is acknowledged only after the block is committed, so there is no need to wait.
     ensure!(number_of_blocks(node).await? == before + 1, "the block is not in the ledger");
     let blocks = node.api("/api/v1/blocks?limit=1").await?;
     let hash = blocks["items"][0]["hash"].as_str().context("hash")?;
-    // A block is submitted while it is recorded, so the ledger can have it before the daemon does.
+    // Submission and recording are concurrent, so the ledger can have the block before the daemon
+    // does.
     wait::until("the block is submitted", DEADLINE, || async {
         let is_in_chain = network.has_block(hash).await.unwrap_or(false);
         Ok((is_in_chain || submissions().await? > submitted).then_some(()))
@@ -92,10 +86,8 @@ async fn number_of_blocks(node: &NodeProcess) -> Result<u64> {
     node.api("/api/v1/pool").await?["totals"]["blocks"].as_u64().context("totals.blocks")
 }
 
-/// Lets the chain grow block by block until `path` of the API answers what `probe` accepts.
-///
-/// # Errors
-/// At the deadline, with the node's last log lines.
+/// Produces blocks one at a time until `probe` returns a value for the API's response to `path`.
+/// The timeout error includes the tail of the node's log.
 pub async fn mine_until<'a, T>(
     pool: impl Into<Through<'a>>,
     what: &str,
@@ -111,10 +103,7 @@ pub async fn mine_until<'a, T>(
     .with_context(|| tail(&node.log(), 40))
 }
 
-/// Lets the chain grow until everything found is settled and everything payable is paid.
-///
-/// # Errors
-/// At the deadline.
+/// Produces blocks until all found blocks are settled and all payable balances are paid.
 pub async fn mine_until_quiet<'a>(pool: impl Into<Through<'a>>) -> Result<()> {
     mine_until(pool, "everything settled and paid", "/api/v1/pool", |answer| {
         is_quiet(answer)?.then_some(())
@@ -122,8 +111,8 @@ pub async fn mine_until_quiet<'a>(pool: impl Into<Through<'a>>) -> Result<()> {
     .await
 }
 
-/// Whether the answer of a node about the pool says that everything found is settled and
-/// everything payable is paid; `None` when it does not say.
+/// Returns whether a `/api/v1/pool` response shows all blocks settled and all payable balances
+/// paid, or `None` if fields are missing.
 pub fn is_quiet(answer: &Value) -> Option<bool> {
     let is_mature = answer["totals"]["blocks_maturing"] == json!(0);
     let threshold = atomic(&answer["settings"]["payout_threshold_atomic"])?;
@@ -137,11 +126,9 @@ pub fn is_quiet(answer: &Value) -> Option<bool> {
     Some(is_mature && is_paid)
 }
 
-/// Compares what the ledger says was paid with what the simulated chain executed (promise P3):
-/// each payout once, each payee exactly his transfers.
-///
-/// # Errors
-/// When they differ.
+/// Checks the ledger's payouts against the simulated chain (guarantee P3): each payout executed
+/// once, and each payee received exactly the recorded transfers. Returns the number of confirmed
+/// payouts.
 pub async fn audit_payouts<'a>(pool: impl Into<Through<'a>>) -> Result<u64> {
     let Through { network, node } = pool.into();
     let (on_chain, hashes) = executed(network).await?;
@@ -169,7 +156,8 @@ pub async fn audit_payouts<'a>(pool: impl Into<Through<'a>>) -> Result<u64> {
     Ok(confirmed as u64)
 }
 
-/// What the chain paid whom out of the pool's wallet, and the transactions that did it.
+/// Returns the on-chain total paid from the pool's wallet to each address, and the transaction
+/// hashes.
 async fn executed(network: &SimulatedNetwork) -> Result<(BTreeMap<String, u128>, Vec<String>)> {
     let state = network.state().await?;
     let (mut paid, mut hashes) = (BTreeMap::<String, u128>::new(), Vec::new());
@@ -186,7 +174,7 @@ async fn executed(network: &SimulatedNetwork) -> Result<(BTreeMap<String, u128>,
     Ok((paid, hashes))
 }
 
-/// Every payout of the ledger.
+/// Returns all payouts in the ledger.
 async fn payouts(node: &NodeProcess) -> Result<Vec<Value>> {
     let (mut all, mut before) = (Vec::new(), String::new());
     loop {
@@ -200,11 +188,8 @@ async fn payouts(node: &NodeProcess) -> Result<Vec<Value>> {
     }
 }
 
-/// How many shares of each worker of `miner` the ledger has credited; none when it does not know
-/// the miner.
-///
-/// # Errors
-/// When the node does not answer.
+/// Returns the number of credited shares for each worker of `miner`. The map is empty if the miner
+/// is unknown.
 pub async fn credited_by_worker(node: &NodeProcess, miner: &str) -> Result<BTreeMap<String, u64>> {
     let (mut credited, mut after) = (BTreeMap::new(), String::new());
     loop {
@@ -223,7 +208,7 @@ pub async fn credited_by_worker(node: &NodeProcess, miner: &str) -> Result<BTree
     }
 }
 
-/// A decimal string of atomic units.
+/// Parses a decimal string of atomic units.
 pub fn atomic(value: &Value) -> Option<u128> {
     value.as_str()?.parse().ok()
 }

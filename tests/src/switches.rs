@@ -1,7 +1,8 @@
-//! Switches of the program that tests run, read from the environment: a disk that fails as a file says,
-//! a clock that jumps, an end at a step of a payout, and ways to break the pool's promises on purpose, so
-//! that whoever looks for broken promises can be seen to find them. The program that is shipped has none
-//! of them.
+//! Test hooks of `raftpool-under-test`, configured through the environment. The released binary has
+//! none of them.
+//!
+//! They provide disk faults, clock jumps, crashes at payout steps, and deliberate violations of the
+//! pool's promises, which prove that the checks detect such violations.
 
 mod clock;
 mod crash;
@@ -26,17 +27,15 @@ use lost_response::LostResponse;
 use sabotaged::{Sabotage, Sabotaged};
 pub use simcoin::{SIMCOIN, register_simcoin};
 
-/// Names a file whose lines say how the disk fails at present.
+/// Path of a file whose lines list the current disk faults.
 const FAULT_FILE_VARIABLE: &str = "RAFTPOOL_TEST_FAULT_FILE";
 /// If set, the response to the first committed batch of shares is lost.
 pub const LOST_RESPONSE_VARIABLE: &str = "RAFTPOOL_TEST_LOST_RESPONSE";
-/// Says which promise is broken.
+/// Selects which promise is deliberately broken.
 const SABOTAGE_VARIABLE: &str = "RAFTPOOL_TEST_SABOTAGE";
 
-/// What the variables of this process ask for.
-///
-/// # Errors
-/// When one, or a file that it names, says something unknown.
+/// Builds the test hooks from the environment. Fails on an unknown value in a variable or in a file
+/// that it names.
 pub fn read() -> anyhow::Result<Interference> {
     let sabotage = variable(SABOTAGE_VARIABLE)?.map(|value| value.parse());
     let sabotage = sabotage.transpose().context(SABOTAGE_VARIABLE)?;

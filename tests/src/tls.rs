@@ -1,4 +1,4 @@
-//! A certificate for the nodes of a test, and miners that trust it.
+//! A TLS certificate for test nodes, and a client that trusts it.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -15,15 +15,12 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
 /// The name in the certificate.
 pub const NAME: &str = "pool.example";
 
-/// Where the certificate and its key lie in a directory.
+/// Returns the paths of the certificate and its key in `directory`.
 pub fn paths(directory: &Path) -> [PathBuf; 2] {
     ["pool.crt", "pool.key"].map(|name| directory.join(name))
 }
 
-/// Makes a certificate for [`NAME`] that is its own authority.
-///
-/// # Errors
-/// When it cannot be made or written.
+/// Writes a self-signed certificate for [`NAME`] and its key.
 pub fn write_certificate(directory: &Path) -> Result<()> {
     let key = KeyPair::generate()?;
     let certificate = CertificateParams::new(vec![NAME.to_owned()])?.self_signed(&key)?;
@@ -32,10 +29,7 @@ pub fn write_certificate(directory: &Path) -> Result<()> {
     std::fs::write(key_path, key.serialize_pem()).context("write the certificate's key")
 }
 
-/// Speaks TLS over a connection to a node that has the certificate in `directory`.
-///
-/// # Errors
-/// When the node shows another one, or the connection ends.
+/// Performs a TLS handshake that trusts only the certificate in `directory`.
 pub async fn handshake(stream: TcpStream, directory: &Path) -> Result<TlsStream<TcpStream>> {
     let mut roots = RootCertStore::empty();
     let [certificate, _] = paths(directory);

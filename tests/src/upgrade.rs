@@ -1,5 +1,5 @@
-//! Upgrades: the binaries and fixtures of earlier releases, the script that installs a new binary, and
-//! miners that watch their jobs meanwhile.
+//! Support for upgrade tests: binaries and fixtures of earlier releases, the rolling upgrade
+//! script, and miners that watch for jobs during an upgrade.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -37,7 +37,7 @@ impl Release {
     /// Every release, oldest first.
     pub const ALL: [Self; 3] = [Self::First, Self::Second, Self::Previous];
 
-    /// Its version in the changelog.
+    /// Returns the version as it appears in the changelog.
     pub fn version(self) -> &'static str {
         match self {
             Self::First => "0.1.0",
@@ -46,7 +46,7 @@ impl Release {
         }
     }
 
-    /// The newest version of commands that it knows.
+    /// Returns the highest command version that the release supports.
     pub fn command_version(self) -> u32 {
         match self {
             Self::First => 2,
@@ -55,19 +55,18 @@ impl Release {
         }
     }
 
-    /// Its binary; `None`, and the test is [skipped](environment::skip), when this copy of the
-    /// sources lacks the history to build it.
+    /// Returns the release's binary, or `None` if this clone lacks the commit to build it and the
+    /// test is [skipped](environment::skip).
     ///
     /// # Errors
-    /// When it could be built and is not, or the test must not be skipped.
+    ///
+    /// Fails if the commit is available but has not been built, or if the test must not be skipped.
     pub fn program(self) -> Result<Option<PathBuf>> {
         self.binary("raftpool")
     }
 
-    /// Its `raftpool-under-test`, whose clock a test can set. Only the previous release's is built.
-    ///
-    /// # Errors
-    /// As for [`Self::program`].
+    /// Like [`Self::program`], but returns `raftpool-under-test`, whose clock a test can set. It is
+    /// only built for the previous release.
     pub fn program_under_test(self) -> Result<Option<PathBuf>> {
         self.binary("raftpool-under-test")
     }
@@ -93,15 +92,13 @@ impl Release {
         environment::skip(&format!("commit {commit} is not in this clone")).map(|()| None)
     }
 
-    /// Whether `UPDATE_EXPECT` is set and a fixture is missing. One that exists is never replaced.
+    /// Returns whether `UPDATE_EXPECT` is set and the fixture is missing. Existing fixtures are
+    /// never replaced.
     pub fn is_to_be_recorded(self, name: &str) -> bool {
         std::env::var_os("UPDATE_EXPECT").is_some() && !self.fixture(name).exists()
     }
 
-    /// Its binary, if a fixture [is to be recorded](Self::is_to_be_recorded).
-    ///
-    /// # Errors
-    /// When the binary is needed and missing.
+    /// Returns the release's binary if the fixture [needs recording](Self::needs_recording).
     pub fn program_to_record(self, name: &str) -> Result<Option<PathBuf>> {
         if !self.is_to_be_recorded(name) {
             return Ok(None);
@@ -109,10 +106,7 @@ impl Release {
         self.program()?.context("recording needs the binary").map(Some)
     }
 
-    /// The content of a fixture, decompressed if its name ends in `.gz`.
-    ///
-    /// # Errors
-    /// When it cannot be read.
+    /// Reads a fixture, decompressing it if its name ends in `.gz`.
     pub fn read_fixture(self, name: &str) -> Result<Vec<u8>> {
         let file = self.fixture(name);
         let bytes = std::fs::read(&file)
@@ -125,10 +119,7 @@ impl Release {
         Ok(content)
     }
 
-    /// Writes a fixture, compressed if its name ends in `.gz`.
-    ///
-    /// # Errors
-    /// When it cannot be written.
+    /// Writes a fixture, compressing it if its name ends in `.gz`.
     pub fn write_fixture(self, name: &str, content: &[u8]) -> Result<()> {
         std::fs::create_dir_all(self.fixture(""))?;
         let mut file = std::fs::File::create(self.fixture(name))?;
@@ -145,10 +136,7 @@ impl Release {
         released.join(self.version()).join(name)
     }
 
-    /// The hash of its commit.
-    ///
-    /// # Errors
-    /// When the lists of releases lack it.
+    /// Returns the release's commit hash.
     pub fn commit(self) -> Result<&'static str> {
         let lists = [include_str!("../earlier-releases"), include_str!("../previous-release")];
         let lines = lists.into_iter().flat_map(str::lines);
@@ -157,11 +145,8 @@ impl Release {
     }
 }
 
-/// Runs a command of a released CLI, such as `pool apply --yes`, and returns what it printed. The
-/// configuration file is inserted after the first two words.
-///
-/// # Errors
-/// When it does not succeed, with all of its output.
+/// Runs a command such as `pool apply --yes` with a released CLI, and returns its stdout. The
+/// configuration file is inserted after the first two arguments.
 pub fn tell_with(program: &Path, command: &str, config: &Path) -> Result<String> {
     let words: Vec<&str> = command.split(' ').collect();
     let (name, options) = words.split_at_checked(2).context("expected two words")?;
@@ -176,21 +161,19 @@ pub fn tell_with(program: &Path, command: &str, config: &Path) -> Result<String>
     Ok(String::from_utf8(output.stdout)?)
 }
 
-/// Small files to install for an earlier release and this one. The upgrade script hashes every file
-/// that it installs or replaces, which takes a busy machine most of a minute for a debug binary.
+/// Small installable files for an earlier release and the current build. The upgrade script hashes
+/// every file that it installs or replaces, which takes most of a minute for a debug binary on a
+/// busy machine.
 pub struct Installable {
     /// Runs the earlier release.
     pub old: PathBuf,
-    /// Runs this one.
+    /// Runs the current build.
     pub new: PathBuf,
     _directory: TempDir,
 }
 
 impl Installable {
-    /// Scripts that execute the binaries where they are.
-    ///
-    /// # Errors
-    /// When they cannot be written.
+    /// Creates wrapper scripts that execute the binaries in place.
     pub fn launchers(old: &Path) -> Result<Self> {
         Self::make(old, |binary, file| {
             let text = format!("#!/bin/sh\nexec '{}' \"$@\"\n", binary.display());
@@ -198,11 +181,8 @@ impl Installable {
         })
     }
 
-    /// The binaries without symbols, as in the Debian package. Unlike a script, a running binary
+    /// Creates stripped binaries, as in the Debian package. Unlike a script, a running binary
     /// cannot be overwritten in place.
-    ///
-    /// # Errors
-    /// When `strip` fails.
     pub fn stripped(old: &Path) -> Result<Self> {
         Self::make(old, |binary, file| {
             let status = Command::new("strip").arg("-o").args([file, binary]).status();
@@ -221,25 +201,21 @@ impl Installable {
     }
 }
 
-/// Stands in for ssh: runs a command in the folder of a node, which is its host here.
+/// Replacement for ssh that treats a node's directory as its host and runs the command there.
 const STAND_IN: &str = "#!/bin/sh\ncd \"$RAFTPOOL_TEST_HOSTS/$1\" && shift && exec sh -c \"$*\"\n";
-/// Asks the test to restart the node of this folder, as systemd would, and waits until it has.
+/// Restart command that signals the test to restart the node, in place of systemd, and waits until
+/// it has.
 const RESTART: &str = "touch restart && while [ -e restart ]; do sleep 0.1; done";
 
-/// Writes a file that can be executed.
-///
-/// # Errors
-/// When it cannot be written.
+/// Writes an executable file.
 pub fn write_program(file: &Path, text: &str) -> Result<()> {
     std::fs::write(file, text)?;
     std::fs::set_permissions(file, std::fs::Permissions::from_mode(0o755))?;
     Ok(())
 }
 
-/// `rolling-upgrade.sh` over all nodes of a pool, whose folders are its hosts and hold `./raftpool`.
-///
-/// # Errors
-/// When it cannot be prepared.
+/// Builds a `rolling-upgrade.sh` command for all nodes of a pool. Each node's directory acts as its
+/// host and contains `./raftpool`.
 pub fn script(pool: &ClusterPool, binary: &Path) -> Result<Command> {
     let stand_in = pool.root().join("ssh");
     write_program(&stand_in, STAND_IN)?;
@@ -258,11 +234,8 @@ pub fn script(pool: &ClusterPool, binary: &Path) -> Result<Command> {
     Ok(command)
 }
 
-/// Runs the script, and restarts every node that it wants to be restarted. `between` hears of each node
-/// that has been.
-///
-/// # Errors
-/// When the script cannot be run, or a node does not end or come up as it should.
+/// Runs the script and restarts nodes when it requests it. Calls `after_restart` for each restarted
+/// node.
 pub async fn run_script(
     pool: &ClusterPool,
     command: Command,
@@ -271,10 +244,8 @@ pub async fn run_script(
     run_script_with(pool, command, async |_| Ok(()), between).await
 }
 
-/// As [`run_script`]. `while_stopped` runs between a node's stop and its start, while the script waits.
-///
-/// # Errors
-/// As [`run_script`].
+/// Like [`run_script`], but also calls `while_stopped` between a node's stop and start, while the
+/// script waits.
 pub async fn run_script_with(
     pool: &ClusterPool,
     mut command: Command,
@@ -302,7 +273,7 @@ pub async fn run_script_with(
     }
 }
 
-/// What a miner has seen of its node.
+/// A miner's observations of its node.
 #[derive(Debug, Clone, Copy, Default)]
 struct Seen {
     is_connected: bool,
@@ -310,18 +281,15 @@ struct Seen {
     disconnects: u64,
 }
 
-/// One miner for each node, which only waits for jobs, and reconnects to the same node.
+/// One miner per node, which only waits for jobs and always reconnects to the same node.
 pub struct JobWatch {
-    /// By node: what its miner sees now, and its disconnects that a stop accounts for.
+    /// Per node: its miner's state, and the number of disconnects explained by stops.
     miners: BTreeMap<u64, (watch::Receiver<Seen>, u64)>,
     _tasks: JoinSet<Result<()>>,
 }
 
 impl JobWatch {
-    /// Connects the miners. The chain must be advancing.
-    ///
-    /// # Errors
-    /// When a miner gets no jobs.
+    /// Connects the miners and waits for jobs. The chain must be advancing.
     pub async fn start(pool: &ClusterPool) -> Result<Self> {
         let (mut miners, mut tasks) = (BTreeMap::new(), JoinSet::new());
         for member in pool.members() {
@@ -334,16 +302,13 @@ impl JobWatch {
         Ok(watch)
     }
 
-    /// Checks that every node except `stopped` sends its miner new templates, and has not
-    /// disconnected it since that node's own last stop.
-    ///
-    /// # Errors
-    /// When one does not, or the miner of `stopped` was not connected to it.
+    /// Checks that every node other than `stopped` sends new templates and has not disconnected its
+    /// miner since its own last stop. The miner of `stopped` must have been disconnected.
     pub async fn check(&mut self, stopped: Option<u64>) -> Result<()> {
         for (id, (seen, expected)) in &mut self.miners {
             let before = *seen.borrow();
             let is_stopped = stopped == Some(*id);
-            // The first template may have been on its way already.
+            // Wait for two templates, because the first may already have been in flight.
             let reached = seen.wait_for(|now| match is_stopped {
                 true => !now.is_connected,
                 false => now.templates >= before.templates + 2,

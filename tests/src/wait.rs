@@ -1,4 +1,4 @@
-//! Waiting for a condition with a deadline: tests never sleep for a guessed time.
+//! Polls for a condition with a deadline, so that tests never sleep for a guessed time.
 
 use std::fmt::Debug;
 use std::future::Future;
@@ -9,10 +9,7 @@ use anyhow::{Result, bail};
 const PAUSE_MIN: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_millis(200);
 
-/// Asks `probe` until it answers `Ok(Some(value))`; its last answer is part of the time-out error.
-///
-/// # Errors
-/// When the deadline passes.
+/// Calls `probe` until it returns `Ok(Some(value))`. The timeout error includes its last result.
 pub async fn until<T, F>(what: &str, deadline: Duration, mut probe: impl FnMut() -> F) -> Result<T>
 where
     F: Future<Output = Result<Option<T>>>,
@@ -26,7 +23,8 @@ where
             other if start.elapsed() > deadline => {
                 bail!("{what}: not within {deadline:?}; last answer: {}", describe(&other))
             }
-            // A probe that starts a process would otherwise take the processor from what it waits for.
+            // Back off for slow probes: one that spawns a process would otherwise starve the work
+            // it is waiting for.
             _ => tokio::time::sleep((2 * asked.elapsed()).clamp(PAUSE_MIN, PAUSE_MAX)).await,
         }
     }

@@ -1,5 +1,5 @@
-//! Accounts, the panel and notices on real nodes: what only several processes, their files and their
-//! deaths can show.
+//! Tests of accounts, the panel and notifications that need real nodes: multiple processes, their
+//! files, and crashes.
 
 mod commands;
 mod credentials;

@@ -1,4 +1,4 @@
-//! Certificates that a cluster gets by itself, from Let's Encrypt's own test server.
+//! Tests automatic certificate issuance against Let's Encrypt's test server.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
@@ -18,12 +18,12 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 const VARIABLE: &str = "RAFTPOOL__API__TLS";
 const FAULTS: &str = "raftpool_api_certificate_faults";
 
-/// What a node has got, with its key.
+/// Returns a node's stored certificate and key.
 fn held(data_directory: &Path) -> Option<String> {
     std::fs::read_to_string(data_directory.join("api-certificate.pem")).ok()
 }
 
-/// Whether a node shows the certificate in `pem` to a visitor who trusts its issuer.
+/// Returns whether a node serves the certificate in `pem` to a client that trusts its issuer.
 async fn shows(node: &NodeProcess, pem: &str) -> Result<bool> {
     let directory = tempfile::tempdir()?;
     let [trusted, _] = tls::paths(directory.path());
@@ -39,9 +39,9 @@ async fn shows(node: &NodeProcess, pem: &str) -> Result<bool> {
     Ok(shown == Some(&CertificateDer::from_pem_slice(pem.as_bytes())?))
 }
 
-/// Every file below a directory that has a piece of text in it.
+/// Collects all files under `directory` that contain `text`.
 fn files_with(directory: &Path, text: &str, found: &mut Vec<String>) -> Result<()> {
-    // Snapshots come and go.
+    // Snapshot files can disappear during the walk.
     for entry in std::fs::read_dir(directory).into_iter().flatten() {
         let path = entry?.path();
         if path.is_dir() {
@@ -55,7 +55,8 @@ fn files_with(directory: &Path, text: &str, found: &mut Vec<String>) -> Result<(
     Ok(())
 }
 
-/// The certificate that all of these have, show and find nothing wrong with; nothing until then.
+/// Returns the certificate that all members store and serve without faults, or `None` if there is
+/// none yet.
 async fn common(members: &[&Member]) -> Result<Option<String>> {
     let mut held = members.iter().map(|member| held(&member.data_directory()));
     let first = held.next().flatten();
@@ -71,7 +72,8 @@ async fn common(members: &[&Member]) -> Result<Option<String>> {
     Ok(Some(pem))
 }
 
-/// The keys of a node: the certificate's and the account's, without what all such keys begin with.
+/// Returns distinctive parts of a node's certificate key and account key, skipping the prefix
+/// common to all such keys.
 fn keys_of(data_directory: &Path) -> Result<[String; 2]> {
     let pem = held(data_directory).context("no certificate")?;
     let (_, key) = pem.split_once("PRIVATE KEY-----\n").context("no key")?;
@@ -110,7 +112,8 @@ async fn all_nodes_of_a_name_have_one_certificate_which_the_next_leader_renews()
     let pool = ClusterPool::start(options).await?;
     let authority = Authority::start(None).await?;
     let section = format!("{{ acme = {{ {} }} }}", authority.section(&[tls::NAME]));
-    // Each keeps its address, because authorities ask where a name points to.
+    // Each node keeps its address across restarts, because the CA connects to the addresses behind
+    // the name.
     let mut hosts = BTreeMap::new();
     for member in pool.members() {
         hosts.insert(member.id, free_address()?);
@@ -120,7 +123,8 @@ async fn all_nodes_of_a_name_have_one_certificate_which_the_next_leader_renews()
         let variables = [(VARIABLE, section.as_str()), ("RAFTPOOL__API__LISTEN", listen.as_str())];
         member.process.start(&variables).await
     };
-    // The one that leads comes last, so that the others can answer when one of them orders.
+    // Restart the leader last, so that the others can respond to the challenge when an order
+    // starts.
     let leader = pool.leader().await?;
     let mut members = pool.members();
     members.sort_by_key(|member| member.id == leader);
@@ -128,15 +132,15 @@ async fn all_nodes_of_a_name_have_one_certificate_which_the_next_leader_renews()
     for member in &members {
         ensure!(member.process.stop().await, "a node did not stop cleanly");
         start(member).await?;
-        // An order that began while this node was down has not given it the account, without which
-        // it cannot respond to the challenge.
+        // If an order started while this node was down, the node lacks the account and cannot
+        // respond to the challenge.
         let mut directories = members.iter().map(|member| member.data_directory());
         let has_order_begun = directories.any(|data| data.join("api-account.json").exists());
         if asked.is_empty() || !has_order_begun {
             asked.push(hosts[&member.id]);
             authority.ask_at(asked.clone());
         }
-        // The cluster is degraded until the certificate has come.
+        // Wait for readiness, not health: the cluster is degraded until the certificate arrives.
         wait::until("the node is ready", DEADLINE, || async {
             Ok((member.process.probe("/readyz").await? == 200).then_some(()))
         })
@@ -216,7 +220,7 @@ async fn a_name_that_nobody_answers_for_is_told_and_plain_http_goes_on() -> Resu
     let page = page.header("host", tls::NAME).header("accept", "text/html");
     ensure!(page.send().await?.status() == 200, "there is no HTTPS to go to");
 
-    // What the authority asks for is answered, and nothing else can be had there.
+    // The challenge path responds to valid tokens and exposes nothing else.
     let ask = async |question: &str| {
         let url = format!("http://{api}/.well-known/acme-challenge/{question}");
         anyhow::Ok(http.get(url).send().await?)

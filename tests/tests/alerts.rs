@@ -1,5 +1,5 @@
-//! The most important alerts, provoked for real: Prometheus asks real nodes and evaluates the rules
-//! of `ops/prometheus`, while what they warn of happens. None of them fires before.
+//! Triggers the most important alerts end to end: Prometheus scrapes real nodes and evaluates the
+//! rules in `ops/prometheus` while each failure is injected. None of them may fire beforehand.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use raftpool_tests::story::{atomic, find_block, hashing_options, mine_until, min
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
-/// A threshold that nobody's balance reaches.
+/// A payout threshold that no balance reaches.
 const OUT_OF_REACH: u64 = 1_000_000_000_000_000;
 /// Long enough that a stalled process does not cause an election.
 const ELECTION_TIMEOUT_MS: u64 = 1_500;
@@ -33,7 +33,7 @@ impl Scene {
             ..ClusterOptions::default()
         })
         .await?;
-        // Templates stay young only while the chain moves.
+        // Templates only stay fresh while the chain advances.
         let moving = json!({"every_ms": 500});
         pool.network.control("auto_mine", moving).await?;
         let options = LoadOptions {
@@ -60,7 +60,7 @@ impl Scene {
         let stratum = self.pool.member(1)?.process.stratum();
         let stratum = stratum.context("no listener")?;
         let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "bad", "d=1").await?;
-        // A job nobody knows is no reason for a ban, so that this can go on.
+        // An unknown job does not cause a ban, so the share can be repeated indefinitely.
         let share = json!({"id": 9, "method": "mining.submit",
             "params": ["bad", "ffffffffffff", "00000000000000ff"]});
         let told = self.prometheus.fires(&["RejectRateHigh"]);
@@ -99,7 +99,8 @@ impl Scene {
         self.prometheus.is_over(&["PayoutsPaused"]).await
     }
 
-    /// A follower dies, and then the leader: who leads goes on to call itself that when it is alone.
+    /// Kills a follower and then the leader. In the other order, the last node could be a leader
+    /// that keeps reporting itself as one.
     async fn deaths(&mut self) -> Result<()> {
         let alerts = ["NodeDown", "NoLeader", "InsufficientMembers", "NoSharesAccepted"];
         let first = self.pool.member(self.pool.leader().await? % 3 + 1)?;
@@ -160,14 +161,14 @@ async fn a_node_with_wrong_books_is_gone_at_once_and_its_next_start_raises_the_a
     })
     .await?;
     wrong.order_faults("")?;
-    // As its supervisor does.
+    // Restart the node, as its supervisor would.
     wrong.process.start(&[]).await?;
     let mut prometheus = Prometheus::start().await?;
     let members = pool.members();
     let nodes: Vec<&NodeProcess> = members.iter().map(|member| &member.process).collect();
     prometheus.watch(&nodes)?;
     prometheus.fires(&["LedgerDiverged", "NodeStopped"]).await?;
-    // It fires until the two others have been scraped for the first time.
+    // This alert fires until the other two nodes have been scraped once.
     prometheus.is_over(&["InsufficientMembers"]).await?;
     let alive = wrong.process.probe("/livez").await?;
     let ready = wrong.process.probe("/readyz").await?;
@@ -185,12 +186,14 @@ async fn watched(options: PoolOptions) -> Result<(Pool, Prometheus)> {
     let mut prometheus = Prometheus::start().await?;
     prometheus.watch(&[&pool.node])?;
     prometheus.has_seen_enough().await?;
-    // Nobody mines and no block comes, which is what TemplateStale is for; and no backup is set up.
+    // `TemplateStale` is expected because no blocks arrive, and `NoBackup` because backups are not
+    // configured.
     none_fires_except(&prometheus, &["TemplateStale", "NoBackup"]).await?;
     Ok((pool, prometheus))
 }
 
-/// Waits, because with the shortened rules a single slow fsync or scrape raises an alert for a while.
+/// Waits until only `allowed` alerts fire. With the shortened rules, a single slow fsync or scrape
+/// raises an alert briefly.
 async fn none_fires_except(prometheus: &Prometheus, allowed: &[&str]) -> Result<()> {
     wait::until("no other alert fires", 2 * DEADLINE, || async {
         let firing = prometheus.firing().await?;
@@ -254,7 +257,7 @@ async fn a_wallet_that_covers_too_little_and_a_block_nobody_booked_raise_alerts(
     Ok(())
 }
 
-/// Lets the chain move on until something has come.
+/// Produces blocks until `condition` completes.
 async fn mined_while(pool: &Pool, what: impl Future<Output = Result<()>>) -> Result<()> {
     tokio::pin!(what);
     let mining = async {

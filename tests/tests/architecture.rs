@@ -1,11 +1,13 @@
-//! The shape of the house, checked: crates, edges, what may reach what, and tidiness of files.
+//! Checks the workspace structure: crates, dependency edges, transitive dependencies and source
+//! file conventions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, PackageId};
 
-/// Who may depend on whom (ARCHITECTURE, components). The node and the tests may use everything.
+/// Allowed dependencies of each crate (ARCHITECTURE, components). The node and the tests may use
+/// any crate.
 const ALLOWED: &[(&str, &[&str])] = &[
     ("raftpool-proto", &[]),
     ("raftpool-ledger", &["raftpool-proto"]),
@@ -24,12 +26,12 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("raftpool-payout", &["raftpool-ledger", "raftpool-coin"]),
     (
         "raftpool-xelis-payout",
-        // The payout service only for its tests.
+        // The payout service is only used in tests.
         &["raftpool-ledger", "raftpool-coin", "raftpool-chain", "raftpool-payout"],
     ),
     (
         "raftpool-monero-payout",
-        // The payout service only for its tests.
+        // The payout service is only used in tests.
         &["raftpool-ledger", "raftpool-coin", "raftpool-monero-chain", "raftpool-payout"],
     ),
     ("raftpool-randomx", &[]),
@@ -49,7 +51,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("raftpool-notify", &["raftpool-ledger", "raftpool-secrets"]),
     (
         "raftpool-gateway",
-        // Notifications only for their HTTP client.
+        // The notify crate is only used for its HTTP client.
         &["raftpool-ledger", "raftpool-secrets", "raftpool-notify"],
     ),
     ("raftpool-api", &["raftpool-ledger", "raftpool-secrets"]),
@@ -59,7 +61,8 @@ const ALLOWED: &[(&str, &[&str])] = &[
 
 const MAY_USE_ALL: &[&str] = &["raftpool-node", "raftpool-tests"];
 
-/// Libraries that must never reach a crate: they would make it impure, or slow to build.
+/// Libraries that a crate must not depend on, even transitively, because they would add I/O or slow
+/// down its build.
 const UNREACHABLE: &[(&str, &[&str])] = &[
     ("raftpool-ledger", &["tokio", "rocksdb", "librocksdb-sys", "openraft"]),
     ("raftpool-stratum", &["rocksdb", "openraft"]),
@@ -204,12 +207,12 @@ fn source_files_hold_one_idea_each() {
         if !is_test && lines > 500 {
             wrong.push(format!("{name}: {lines} lines, 500 at most"));
         }
-        // A child module of tests speaks of the module it stands in.
+        // A `tests.rs` module is described by its parent.
         if !text.starts_with("//!") && !text.starts_with("#!") && !name.ends_with("/tests.rs") {
             wrong.push(format!("{name}: does not begin with a module comment"));
         }
         for (number, line) in text.lines().enumerate().filter(|_| !is_test) {
-            // Spelled apart so that this file does not find itself.
+            // Split so that this file does not match itself.
             for mark in [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("unimple", "mented!")] {
                 if line.contains(mark) {
                     wrong.push(format!("{name}:{}: {mark}", number + 1));
@@ -223,7 +226,8 @@ fn source_files_hold_one_idea_each() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// Clippy finds the calls, which `clippy.toml` lists; this test finds a crate that escapes the lint.
+/// Clippy flags the calls listed in `clippy.toml`; this test catches a crate that does not enable
+/// the lint.
 #[test]
 fn library_crates_read_no_clock_and_no_environment() {
     const DENY: &str = "#![cfg_attr(not(test), deny(clippy::disallowed_methods))]";
@@ -237,7 +241,7 @@ fn library_crates_read_no_clock_and_no_environment() {
     }
 }
 
-/// Programs beside the crates: they are binaries of their own.
+/// Returns whether the file belongs to a benchmark, example or build script.
 fn is_tool(name: &str) -> bool {
     name.contains("/benches/") || name.contains("/examples/") || name.ends_with("build.rs")
 }

@@ -1,4 +1,4 @@
-//! Archiving and pruning: keepers in one process, and a cluster of real nodes.
+//! Tests archiving and pruning, with in-process archivers and with a cluster of real nodes.
 
 mod backups;
 mod coins;

@@ -1,4 +1,4 @@
-//! What operators, daemons and strangers get wrong, against the real program.
+//! Tests the real binary with invalid input from operators, daemons and unauthenticated clients.
 
 use std::process::Output;
 
@@ -61,7 +61,7 @@ async fn a_daemon_of_another_network_and_a_foreign_or_newer_directory_are_refuse
     let file = directory.path().join("pool.toml");
     let path = file.display().to_string();
 
-    // The same address text is valid on every test network, so only the daemon can tell.
+    // An address is valid on every test network, so only the daemon reveals the mismatch.
     std::fs::write(&file, config.replace("\"devnet\"", "\"testnet\""))?;
     check(&run(&["run", &path])?, 64, "is on devnet, but the pool is configured for testnet");
 
@@ -102,7 +102,7 @@ async fn strangers_on_the_miners_port_cost_only_their_own_connection() -> Result
     ];
     for bytes in strangers.iter().cycle().take(60) {
         let mut stranger = TcpStream::connect(pool.stratum()).await?;
-        // The pool may have closed before everything was written.
+        // The pool may close the connection before the write completes.
         let _ = stranger.write_all(bytes).await;
         half_open.push(stranger);
     }
@@ -117,7 +117,7 @@ async fn strangers_on_the_miners_port_cost_only_their_own_connection() -> Result
     ensure!(honest.accepted == 20, "an honest miner suffered: {:?}", honest.refused);
     let shares = pool.api(&format!("/api/v1/miners/{}", MINERS[0])).await?["shares"].clone();
     ensure!(shares == json!(20), "{shares} shares are in the ledger");
-    // The one with the oversized line was closed on.
+    // The pool must have closed the connection that sent the oversized line.
     let mut rest = Vec::new();
     let closed = tokio::time::timeout(
         std::time::Duration::from_secs(20),

@@ -1,4 +1,4 @@
-//! The books of a real node from outside: paid work, exports that add up, and how a block is shared.
+//! Black-box tests of a real node's ledger: PPS earnings, export replay and block distribution.
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::command::{holds, refusal, tell};
@@ -7,7 +7,7 @@ use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 use raftpool_tests::story::{atomic, find_block, hashing_options, mine_until};
 use serde_json::{Value, json};
 
-/// Offers PPS and fills its reserve.
+/// Enables PPS and funds the reserve.
 fn offer_pps(pool: &Pool) -> Result<()> {
     pool.node.apply("schemes = [\"pplns\", \"solo\", \"pps\"]\npps_fee_bps = 200")?;
     let options = [
@@ -21,7 +21,7 @@ fn offer_pps(pool: &Pool) -> Result<()> {
     holds(&moved, "200.00000000 XEL moved")
 }
 
-/// Shares that are paid at once.
+/// Mines PPS shares, which are credited immediately.
 async fn work_for_pps(pool: &Pool, shares: u64) -> Result<()> {
     let mut miner =
         ScriptedMiner::connect(pool.stratum(), MINERS[1], "paid", "scheme=pps,d=4").await?;
@@ -32,7 +32,7 @@ async fn work_for_pps(pool: &Pool, shares: u64) -> Result<()> {
     Ok(())
 }
 
-/// Exports, adds up, and returns the export.
+/// Exports the ledger, verifies the export by replaying it, and returns its contents.
 fn export(pool: &Pool, name: &str) -> Result<String> {
     let file = pool.directory().join(name).display().to_string();
     pool.node.tell(&["ledger", "export"], &["--output", &file])?;
@@ -41,7 +41,7 @@ fn export(pool: &Pool, name: &str) -> Result<String> {
     Ok(std::fs::read_to_string(&file)?)
 }
 
-/// Parts of the journal by account, miner and time, the same from a node that runs or is stopped.
+/// Checks exports filtered by account, miner and time. The node may be running or stopped.
 fn selections(pool: &Pool, reason: &str) -> Result<()> {
     let select = |options: &[&str]| {
         let csv = [&["--format=csv"], options].concat();
@@ -64,7 +64,7 @@ fn selections(pool: &Pool, reason: &str) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn paid_work_is_in_the_journal_and_exports_add_up_running_or_stopped() -> Result<()> {
-    // Nobody is paid while the books are looked at: a payout would be entries of its own.
+    // The high threshold prevents payouts, which would add journal entries during the checks.
     let mut pool = Pool::start(PoolOptions {
         payout_threshold_atomic: 1_000_000_000_000,
         ..hashing_options()
@@ -78,7 +78,7 @@ async fn paid_work_is_in_the_journal_and_exports_add_up_running_or_stopped() -> 
     let settled = |answer: &Value| (answer["is_handed_out"] == json!(true)).then_some(());
     mine_until(&pool, "the block is settled", &path, settled).await?;
 
-    // A share of 4 on a network of 24 is a sixth of a block, less 2 %.
+    // At network difficulty 24, a share of difficulty 4 earns a sixth of a block, less 2 %.
     let statement = pool.api(&format!("/api/v1/miners/{}/statement", MINERS[1])).await?;
     let entries = statement["items"].as_array().context("no statement")?;
     let paid = entries.iter().find(|entry| entry["kind"] == "work_paid");
@@ -88,7 +88,7 @@ async fn paid_work_is_in_the_journal_and_exports_add_up_running_or_stopped() -> 
     let earned: u128 = earned.unwrap_or_default().parse().context("no amount")?;
     let reserve = pool.api("/api/v1/reserve").await?;
     let block = atomic(&reserve["reserve"]["expected_income_atomic"]).context("no income")?;
-    // The reward falls by a few units with every block of the chain.
+    // The reward decreases by a few units with every block.
     let expected = block * 3 * 4 * 98 / 24 / 100;
     ensure!(
         (expected..expected + 10).contains(&earned),
@@ -96,7 +96,7 @@ async fn paid_work_is_in_the_journal_and_exports_add_up_running_or_stopped() -> 
     );
     ensure!(reserve["reserve"]["level"] == "safe", "{reserve}");
 
-    // The proof of the block names every part, and they add up.
+    // The block's proof lists every part, and the parts sum to the distributed amount.
     let proof = pool.api(&format!("{path}/proof")).await?;
     let parts = proof["items"].as_array().context("no parts")?;
     let sum: u128 = parts.iter().filter_map(|part| atomic(&part["amount_atomic"])).sum();
@@ -112,7 +112,7 @@ async fn paid_work_is_in_the_journal_and_exports_add_up_running_or_stopped() -> 
     let accounts = pool.node.tell(&["pool", "accounts"], &[])?;
     holds(&accounts, "PPS and FPPS reserve: safe")?;
 
-    // One unit more in one line of a miner.
+    // Increase one of the miner's amounts by one unit.
     let spoilt = pool.directory().join("spoilt.jsonl").display().to_string();
     let right = format!("\"mature\":\"{earned}\"");
     let wrong = format!("\"mature\":\"{}\"", earned + 1);
@@ -126,7 +126,7 @@ async fn paid_work_is_in_the_journal_and_exports_add_up_running_or_stopped() -> 
     pool.verify_books()
 }
 
-/// What cannot be done is said by name, and nothing moves.
+/// Each error names its cause, and no funds move.
 #[tokio::test(flavor = "multi_thread")]
 async fn money_moves_only_where_it_may() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;

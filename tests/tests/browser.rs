@@ -1,18 +1,19 @@
-//! The dashboard in Chromium against three nodes. `dashboard/e2e/run.mjs` divides the flows between
-//! the two tests. They are tests here so that they run beside the others, with a timeout and a timing.
+//! Dashboard tests in Chromium against three nodes.
+//!
+//! `dashboard/e2e/run.mjs` splits the flows between the two tests. They are wrapped as Rust tests
+//! so that they run in parallel with the others, have a timeout, and are timed.
 
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::processes::executable;
 
-/// Pages, login and failover.
+/// Covers pages, login and failover.
 #[test]
 fn the_main_flows_work_in_chromium() -> Result<()> {
     run_suite("main")
 }
 
-/// Every flow that is not a main flow.
 #[test]
 fn the_remaining_flows_work_in_chromium() -> Result<()> {
     run_suite("remaining")

@@ -1,7 +1,7 @@
-//! Clusters of real processes under faults: singly, mixed at random, and with a program that does
-//! wrong on purpose (promises P1 to P4, P6 and P10).
+//! Fault injection in clusters of real processes (guarantees P1 to P4, P6 and P10): single faults,
+//! random mixes, and deliberately broken binaries.
 //!
-//! `RAFTPOOL_TEST_SEED=7` repeats a random run, `RAFTPOOL_TEST_SEEDS=100` makes so many new ones
+//! `RAFTPOOL_TEST_SEED=7` repeats a random run. `RAFTPOOL_TEST_SEEDS=100` runs that many new seeds
 //! (`make chaos SEEDS=100`).
 
 mod broken_off;

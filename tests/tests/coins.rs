@@ -1,7 +1,8 @@
-//! Two coins with different decimals in one cluster. Each is paid exactly (P3) and without the other (P10).
+//! Two coins with different decimals in one cluster. Each is paid exactly (P3) and independently of
+//! the other (P10).
 //!
-//! Nodes 1 and 2 get the second coin's section. Node 3 never has a usable one, and pays that coin through
-//! the other nodes' daemons and wallets while it leads.
+//! Nodes 1 and 2 are configured for the second coin. Node 3 never has a usable section for it, and
+//! as leader pays that coin through the other nodes' daemons and wallets.
 
 mod commands;
 
@@ -32,7 +33,8 @@ async fn a_coin_added_to_a_running_cluster_is_mined_and_paid_independently() -> 
     };
     let pool = ClusterPool::start(ClusterOptions {
         pool: options,
-        // The test chooses the leader. A killed one is replaced without this timeout.
+        // Only the test changes the leader. A killed leader is replaced without waiting for this
+        // timeout.
         election_timeout_ms: 2_000,
         is_plain: true,
         ..ClusterOptions::default()
@@ -59,13 +61,13 @@ async fn run(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     let xelis = Through { network: &pool.network, node: &first.process };
     let simcoin = Through { network: sim, node: &first_sim };
 
-    // The leader has no section, and pays all the same.
+    // The leader pays the coin although it has no section for it.
     pool.insist(&["transfer"], &["3"]).await?;
     let paid = mine_and_pay(simcoin).await?;
     let untouched = xelis.node.api("/api/v1/pool").await?;
     ensure!(untouched["totals"]["blocks"] == 0, "{untouched}");
 
-    // The leader dies with a block unsettled.
+    // The leader dies while a block is unsettled.
     find_block(simcoin).await?;
     third.process.kill().await;
     mine_until_quiet(simcoin).await?;
@@ -73,7 +75,7 @@ async fn run(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     let paid_later = paid_atomic(simcoin.node).await?;
     ensure!(paid_later > paid, "the second block was not paid");
 
-    // It returns, with a section for another address, while the coin's daemon is down.
+    // It restarts with a section that has the wrong address, while the coin's daemon is down.
     sim.control("daemon", json!({"on": false})).await?;
     append(&third.process, &section(sim, MINERS[1]))?;
     third.process.start(&[]).await?;
@@ -103,7 +105,8 @@ async fn run(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     commands::export(&restored)
 }
 
-/// Restarts nodes 1 and 2 in turn with the section, and checks what the cluster then says of the coin.
+/// Restarts nodes 1 and 2 in turn with the coin's section, and checks how the cluster reports the
+/// coin.
 async fn add_coin(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     let third = pool.member(3)?;
     let third = &third.process;
@@ -143,7 +146,7 @@ async fn add_coin(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     Ok(())
 }
 
-/// Finds the coin's first block and waits for its payout. Returns what the finder was paid.
+/// Finds the coin's first block and waits for its payout. Returns the amount paid to the finder.
 async fn mine_and_pay(coin: Through<'_>) -> Result<u128> {
     let path = format!("/api/v1/blocks/{}", find_block(coin).await?);
     let reward = mine_until(coin, "the block settles", &path, |block| {
@@ -220,7 +223,7 @@ async fn until_mined(node: &NodeProcess) -> Result<()> {
     .await
 }
 
-/// The name, symbol, decimals and `is_default` of each coin.
+/// Returns the name, symbol, decimals and `is_default` of each coin.
 async fn coins_of(node: &NodeProcess) -> Result<Vec<Value>> {
     let list = node.api("/api/v1/coins").await?;
     let coins = list["coins"].as_array().context("coins")?.iter();

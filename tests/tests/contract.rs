@@ -1,8 +1,8 @@
-//! The API against its own document, tried by schemathesis: it makes requests up from the document
-//! of a running node, good ones and bad ones, and compares each answer with what the document says.
+//! Contract test of the API with schemathesis, which generates valid and invalid requests from a
+//! running node's OpenAPI document and validates each response against it.
 //!
-//! `ops/setup/test-tools.sh` installs it. The cases are drawn from a seed that is printed;
-//! `RAFTPOOL_TEST_SEED` repeats a run, `RAFTPOOL_TEST_CASES` sets how many there are for each path.
+//! `ops/setup/test-tools.sh` installs schemathesis. The seed is printed. `RAFTPOOL_TEST_SEED`
+//! repeats a run, and `RAFTPOOL_TEST_CASES` sets the number of cases per path.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -17,15 +17,15 @@ use raftpool_tests::story::{find_block, hashing_options, mine_until_quiet};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-/// What a run is drawn from unless something else is wanted: a red run is red for everybody.
+/// Default seed, fixed so that failures are reproducible.
 const SEED: u64 = 20_260_601;
-/// Cases that are made up for each path, beside those that walk along the bounds of its parameters.
+/// Generated cases per path, in addition to the boundary cases of its parameters.
 const CASES: u64 = 12;
-/// How it is run, and what is excused.
+/// The schemathesis configuration, including its exemptions.
 const SETTINGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/schemathesis.toml");
-/// The name of the cookie over plain HTTP.
+/// Name of the session cookie over plain HTTP.
 const PLAIN_COOKIE: &str = "raftpool";
-/// One of each, so that answers have them.
+/// One incentive of each kind, so that all of them appear in responses.
 const INCENTIVES: &str = "[settings.incentives]
 referral_bps = 1000
 tiers = [{ days_min = 60, rebate_bps = 500 }]
@@ -52,7 +52,7 @@ async fn whatever_is_asked_the_answers_are_those_of_the_document() -> Result<()>
         "worker" => vec![json!("rig"), json!("finder")],
         "hash" => vec![json!(paid), json!(maturing)],
         "id" => vec![json!(payout), account.group.clone()],
-        // What this node has, so that it need not wait for more.
+        // An index that the node has already applied, so that it does not wait.
         "min_index" => vec![json!(1)],
         _ => Vec::new(),
     });
@@ -75,7 +75,7 @@ async fn whatever_is_asked_the_answers_are_those_of_the_document() -> Result<()>
         .arg(format!("--url=http://{api}"))
         .arg(format!("--seed={seed}"))
         .arg(format!("--max-examples={}", number("RAFTPOOL_TEST_CASES", CASES)?))
-        // What it remembers of a run must not change the next one.
+        // State saved by schemathesis must not affect the next run.
         .current_dir(pool.directory())
         .stdin(Stdio::null())
         .kill_on_drop(true)
@@ -85,12 +85,12 @@ async fn whatever_is_asked_the_answers_are_those_of_the_document() -> Result<()>
     let told = String::from_utf8_lossy(&run.stdout);
     ensure!(run.status.success(), "seed {seed}:\n{told}\n{}", String::from_utf8_lossy(&run.stderr));
     println!("{}", tail(&told, 12));
-    // A node that fell over answers nothing, and one that stood still might answer the same for ever.
+    // Check that the node has not crashed, and has not stalled while serving stale responses.
     find_block(&pool).await?;
     Ok(())
 }
 
-/// No way of sending is on, so that nothing goes to a receiver that was made up.
+/// Disables all notification transports, so that nothing is sent to a generated recipient.
 fn options() -> PoolOptions {
     PoolOptions {
         has_accounts: true,
@@ -99,10 +99,10 @@ fn options() -> PoolOptions {
     }
 }
 
-/// An account with something in it.
+/// An account with sample data.
 struct Account {
     group: Value,
-    /// How schemathesis gets in.
+    /// The schemathesis configuration that authenticates as this account.
     settings: String,
 }
 
@@ -127,7 +127,7 @@ impl Account {
     }
 }
 
-/// Adds to each parameter of a document what there really is, so that requests find something.
+/// Adds existing values as parameter examples, so that generated requests reach real resources.
 fn give_examples(document: &mut Value, of: &dyn Fn(&str) -> Vec<Value>) {
     let paths = document["paths"].as_object_mut().into_iter().flatten();
     let operations = paths.flat_map(|(_, item)| item.as_object_mut().into_iter().flatten());
@@ -145,7 +145,8 @@ fn give_examples(document: &mut Value, of: &dyn Fn(&str) -> Vec<Value>) {
     }
 }
 
-/// Where the set-up has put it: the list of pins is part of the name.
+/// Returns the path of the installed schemathesis, which includes a hash of the pinned
+/// requirements.
 fn program() -> Result<PathBuf> {
     let pins = Path::new(env!("CARGO_MANIFEST_DIR")).join("schemathesis-requirements.txt");
     let digest = hex::encode(Sha256::digest(std::fs::read(pins)?));

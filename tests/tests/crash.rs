@@ -1,10 +1,10 @@
-//! Kills the node at random moments under load, and counts (promises P1 and P2).
+//! Kills the node at random moments under load and audits the share counts (guarantees P1 and P2).
 //!
-//! Method: several scripted miners send shares as fast as they are answered; the node is killed
-//! with SIGKILL at a random moment and started again; at the end every worker's credited shares
-//! lie between those that were answered "accepted" and those plus the ones that got no answer.
-//! Each connection is a worker of its own, so that a lost share of one cannot be hidden by a
-//! doubled one of another.
+//! Several scripted miners submit shares as fast as the node responds. The node is killed with
+//! SIGKILL at a random moment and restarted. At the end, each worker's credited count must be at
+//! least its accepted shares, and at most those plus the shares that got no response. Each
+//! connection is a separate worker, so that a double credit on one cannot mask a lost share on
+//! another.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use raftpool_tests::story::credited_by_worker;
 use raftpool_tests::wait;
 use rand::Rng;
 
-/// What became of one connection's shares.
+/// Share outcomes of one connection.
 struct Tally {
     worker: String,
     accepted: u64,
@@ -36,14 +36,15 @@ async fn mine(pool: std::net::SocketAddr, worker: String, depth: u64) -> Tally {
             break;
         }
     }
-    // What was answered before the crash may still lie in the socket's buffer.
+    // Responses sent before the crash may still be in the socket buffer.
     while miner.read_one(Duration::from_secs(1)).await.is_ok() {}
     tally.accepted = miner.accepted;
     tally.unanswered = miner.unanswered();
     tally
 }
 
-/// A miner sends more than `depth` shares only after it has read a response.
+/// Waits until a share has been acknowledged. A miner sends more than `depth` shares only after it
+/// has read a response.
 async fn wait_until_acknowledged(pool: &Pool, depth: u64) -> Result<()> {
     wait::until("a share is acknowledged", DEADLINE, || async {
         let credited = credited_by_worker(&pool.node, MINERS[0]).await?;
@@ -69,7 +70,7 @@ async fn acknowledged_shares_survive_kills_at_random_moments() -> Result<()> {
         if round == 0 {
             wait_until_acknowledged(&pool, depth).await?;
         }
-        // The moment of the crash is the point of the test, so this one wait is by the clock.
+        // The crash must occur at a random time, so this is a sleep and not a condition wait.
         tokio::time::sleep(Duration::from_millis(random.random_range(1..400))).await;
         pool.kill_node().await;
         for task in tasks {

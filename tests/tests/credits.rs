@@ -1,4 +1,5 @@
-//! The daily run of rebates, commissions and bonuses credits each miner once, whatever befalls the leader.
+//! The daily run of rebates, commissions and bonuses credits each miner once, despite leader
+//! failures.
 
 mod crowd;
 mod kills;

@@ -1,8 +1,8 @@
-//! The current binary opens the data directories that earlier releases wrote, and finds their ledgers.
+//! The current binary opens data directories written by earlier releases and reads their ledgers.
 //!
-//! `tests/testdata/data-directories` has one for each store format and one for each release since
-//! 0.2.0, with what that release reported about its ledger. `UPDATE_EXPECT=1` records the previous
-//! release's if it is missing; an existing recording is never rewritten.
+//! `tests/testdata/data-directories` has one recording per store format and one per release since
+//! 0.2.0, each with that release's report on its ledger. `UPDATE_EXPECT=1` records the previous
+//! release if it is missing. Existing recordings are never rewritten.
 
 mod coins;
 mod record;
@@ -33,7 +33,7 @@ struct Recording {
     contents: Contents,
 }
 
-/// Each level includes those before it.
+/// The contents of a recording. Each level includes the preceding ones.
 #[derive(Clone, Copy, PartialEq, PartialOrd)]
 enum Contents {
     /// Shares, blocks and payouts.
@@ -44,7 +44,7 @@ enum Contents {
     Coins,
 }
 
-/// The previous release's comes last.
+/// The previous release must be last.
 const RECORDED: [Recording; 3] = [
     Recording {
         name: "version-3",
@@ -66,9 +66,9 @@ const RECORDED: [Recording; 3] = [
     },
 ];
 const COINS: [&str; 2] = ["xelis", "monero"];
-/// Every clone contains the recordings.
+/// Size limit per recording, because they are checked into the repository.
 const BYTES_MAX: u64 = 400 << 10;
-/// Few enough entries that the directory contains a snapshot.
+/// The entry limits are low enough that the directory contains a snapshot.
 const STORAGE: &str = "[storage]\nsnapshot_entries = 20\nlog_entries_kept = 10\n\
                        [backup]\ndirectory = \"backups\"\nafter_payouts = false\nkeep = 1\n";
 
@@ -95,7 +95,7 @@ fn tar(arguments: &[&str], archive: &Path, directory: &Path) -> Result<()> {
     Ok(())
 }
 
-/// A copy of a recording, with a new simulated network and a node that is not running.
+/// Extracts a recording, and creates a new simulated network and a stopped node for it.
 async fn extract(
     name: &str,
     has_accounts: bool,
@@ -111,7 +111,7 @@ async fn extract(
     Ok((directory, network, node))
 }
 
-/// Starts the node, and returns its address for miners.
+/// Starts the node and returns its stratum address.
 async fn serve(node: &NodeProcess) -> Result<SocketAddr> {
     node.start(&[]).await?;
     wait::until("miners are served", DEADLINE, || async { Ok(node.stratum()) }).await
@@ -123,7 +123,7 @@ fn backup_in(directory: &Path) -> Result<String> {
     Ok(backup.path.display().to_string())
 }
 
-/// The coins that have a pruned segment in the output of `ledger archive`.
+/// Returns the coins that have a pruned segment in the output of `ledger archive`.
 fn pruned_coins(status: &Value) -> Vec<&str> {
     let is_pruned = |coin: &&str| {
         let mut segments = status["segments"].as_array().into_iter().flatten();
@@ -150,7 +150,7 @@ async fn every_version_that_can_be_opened_is_recorded_and_small() -> Result<()> 
     Ok(())
 }
 
-/// The oldest row of each list of a miner's history.
+/// Returns the oldest row of each list in a miner's history.
 async fn history_of(node: &NodeProcess) -> Result<Vec<Value>> {
     let mut rows = Vec::new();
     for list in ["statement", "rewards", "payouts"] {
@@ -161,7 +161,8 @@ async fn history_of(node: &NodeProcess) -> Result<Vec<Value>> {
     Ok(rows)
 }
 
-/// Waits until the node's only findings are due to its configuration and network, and returns its status.
+/// Waits until the node's only findings are those caused by the test's configuration and network.
+/// Returns its status.
 async fn wait_until_settled(node: &NodeProcess, contents: Contents) -> Result<Value> {
     let expected: &[&str] = match contents {
         Contents::Ledger | Contents::Accounts => &[],
@@ -169,7 +170,8 @@ async fn wait_until_settled(node: &NodeProcess, contents: Contents) -> Result<Va
             "1/gateway_unavailable",
             "PriceUnavailable",
             "monero/1/not_serving",
-            // The recorded price has expired, so the seller is due on a chain that is not the recorded one.
+            // The recorded price has expired, so the seller's payout is due on a chain that differs
+            // from the recorded one.
             "1/nonce_behind",
             "1/standstill",
         ],
@@ -196,7 +198,7 @@ async fn the_books_of_every_recorded_directory_are_found_and_go_on() -> Result<(
         let verified = node.tell(&["ledger", "verify"], &[])?;
         ensure!(verified == expected, "{name}: {verified}");
 
-        // The network is another one, but that does not keep miners from working.
+        // The chain differs from the recorded one, which does not prevent mining.
         let stratum = serve(&node).await?;
         let totals = node.api("/api/v1/pool").await?["totals"].clone();
         let is_lived_in =

@@ -1,4 +1,4 @@
-//! `raftpool demo` as a visitor uses it, with nothing but what it prints.
+//! Tests `raftpool demo` as a new user would, relying only on its printed output.
 
 use std::fs::File;
 use std::net::SocketAddr;
@@ -16,7 +16,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use tokio::process::{Child, Command};
 
-/// The demo's miners hash for real, on cores that they share with other tests.
+/// Generous, because the demo's miners compute real hashes on cores shared with other tests.
 const DEADLINE: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread")]
@@ -77,7 +77,8 @@ async fn without_sample_data_the_pool_is_new_and_the_visitor_has_the_whole_rate_
     demo.stop().await
 }
 
-/// The history is labelled and consistent, and the running pool continues it.
+/// Checks that the sample history is labelled and consistent, and that the running pool continues
+/// it.
 async fn check_history(demo: &Demo, visitor: &mut Visitor) -> Result<()> {
     demo.line_with("are sample data").await?;
     let branding = get(visitor, "/api/v1/branding").await?;
@@ -93,7 +94,7 @@ async fn check_history(demo: &Demo, visitor: &mut Visitor) -> Result<()> {
     assert_eq!(alice["workers"]["count"], 5);
     assert_eq!(alice["workers"]["offline"], 1);
 
-    // The last payout of the history is hours old, and the nodes settle its last blocks.
+    // The last sample payout is hours old. The running nodes settle the last sample blocks.
     let config = demo.directory.join("node-1/raftpool.toml");
     let config = config.display().to_string();
     wait::until("a payout by the running pool", DEADLINE, || async {
@@ -112,7 +113,7 @@ async fn check_history(demo: &Demo, visitor: &mut Visitor) -> Result<()> {
         let status = tell(&["cluster", "status", &config, "--output=json"])?;
         let status: Value = serde_json::from_str(&status)?;
         let mut findings = status["findings"].as_array().context("no list")?.iter();
-        // The demo has no backups, which is only noted.
+        // The demo has no backups, which is only an informational finding.
         ensure!(findings.all(|it| it["severity"] == "info"), "{status}");
         Ok(Some(()))
     })
@@ -168,7 +169,7 @@ impl Demo {
             .envs(environment.iter().copied())
             // An unplanned election can leave the outcome of a setup step unknown.
             .env("RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS", "1000")
-            // Requests to the demo's nodes must bypass a proxy; this one accepts no connection.
+            // Requests to the demo's nodes must bypass any proxy. This one refuses all connections.
             .env("http_proxy", format!("http://{}", free_address()?))
             .env_remove("no_proxy")
             .env_remove("NO_PROXY")
@@ -192,7 +193,7 @@ impl Demo {
         .await
     }
 
-    /// The address of the URL in the line that contains `text`.
+    /// Returns the socket address of the URL in the line that contains `text`.
     async fn address_in(&self, text: &str) -> Result<SocketAddr> {
         let port = word_after(&self.line_with(text).await?, "http://localhost:")?.parse()?;
         Ok(SocketAddr::from(([127, 0, 0, 1], port)))
@@ -217,7 +218,7 @@ impl Demo {
         Ok(visitor)
     }
 
-    /// Presses Ctrl-C.
+    /// Sends SIGINT, as Ctrl-C would, and expects a clean exit.
     async fn stop(mut self) -> Result<()> {
         let id = self.child.id().context("the demo has exited")?;
         let id = Pid::from_raw(id.try_into()?).context("invalid process ID")?;

@@ -1,4 +1,5 @@
-//! The shipped Compose file and Kubernetes manifest, run as processes through to a payout.
+//! Runs the shipped Compose file and Kubernetes manifest as local processes until a payout is
+//! confirmed.
 
 mod compose;
 mod container;
@@ -14,14 +15,14 @@ use raftpool_tests::story::atomic;
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
-/// The shipped configurations step through a payout at the pace of production.
+/// The shipped configurations use production timing for payouts.
 const PAYOUT_DEADLINE: Duration = Duration::from_secs(180);
 
 fn repository() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
-/// The documents of a YAML file.
+/// Parses all documents in a YAML file.
 fn read_yaml(path: &str) -> Result<Vec<Value>> {
     let script = "import json, sys, yaml; print(json.dumps(list(yaml.safe_load_all(sys.stdin))))";
     let output = Command::new("/usr/bin/python3")
@@ -44,7 +45,7 @@ async fn get(url: &str) -> Result<Value> {
     Ok(reqwest::get(url).await?.error_for_status()?.json().await?)
 }
 
-/// Has the simulated network behind `control` produce blocks at this interval and difficulty.
+/// Sets the block interval and difficulty of the simulated network at `control`.
 async fn set_pace(control: &str, every_ms: u64, difficulty: u64) -> Result<()> {
     let request = reqwest::Client::new().post(format!("{control}/control/auto_mine"));
     let request = request.json(&json!({"every_ms": every_ms, "difficulty": difficulty}));
@@ -52,11 +53,12 @@ async fn set_pace(control: &str, every_ms: u64, difficulty: u64) -> Result<()> {
     Ok(())
 }
 
-/// Waits for the first payout, and checks that the chain paid exactly what the node reports.
+/// Waits for the first payout, and checks that the payments on chain match the node's report
+/// exactly.
 async fn wait_for_payout(node: IpAddr, control: &str) -> Result<()> {
     let url = format!("http://{node}:8000/api/v1/payouts/1");
     let payout = wait::until("a payout is confirmed", PAYOUT_DEADLINE, || async {
-        // Visitors are rate-limited.
+        // Stay below the API's rate limit.
         tokio::time::sleep(Duration::from_millis(250)).await;
         let payout = get(&url).await?;
         ensure!(payout["status"] == "confirmed", "{payout}");

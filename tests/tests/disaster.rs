@@ -1,7 +1,7 @@
-//! What is lost for good, and what comes back: backups, restores, and clusters founded anew (P3, P4).
+//! Disaster recovery: backups, restores and forcing a new cluster (P3, P4).
 //!
-//! Method: real processes over a simulated chain, which executes by its own rules and is the judge
-//! of who was paid what.
+//! Real processes run against a simulated chain, which executes transactions by its own rules and
+//! is the source of truth for payments.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -21,10 +21,10 @@ use raftpool_tests::wait;
 use rand::Rng;
 use serde_json::json;
 
-/// How long everything of a story may take to heal.
+/// Time limit for recovery in a scenario.
 const HEALING: Duration = Duration::from_secs(90);
 
-/// Lets a node that does not run make backups.
+/// Adds a `[backup]` section to a stopped node's configuration.
 fn keep_backups(node: &NodeProcess, directory: &Path, rest: &str) -> Result<()> {
     let file = node.config_file();
     let text = std::fs::read_to_string(&file)?;
@@ -32,7 +32,7 @@ fn keep_backups(node: &NodeProcess, directory: &Path, rest: &str) -> Result<()> 
     std::fs::write(&file, section).context("write the configuration")
 }
 
-/// Names of the backups that count, oldest first.
+/// Returns the names of the complete backups, oldest first.
 fn complete_backups(node: &NodeProcess) -> Result<Vec<String>> {
     let listed = node.tell(&["backup", "list"], &[])?;
     let complete = listed.lines().filter(|line| line.contains(": complete, "));
@@ -40,7 +40,7 @@ fn complete_backups(node: &NodeProcess) -> Result<Vec<String>> {
     Ok(complete.map(name).collect())
 }
 
-/// A node that will be the first of another cluster, with an authority of its own.
+/// A node of a new cluster, which has its own certificate authority.
 struct Fresh {
     node: NodeProcess,
     authority: PathBuf,
@@ -81,7 +81,8 @@ impl Fresh {
     }
 }
 
-/// Who was let in when the backup was made, and not any more when all was lost.
+/// A session and a token that are valid at the time of the backup and revoked before the cluster is
+/// lost.
 struct LetIn {
     owner: Owner,
     session: String,
@@ -108,7 +109,8 @@ impl LetIn {
         Ok(())
     }
 
-    /// The restored books do not know that it was shut out, and say so of what they let in again.
+    /// Checks that the session stays closed, and that the token, whose revocation the restored
+    /// ledger lacks, is listed for review.
     async fn is_not_forgotten(&self, node: &NodeProcess) -> Result<()> {
         let api = node.addresses().context("the node runs")?.api;
         let status = self.owner.status_of(api, &self.session).await?;
@@ -126,7 +128,7 @@ async fn serves_miners(node: &NodeProcess) -> Result<()> {
     wait::until("the node serves miners", DEADLINE, || async { Ok(node.stratum().map(drop)) }).await
 }
 
-/// Compares the books with the chain and books what they lack, as soon as nothing is in the way.
+/// Retries until the ledger is reconciled with the chain and the missing transactions are recorded.
 async fn reconcile(through: Through<'_>) -> Result<String> {
     let Through { network, node } = through;
     wait::until("the books are reconciled", HEALING, || async {
@@ -188,7 +190,7 @@ async fn restore_drill(pool: &Arc<ClusterPool>) -> Result<()> {
     reconcile(through).await?;
     ensure!(audit_payouts(through).await? == 2, "after the reconciliation");
     fresh.node.tell(&["payout", "resume"], &["--reason", "drill"])?;
-    // The next block is paid, and nothing of what was paid before.
+    // The next block is paid, and no earlier payout is repeated.
     find_block(through).await?;
     mine_until_quiet(through).await?;
     ensure!(audit_payouts(through).await? == 3, "after the restore");
@@ -204,10 +206,10 @@ async fn restore_drill(pool: &Arc<ClusterPool>) -> Result<()> {
     joining.node.verify_books()
 }
 
-/// A backup of books that owe what a payout pays afterwards; returns its path.
+/// Creates a backup with unpaid balances, then pays them. Returns the backup's path.
 async fn back_up_before_a_payout(through: Through<'_>, backups: &Path) -> Result<String> {
     let node = through.node;
-    // The balances are in the backup, the payout that empties them is not.
+    // The backup must contain the balances but not the payout that clears them.
     node.tell(&["payout", "pause"], &["--reason", "drill"])?;
     find_block(through).await?;
     // The owner's share may have been a block as well.
@@ -292,7 +294,7 @@ async fn backups_are_made_by_the_clock_and_after_payouts_and_old_ones_go() -> Re
     let mut pool = Pool::start(hashing_options()).await?;
     let backups = pool.directory().join("backups");
     pool.stop_node().await;
-    // It brings a backup elsewhere only once there is a place.
+    // The copy command fails until this directory exists.
     let elsewhere = pool.directory().join("elsewhere");
     let copy = format!(
         "interval_ms = 3600000\nkeep = 2\n\
@@ -349,7 +351,7 @@ async fn a_damaged_cut_or_newer_backup_is_refused_by_name() -> Result<()> {
     let backups = pool.directory().join("backups");
     pool.stop_node().await;
     keep_backups(&pool.node, &backups, "")?;
-    // Also a stopped node's books can be backed up.
+    // A stopped node's ledger can be backed up too.
     pool.node.tell(&["backup", "create"], &[])?;
     let name = complete_backups(&pool.node)?.pop().context("a backup")?;
     let path = backups.join(&name);
@@ -395,7 +397,7 @@ async fn a_kill_in_the_middle_of_a_backup_leaves_none_that_counts() -> Result<()
             .kill_on_drop(true)
             .spawn()?;
         let patience = Duration::from_millis(random.random_range(0..120));
-        // A deadline and not a pause: the kill comes at a moment nobody has chosen.
+        // Kill the node after a random timeout, or earlier if the backup completes.
         let _ = tokio::time::timeout(patience, create.wait()).await;
         pool.kill_node().await;
         create.wait().await?;

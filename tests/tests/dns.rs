@@ -1,5 +1,5 @@
-//! The pool's name, asked for over real sockets from three real nodes: it points to those that are
-//! alive and not drained, and to no other.
+//! Queries the DNS servers of three real nodes over real sockets. The pool's name must resolve to
+//! exactly the nodes that are alive and not drained.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -42,7 +42,7 @@ async fn ask_over_tcp(server: SocketAddr, name: &str, kind: RecordType) -> Resul
     Ok(Message::from_vec(&answer)?)
 }
 
-/// A response over TCP with all three nodes; a node that stalls is left out for a moment.
+/// Queries over TCP until a response lists all three nodes. A stalled node is briefly omitted.
 async fn all_over_tcp(server: SocketAddr, kind: RecordType) -> Result<Message> {
     wait::until("the name points to all nodes", DEADLINE, || async {
         let response = ask_over_tcp(server, "pool.example.", kind).await?;
@@ -105,7 +105,7 @@ async fn the_name_points_to_nodes_that_are_alive_and_not_drained() -> Result<()>
     points_to(second, &ALL[..2]).await?;
     println!("and at the other node after {:?}", killed.elapsed());
 
-    // Nobody can serve without a majority, so all are told.
+    // No node can serve without a quorum, so all of them are returned.
     pool.member(2)?.process.kill().await;
     points_to(first, &ALL).await
 }
@@ -133,7 +133,7 @@ async fn questions_are_answered_by_the_book_and_not_without_bounds() -> Result<(
     let authority = authority.context("no answer")?;
     ensure!(authority.answers.len() == 2 && authority.additionals.len() == 4);
 
-    // Far more than one source may ask: some are sent to TCP, which goes on to answer.
+    // Far above the per-source rate limit, some responses are truncated. TCP keeps working.
     let truncated = wait::until("responses are truncated", DEADLINE, || async {
         let truncated = truncated_in_burst(server).await?;
         Ok((truncated.len() > 3).then_some(truncated))

@@ -1,5 +1,4 @@
-//! What a host is examined for, before a node starts and while it runs, and what a supervisor is
-//! told.
+//! Tests of `raftpool doctor` on stopped and running nodes, and of notifications to a supervisor.
 
 use std::net::TcpListener;
 use std::os::unix::net::UnixDatagram;
@@ -13,7 +12,7 @@ use raftpool_tests::story::hashing_options;
 use raftpool_tests::wait;
 use serde_json::Value;
 
-/// The findings, and the exit code.
+/// Runs `doctor` and returns its findings and exit code.
 fn examine(pool: &Pool, environment: &[(&str, &str)]) -> Result<(Vec<Value>, Option<i32>)> {
     let output = Command::new(executable()?)
         .args(["doctor", "--output", "json"])
@@ -60,7 +59,7 @@ async fn a_host_is_examined_before_the_node_starts_and_the_node_while_it_runs() 
 #[tokio::test(flavor = "multi_thread")]
 async fn who_asks_a_node_needs_not_the_wallets_password() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
-    // As systemd keeps it: for the node alone.
+    // Under systemd, only the node can read the password file.
     let nowhere = ("RAFTPOOL__WALLET__PASSWORD_FILE", "\"/nowhere/secret\"");
     let ask = |words: &[&str]| {
         let mut command = Command::new(executable()?);

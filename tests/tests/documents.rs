@@ -1,4 +1,4 @@
-//! The documents: every link and path resolves, and the metrics reference is up to date.
+//! Documentation checks: every link and path resolves, and the metrics reference is up to date.
 
 mod figures;
 mod index;
@@ -14,7 +14,7 @@ use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
 use raftpool_tests::wait;
 
-/// What a path in a page begins with.
+/// Prefixes that identify a repository path in a page.
 const FOLDERS: [&str; 8] =
     ["cluster/", "dashboard/", "docker/", "docs/", "node/", "ops/", "proto/", "tests/"];
 
@@ -22,12 +22,12 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
-/// A file of the repository.
+/// Reads a file relative to the repository root.
 fn read(file: &str) -> Result<String> {
     std::fs::read_to_string(root().join(file)).with_context(|| format!("cannot read {file}"))
 }
 
-/// Every page of the tree but those of libraries.
+/// Returns all Markdown files in the repository, excluding those of dependencies.
 fn pages() -> Result<Vec<PathBuf>> {
     let mut pages = Vec::new();
     let mut directories = vec![root()];
@@ -48,13 +48,13 @@ fn pages() -> Result<Vec<PathBuf>> {
     Ok(pages)
 }
 
-/// The text without blocks of code, whose brackets are no links.
+/// Returns the text without code blocks, whose brackets are not links.
 fn prose(text: &str) -> String {
     let parts = text.split("```").step_by(2);
     parts.collect()
 }
 
-/// Headings as GitHub names them in addresses.
+/// Returns the anchors that GitHub generates for the headings.
 fn anchors(text: &str) -> BTreeSet<String> {
     let prose = prose(text);
     let headings = prose.lines().filter(|line| line.starts_with('#'));
@@ -122,10 +122,10 @@ fn every_file_that_a_page_names_is_there() -> Result<()> {
     Ok(())
 }
 
-/// Kind and meaning by name.
+/// Type and help text by metric name.
 type Metrics = BTreeMap<String, (String, String)>;
 
-/// What a node exports.
+/// Parses a `/metrics` response.
 fn exported(answer: &str) -> Metrics {
     let mut metrics = Metrics::new();
     for line in answer.lines() {
@@ -140,7 +140,7 @@ fn exported(answer: &str) -> Metrics {
     metrics
 }
 
-/// What the page says.
+/// Parses the table in the metrics reference.
 fn documented(page: &str) -> Metrics {
     let rows = page.lines().filter_map(|line| line.strip_prefix("| `"));
     let cells = rows.map(|row| row.trim_end_matches(" |").splitn(3, " | "));
@@ -164,8 +164,8 @@ fn written(metrics: &Metrics) -> String {
     )
 }
 
-/// Counters with labels appear with their first event, so that a node shows only some of them at a time:
-/// what it shows must be in the page, and `UPDATE_EXPECT=1` adds what is new.
+/// Labelled counters appear only after their first event, so a node exports a subset of the
+/// metrics. That subset must be documented. `UPDATE_EXPECT=1` adds new metrics to the page.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_committed_reference_has_every_metric_that_a_node_exports() -> Result<()> {
     let options = ClusterOptions {

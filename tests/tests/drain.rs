@@ -1,5 +1,5 @@
-//! Taking nodes out of service while miners work: who is sent where, who leads, and that no share
-//! that was answered "accepted" is lost.
+//! Draining nodes under load: miners and leadership move to other nodes, and no accepted share is
+//! lost.
 
 use std::process::{Command, Stdio};
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use tokio::time::error::Elapsed;
 
 const READY: &str = "/readyz?for=stratum";
 
-/// Three nodes, and miners on all of them that come back to any node after every break.
+/// Three nodes, each with miners that reconnect to any node after a disconnect.
 struct Scene {
     pool: Arc<ClusterPool>,
     load: Load,
@@ -129,7 +129,7 @@ impl Scene {
         .await
     }
 
-    /// What everybody is told of how far a node is.
+    /// Returns the drain phase of node `id`, as reported by the public API of node `via`.
     async fn phase_of(&self, id: u64, asked: u64) -> Result<Value> {
         let nodes = self.member(asked)?.process.api("/api/v1/nodes").await?;
         let items = nodes["items"].as_array().into_iter().flatten();
@@ -137,7 +137,7 @@ impl Scene {
         Ok(found.next().map_or(Value::Null, |node| node["drain_phase"].clone()))
     }
 
-    /// Ends the load and compares what miners were told with the books of a node.
+    /// Stops the load and compares the miners' responses with the ledger of node `via`.
     async fn nothing_is_lost(self, asked: u64) -> Result<()> {
         let Self { pool, load } = self;
         ensure!(load.progresses(50, HEALING_DEADLINE).await, "no share is accepted any more");
@@ -186,7 +186,7 @@ async fn a_drained_leader_loses_readiness_lead_and_miners_and_no_share_and_comes
     let error = newcomer.await.err().context("a drained node takes miners")?;
     ensure!(!error.is::<Elapsed>(), "a drained node lets miners wait");
 
-    // The lead that is forced upon it does not stay.
+    // A drained node that is forced to become the leader hands over again.
     scene.pool.insist(&["transfer"], &[&drained.to_string()]).await?;
     scene.has_handed_over(drained).await?;
 
@@ -230,14 +230,16 @@ async fn a_second_signal_stops_a_node_at_once() -> Result<()> {
     scene.nothing_is_lost(2).await
 }
 
-/// A wrapper of the binary. Hashing and copying the debug binary itself would starve the nodes.
+/// Returns a wrapper script for the binary. Hashing and copying the debug binary itself would
+/// starve the nodes.
 fn wrapper(version: &str) -> Result<String> {
     let program = executable()?.display().to_string();
     Ok(format!("#!/bin/sh\n# {version}\nexec '{program}' \"$@\"\n"))
 }
 
-/// The script, over all nodes of a pool. The old and the new program are different wrappers, so that the
-/// script has something to replace; the nodes themselves run the same program before and after.
+/// Returns the command that runs the upgrade script on all nodes. The old and new programs are
+/// different wrappers, so that the script has a file to replace. The nodes run the same binary
+/// throughout.
 fn upgrade(pool: &ClusterPool) -> Result<Command> {
     for member in pool.members() {
         write_program(&member.program(), &wrapper("old")?)?;

@@ -1,11 +1,11 @@
-//! A drill on hosts of their own: three nodes in three network namespaces, each with its own
-//! address and its name server on port 53, and miners that know nothing but the pool's name. One
-//! node after another is killed, cut off, drained, and given a new program; it is printed how long
-//! the name goes on to point to it and how long its miners need to be back, and no share that was
-//! answered "accepted" may be lost (promises P1, P2 and P6).
+//! Failover drill with three nodes in separate network namespaces (guarantees P1, P2 and P6).
 //!
-//! The times are those of the detection: a resolver that keeps the answer for its 20 seconds adds
-//! up to as much.
+//! Each node has its own address and a DNS server on port 53. The miners know only the pool's host
+//! name. Nodes are killed, partitioned, drained and upgraded in turn, and no accepted share may be
+//! lost. The test prints how long the name keeps resolving to the node and how long its miners take
+//! to reconnect.
+//!
+//! These are detection times. A resolver that caches the response for its 20 s TTL adds up to 20 s.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -35,10 +35,10 @@ struct Drill {
     load: Load,
 }
 
-/// The miners of one node.
+/// The miners connected to one node.
 struct Miners {
     numbers: BTreeSet<u64>,
-    /// Precedes the list and the fault, so that no move to another node is too early to count.
+    /// Taken before the list and the fault, so that every move to another node is counted.
     listed_at: Instant,
 }
 
@@ -84,7 +84,7 @@ impl Drill {
         self.load.places.at(self.hosts.host(id).ip)
     }
 
-    /// Waits until the server of node `asked` answers with these nodes and no other.
+    /// Waits until the DNS server of node `via` returns exactly these nodes.
     async fn name_points_to(&self, wanted: &[u64], asked: u64) -> Result<()> {
         let wanted: BTreeSet<String> =
             wanted.iter().map(|id| self.hosts.host(*id).ip.to_string()).collect();
@@ -97,8 +97,8 @@ impl Drill {
         .await
     }
 
-    /// Waits until no other node's name server points to a node, and until the miners that it had
-    /// work elsewhere; prints both.
+    /// Waits until the other DNS servers omit the node and its miners have moved. Prints both
+    /// durations.
     async fn is_left(&self, id: u64, miners: &Miners, what: &str) -> Result<()> {
         let (started, miners) = (miners.listed_at, &miners.numbers);
         let others: Vec<u64> = (1..=3).filter(|other| *other != id).collect();
@@ -121,7 +121,7 @@ impl Drill {
         Ok(())
     }
 
-    /// A node that leads and has miners, or any that has.
+    /// Returns the leader if it has miners, and otherwise the node with the most miners.
     async fn busy_leader(&self) -> Result<(u64, Miners)> {
         let leader = self.pool.leader().await?;
         let busiest = (1..=3).max_by_key(|id| self.miners_at(*id).len());
@@ -173,7 +173,7 @@ impl Drill {
         self.is_whole_again().await
     }
 
-    /// What the script of a rolling upgrade does with each node.
+    /// Performs the steps that the rolling upgrade script runs on each node.
     async fn upgraded(&self) -> Result<()> {
         let (id, miners) = self.busy_leader().await?;
         let drain = self.drain(id)?;
@@ -186,7 +186,7 @@ impl Drill {
         self.is_whole_again().await
     }
 
-    /// Has a node drain; what comes back tells when it is drained.
+    /// Starts draining a node. The returned task completes when the node is drained.
     fn drain(&self, id: u64) -> Result<JoinHandle<Result<String>>> {
         let member = self.pool.member(id)?;
         let drain = move || member.process.tell(&["node", "drain"], &["--over", "2s"]);

@@ -1,12 +1,12 @@
-//! Every known miner across a fail-over: stratum, getwork and Xatum, over plain TCP and over TLS,
-//! against three nodes of which the leader, to which all of them are connected, is killed. Those
-//! that hash version 2 alone have a network of their own.
+//! Failover of every known miner: stratum, getwork and Xatum, over plain TCP and TLS. All miners
+//! connect to the leader of three nodes, which is then killed. Miners that support only version 2
+//! of the hash algorithm run on a separate network.
 //!
-//! Tries P1 and P2 (what was answered is booked, and nothing twice) and P7 (a worker goes on with
-//! its difficulty, and coming back counts against nobody).
+//! Tests P1 and P2 (every accepted share is credited exactly once) and P7 (a worker keeps its
+//! difficulty and is not penalized for reconnecting).
 
 #[path = "../../node/xelis/mining/tests/emulators/mod.rs"]
-#[allow(dead_code)] // One server is asked more than a cluster.
+#[allow(dead_code)] // The single-server tests use more of this module.
 mod miners;
 
 use std::convert::Infallible;
@@ -26,21 +26,21 @@ use serde_json::json;
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 
-/// Difficulty of a worker nothing is known of.
+/// Starting difficulty of a new worker.
 const START: u64 = 1_000;
-/// Shares after the fail-over.
+/// Number of shares that each miner submits after the failover.
 const SHARES_AFTER: u64 = 20;
-/// New jobs, and with them new difficulties, come at most this often.
+/// Minimum interval between jobs, and therefore between difficulty changes.
 const BLOCK_INTERVAL: Duration = Duration::from_millis(700);
 
-/// A way to mine.
+/// A mining protocol and the connection that carries it.
 #[derive(Debug, Clone, Copy)]
 enum Way {
     Plain(Kind),
     Tls(Kind),
-    /// Over the API's listener.
+    /// Getwork on the API listener.
     Http(GetworkKind),
-    /// Over a listener of miners.
+    /// Getwork on a mining listener.
     Getwork(GetworkKind),
     GetworkTls(GetworkKind),
     Xatum,
@@ -60,13 +60,13 @@ impl Way {
         }
     }
 
-    /// It asks for a difficulty of its own, which the pool does not move.
+    /// Returns whether the miner requests a fixed difficulty, which the pool does not adjust.
     fn is_fixed(self) -> bool {
         matches!(self, Self::Plain(Kind::SrbMiner) | Self::Tls(Kind::SrbMiner))
     }
 }
 
-/// A connected miner, whatever it speaks.
+/// A connected miner of any protocol.
 enum Miner {
     Stratum(Box<Emulator>),
     Getwork(Box<GetworkEmulator>),
@@ -99,7 +99,7 @@ impl Miner {
                 Ok(Self::Stratum(Box::new(login.await.map_err(gone)?)))
             }
             Way::Http(kind) | Way::Getwork(kind) | Way::GetworkTls(kind) => {
-                // The proxy puts its version behind the name.
+                // The proxy appends its version to the worker name.
                 let worker = worker.trim_end_matches("v1.1.0");
                 let login = GetworkEmulator::login(kind, wire, MINERS[0], worker);
                 Ok(Self::Getwork(Box::new(login.await.map_err(gone)?)))
@@ -128,14 +128,14 @@ impl Miner {
     }
 }
 
-/// What became of a worker's shares.
+/// Share outcomes of one worker.
 #[derive(Debug, Default)]
 struct Count {
     accepted: u64,
     unanswered: u64,
 }
 
-/// The whole story of one miner.
+/// Runs one miner through the whole scenario.
 async fn mine(
     way: Way,
     pool: Arc<ClusterPool>,
@@ -164,7 +164,7 @@ async fn mine(
         ensure!(share(miner.share().await, &mut count)?, "the leader closed");
     }
     let reached = miner.difficulty();
-    // A difficulty is reported behind a share, within seconds, and is then on all nodes.
+    // The difficulty is reported within seconds of a share, and is then replicated to all nodes.
     let survivor = pool.members().into_iter().find(|member| member.id != leader);
     let survivor = survivor.context("another node")?;
     let stored = tokio::spawn(async move {
@@ -180,9 +180,9 @@ async fn mine(
     }
     stored.await??;
     is_ready.send(way).await.context("the test is over")?;
-    // Whoever waits for the others must see that nobody else will come.
+    // Drop the sender, so that the receiver sees the channel close if another miner fails.
     drop(is_ready);
-    // It mines on until its connection breaks, with a share under way if it so happens.
+    // Mine until the connection breaks, possibly with a share in flight.
     while share(miner.share().await, &mut count)? {}
     is_killed.wait_for(|is_killed| *is_killed).await?;
     drop(miner);
@@ -200,7 +200,7 @@ async fn mine(
     Ok((way, count))
 }
 
-/// Tries the living nodes in turn, as a miner does with the names it was given.
+/// Tries the surviving nodes in turn, as a miner does with its configured pools.
 async fn reconnect(way: Way, pool: &ClusterPool, dead: u64) -> Result<Miner> {
     let root = pool.root().to_owned();
     wait::until("a living node takes the miner", DEADLINE, || async {
@@ -231,7 +231,7 @@ async fn worker_row(node: &Member, worker: &str) -> Result<serde_json::Value> {
     Ok(found.unwrap_or_default())
 }
 
-/// Compares what the miners were told with what a living node has booked.
+/// Compares the miners' responses with the shares that a surviving node has credited.
 async fn audit(pool: &ClusterPool, counts: Vec<(Way, Count)>) -> Result<()> {
     let running = pool.running().await;
     let survivor = running.first().context("a living node")?;
@@ -289,7 +289,8 @@ async fn survive(algorithm: Algorithm, ways: Vec<Way>) -> Result<()> {
     Ok(())
 }
 
-/// Runs in the miners' process and waits for the nodes, so that no stall makes a share stale.
+/// Produces blocks from the miners' process and waits for the nodes, so that a stall cannot make a
+/// share stale.
 async fn grow_chain(pool: &ClusterPool) -> Result<Infallible> {
     let members = pool.members();
     let nodes: Vec<_> = members.iter().map(|member| &member.process).collect();
@@ -313,7 +314,7 @@ async fn mine_across_failover(pool: &Arc<ClusterPool>, ways: &[Way]) -> Result<V
         .collect();
     drop(is_ready);
     let mut all_ready = 0;
-    // Ends early when one of them fails, whose error is told below.
+    // Ends early if a miner fails. Its error is returned below.
     while all_ready < ways.len() && ready.recv().await.is_some() {
         all_ready += 1;
     }

@@ -1,4 +1,4 @@
-//! From a share to a confirmed payout, through real processes, and on after a restart.
+//! End-to-end tests from a share to a confirmed payout with real processes, including a restart.
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::miner::ScriptedMiner;
@@ -66,7 +66,7 @@ async fn a_solo_block_pays_its_finder_alone_and_an_orphan_pays_nobody() -> Resul
     ensure!(atomic(&finder["paid_atomic"]) > Some(0), "{finder}");
 
     let lost = find_block(&pool).await?;
-    // The books may have it a moment before the network does.
+    // The ledger may record the block slightly before the network has it.
     raftpool_tests::wait::until("the network has the block", DEADLINE, || async {
         Ok(pool.control("orphan", json!({"hash": lost})).await.ok())
     })

@@ -1,8 +1,7 @@
-//! What miners notice when nodes die (promises P5, P6 and P7), and that every node works with the
-//! daemons of all.
+//! Node failures as seen by miners (guarantees P5, P6 and P7), and the use of other nodes' daemons.
 //!
-//! How long an interruption takes is measured by the capacity benchmark; here only its kind is
-//! checked, with slower timing than usual, because all processes share few cores.
+//! The capacity benchmark measures how long an interruption lasts. These tests check only the
+//! behaviour, with relaxed timing, because all processes share a few cores.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -18,14 +17,15 @@ use raftpool_tests::story::{Through, find_block, hashing_options};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
-/// New jobs come this often.
+/// Interval between blocks, and therefore between jobs.
 const BLOCK_EVERY_MS: u64 = 150;
-/// For one message of the pool.
+/// Timeout for one message from the pool.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// How long a node keeps a share waiting for a quorum before it rejects the share.
+/// How long a node waits for a quorum before it rejects a share.
 const NO_QUORUM_WAIT: Duration = Duration::from_secs(10);
 
-/// The chain is idle. On a growing one, a stall of half a second makes a share stale or orphans a block.
+/// Starts a cluster on an idle chain. On a growing chain, a half-second stall would make a share
+/// stale or orphan a block.
 async fn three_nodes(pool: PoolOptions) -> Result<std::sync::Arc<ClusterPool>> {
     ClusterPool::start(ClusterOptions { pool, is_plain: true, ..ClusterOptions::default() }).await
 }
@@ -41,7 +41,7 @@ async fn connect(pool: &ClusterPool, node: u64, worker: &str) -> Result<Scripted
     ScriptedMiner::connect(stratum, MINERS[0], worker, "x").await
 }
 
-/// The difficulty of the worker "mover", as a node knows it.
+/// Returns the difficulty that a node has stored for the worker "mover".
 async fn stored_difficulty(pool: &ClusterPool, node: u64) -> Result<u64> {
     let path = format!("/api/v1/miners/{}/workers", MINERS[0]);
     let workers = pool.member(node)?.process.api(&path).await?;
@@ -52,7 +52,7 @@ async fn stored_difficulty(pool: &ClusterPool, node: u64) -> Result<u64> {
 }
 
 async fn submit_for_newest_job(miner: &mut ScriptedMiner) -> Result<()> {
-    // What came while nobody read is old.
+    // Read any buffered jobs first.
     while miner.read_within(Duration::from_millis(20)).await?.is_some() {}
     miner.submit_fresh(1).await
 }
@@ -84,7 +84,7 @@ async fn when_the_leader_is_killed_the_others_hand_out_jobs_all_the_while() -> R
         submit_share(&mut miner).await?;
         miners.push(miner);
     }
-    // An election can end before the next job is due, so the second voter holds it up.
+    // An election could finish before the next job, so freeze the second voter to delay it.
     let voter = pool.member(others[1])?;
     voter.process.freeze().await?;
     pool.member(leader)?.process.kill().await;
@@ -93,7 +93,7 @@ async fn when_the_leader_is_killed_the_others_hand_out_jobs_all_the_while() -> R
     submit_for_newest_job(waiting).await?;
     expect_jobs(&pool, waiting).await?;
     ensure!(waiting.accepted == 1, "accepted without a quorum");
-    // The share outlasts the election, unless a slow machine takes longer than the node waits.
+    // The share survives the election, unless a slow machine exceeds the node's quorum timeout.
     let may_be_rejected = |miner: &ScriptedMiner| {
         let has_expired = submitted.elapsed() >= NO_QUORUM_WAIT;
         let mut rejections = miner.refused.iter();
@@ -148,14 +148,14 @@ async fn a_worker_goes_on_with_its_difficulty_and_a_nonce_of_its_own_on_any_node
     let mut nonces = BTreeSet::new();
     let mut miner = connect(&pool, 1, "mover").await?;
     let first = miner.difficulty;
-    // Without hashing, shares come as fast as they are sent: the difficulty rises.
+    // Without hashing, shares can be sent very quickly, so the difficulty rises.
     while miner.difficulty < 4 * first {
         miner.submit_fresh(20).await?;
         miner.read_answers().await?;
         miner.read_within(Duration::from_millis(50)).await?;
     }
     let reached = miner.difficulty;
-    // The report of a difficulty follows the share within seconds, and is then on all nodes.
+    // The difficulty is reported within seconds of a share, and is then replicated to all nodes.
     wait::until("the difficulty is in the ledger", DEADLINE, || async {
         let second = stored_difficulty(&pool, 2).await?;
         let third = stored_difficulty(&pool, 3).await?;
@@ -174,7 +174,7 @@ async fn a_worker_goes_on_with_its_difficulty_and_a_nonce_of_its_own_on_any_node
         );
         ensure!(nonces.insert(miner.extra_nonce), "an extra nonce was given twice");
     }
-    // Also after a restart no nonce comes again.
+    // Extra nonces are not reused after a restart either.
     pool.member(1)?.process.start(&[]).await?;
     pool.wait_healthy(HEALING_DEADLINE).await?;
     let again = connect(&pool, 1, "mover").await?;
@@ -216,7 +216,7 @@ async fn a_node_without_daemons_mines_and_finds_blocks_with_those_of_the_others(
     .await
 }
 
-/// Replaces a text in the configuration of a node, which must be there.
+/// Replaces text in a node's configuration. Fails if the text is absent.
 fn configure(node: &NodeProcess, from: &str, to: &str) -> Result<()> {
     let file = node.config_file();
     let text = std::fs::read_to_string(&file)?;

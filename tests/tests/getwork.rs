@@ -1,4 +1,4 @@
-//! The official miner's dialect through a whole node: its HTTP listener, its books, its end.
+//! The official miner's getwork protocol against a full node: HTTP listener, ledger and shutdown.
 
 use anyhow::{Context, Result, bail, ensure};
 use futures_util::{SinkExt, StreamExt};
@@ -71,7 +71,7 @@ async fn new_job(socket: &mut Socket) -> Result<Value> {
     }
 }
 
-/// The work of the job with a nonce that meets its difficulty, in hex.
+/// Finds a nonce that meets the job's difficulty, and returns the work in hex.
 fn solve(job: &Value) -> Result<String> {
     let text = |name: &str| job[name].as_str().with_context(|| name.to_owned());
     let bytes: [u8; 112] = hex::decode(text("miner_work")?)?

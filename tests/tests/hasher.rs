@@ -14,7 +14,7 @@ use raftpool_tests::processes::{DEADLINE, executable};
 use raftpool_tests::{environment, wait};
 use rustix::process::{Pid, Signal, kill_process};
 
-/// A job of monerod, and the nonces and hashes of two shares that XMRig 6.26.0 found for it.
+/// A job from monerod, and the nonces and hashes of two shares that XMRig 6.26.0 found for it.
 const SEED: &str = "418015bb9ae982a1975da7d79277c2705727a56894ba0fb246adaabb1f4632e3";
 const BLOB: &str = "101080b392d906418015bb9ae982a1975da7d79277c2705727a56894ba0fb246adaabb1f4632e3\
                     00000000ec0c7e4331dbe0265846aa53199aefab14ec381cd73be6d6348e48f025e0d0f301";
@@ -103,7 +103,7 @@ fn has_metric(registry: &Registry, line: &str) -> Result<bool> {
 async fn late_shares_survive_one_seed_change_and_no_request_creates_a_seed() -> Result<()> {
     let registry = Registry::new();
     let pool = start(child()?, DEADLINE, &registry)?;
-    // More callers than hashing threads, all of them before the hasher is ready.
+    // More callers than hashing threads, all arriving before the hasher is ready.
     std::thread::scope(|scope| {
         let pool = &pool;
         for index in 0..4 {
@@ -128,7 +128,7 @@ async fn late_shares_survive_one_seed_change_and_no_request_creates_a_seed() -> 
     pool.set_seed(third);
     assert_eq!(hash(&pool, &seed(), 0), Err(HashError::UnknownSeed));
     let status = wait_for(&pool, |status| status.ready_seeds == [third, second]).await?;
-    // Two caches of 256 MiB: those of the first seed and the self-test have been freed.
+    // Two caches of 256 MiB remain. Those of the first seed and the self-test have been freed.
     assert!((512..768).contains(&(status.resident_bytes >> 20)), "{status:?}");
     assert!(status.is_up && !status.is_fast && status.restarts == 0, "{status:?}");
     assert!(has_metric(&registry, "raftpool_hasher_seeds_ready 2")?);

@@ -1,5 +1,5 @@
-//! The API's own TLS on a real node: its certificate is replaced while it serves, and what is wrong
-//! with it is told before visitors notice.
+//! The API's built-in TLS on a real node: the certificate is reloaded while the node serves
+//! requests, and problems with it are reported before they affect clients.
 
 use std::fs::{Permissions, set_permissions};
 use std::os::unix::fs::PermissionsExt;
@@ -22,7 +22,7 @@ async fn connect(pool: &Pool) -> Result<TlsStream<TcpStream>> {
     tls::handshake(TcpStream::connect(api).await?, pool.directory()).await
 }
 
-/// Asks over a connection that stays open.
+/// Requests `/livez` on a persistent connection and expects status 200.
 async fn ask(stream: &mut TlsStream<TcpStream>) -> Result<()> {
     let request = format!("GET /livez HTTP/1.1\r\nHost: {}\r\n\r\n", tls::NAME);
     stream.write_all(request.as_bytes()).await?;

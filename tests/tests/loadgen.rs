@@ -1,4 +1,4 @@
-//! The load generator against real nodes: what it reports is what the books say.
+//! Runs the load generator against real nodes and compares its report with the ledger.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -14,18 +14,18 @@ use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::{tls, wait};
 use serde_json::json;
 
-/// Longer than any test, which stops its load when it has seen enough.
+/// Longer than any test. Each test stops its load explicitly.
 const UNTIL_STOPPED: &str = "--duration=3600";
 const SHARES: &str = "raftpool_stratum_shares_total";
 const ACCEPTED: &str = "raftpool_stratum_shares_total{result=\"accepted\"}";
 
-/// Every hash is a share, as the load generator needs it.
+/// The load generator requires that every hash is a valid share.
 fn options() -> PoolOptions {
     PoolOptions { share_difficulty: 1, hashing: true, ..PoolOptions::default() }
 }
 
-/// Refused shares by the error code they were told, as the node has counted them. The books have
-/// only those of workers with an accepted share before.
+/// Returns the rejected shares by error code, from the node's metrics. The ledger counts rejections
+/// only for workers that already have an accepted share.
 async fn rejects(node: &NodeProcess) -> Result<BTreeMap<i64, u64>> {
     let mut codes = BTreeMap::new();
     for (reason, code) in [
@@ -50,8 +50,8 @@ async fn wait_for_more_shares(node: &NodeProcess, count: u32) -> Result<()> {
     .await
 }
 
-/// Grows the chain in step with the load, until its stale shares are for real jobs and every kind of
-/// invalid share has been rejected.
+/// Grows the chain in step with the load, until its stale shares refer to real jobs and every kind
+/// of invalid share has been rejected.
 async fn wait_for_every_kind(pool: &Pool) -> Result<()> {
     for _ in 0..7 {
         wait_for_more_shares(&pool.node, 30).await?;
@@ -77,7 +77,7 @@ fn reported(report: &LoadReport) -> BTreeMap<i64, u64> {
 async fn what_a_load_reports_is_what_the_books_say() -> Result<()> {
     const CONNECTIONS: u64 = 40;
     let pool = Pool::start(PoolOptions {
-        // A longer run must not get the miners of low shares banned.
+        // Miners that send low-difficulty shares must not be banned if the test runs long.
         sections: "[stratum.bans]\ninvalid_percent = 0\n".into(),
         ..options()
     })
@@ -142,7 +142,7 @@ async fn a_load_speaks_tls_and_getwork_too() -> Result<()> {
         (api, &["--protocol=getwork", "--duplicate-percent=20", "--malformed-percent=20"][..]),
     ] {
         let usual = usual.iter().filter(|argument| {
-            // Only one of the two says how shares come.
+            // `--shares-per-second` and `--saturate` are mutually exclusive.
             !(argument.starts_with("--shares") && arguments.contains(&"--saturate"))
         });
         let all: Vec<&str> = usual.copied().chain(arguments.iter().copied()).collect();
@@ -209,7 +209,7 @@ async fn miners_of_a_load_move_on_when_their_node_dies() -> Result<()> {
     ensure!(report.reconnects.count == 10, "a third had to move: {report}");
     ensure!(report.disconnects.values().sum::<u64>() == 10, "{report}");
     ensure!(report.unexpected() == 0, "{report}");
-    // P1 and P2: whatever was answered is booked, and nothing twice.
+    // P1 and P2: every accepted share is credited exactly once.
     let (accepted, unanswered) = (report.accepted(), report.unanswered());
     let booked = shares(accepted).await?;
     ensure!(booked <= accepted + unanswered, "{booked} booked: {report}");
@@ -243,8 +243,9 @@ async fn wait_until_regulated(node: &NodeProcess) -> Result<()> {
     .await
 }
 
-/// Promise P11. The workers would send 3,000 shares a second, several times what one thread can hash.
-/// The capacity benchmark measures how much work is lost until the node has adapted.
+/// Guarantee P11. The workers would send 3,000 shares per second, several times the hashing
+/// capacity of one thread. The capacity benchmark measures how much work is lost until the node has
+/// adapted.
 #[tokio::test(flavor = "multi_thread")]
 async fn more_workers_than_a_node_can_verify_cost_share_frequency_and_no_work() -> Result<()> {
     let mut pool = Pool::start(PoolOptions {

@@ -1,7 +1,7 @@
-//! Switching from another pool, as `docs/setup/migration.md` describes it.
+//! Migration from another pool, as described in `docs/setup/migration.md`.
 //!
-//! An import must credit each balance once (promise P3), only if the wallet covers it (P4), and must be
-//! correctable (P12).
+//! An import must credit each balance once (guarantee P3), only if the wallet covers it (P4), and
+//! must be correctable (P12).
 
 use std::fmt::Write;
 use std::os::unix::fs::PermissionsExt;
@@ -23,8 +23,8 @@ use sha2::{Digest, Sha256};
 
 const REASON: [&str; 2] = ["--reason", "Balance at the previous pool"];
 
-/// A pool that is created after another has mined ten blocks to its wallet and paid 0.3 XEL to the
-/// returned address.
+/// Starts a new pool on a wallet to which a previous pool has mined ten blocks, and from which it
+/// has paid 0.3 XEL to the returned address.
 async fn after_another_pool() -> Result<(Pool, String)> {
     let mut pool = Pool::start(hashing_options()).await?;
     pool.stop_node().await;
@@ -144,12 +144,12 @@ async fn balances(node: &NodeProcess) -> Result<u128> {
     atomic(&pool["accounts"]["balances_atomic"]).with_context(|| format!("{pool}"))
 }
 
-/// Rows with balances of 1 to `count` atomic units, for addresses that no other batch has.
+/// Generates CSV rows with balances of 1 to `count` atomic units, for addresses unique to `batch`.
 fn generated(batch: u8, count: usize) -> String {
     let keys = (0_u64..).map(|number| {
         let mut key: [u8; 32] =
             Sha256::digest([&[batch], &number.to_be_bytes()[..]].concat()).into();
-        // Otherwise three of four keys are invalid for these two bits alone.
+        // Otherwise these two bits alone would invalidate three out of four keys.
         (key[0], key[31]) = (key[0] & 0xfe, key[31] & 0x7f);
         key
     });
@@ -168,14 +168,15 @@ async fn every_balance_is_imported_once_although_the_leader_is_killed() -> Resul
     let pool = ClusterPool::start(ClusterOptions {
         pool: PoolOptions { backends: 3, ..PoolOptions::default() },
         is_plain: true,
-        // The import saturates the processor, and only the test is to change the leader.
+        // The import saturates the CPU, which must not trigger an election.
         election_timeout_ms: 1_500,
         ..ClusterOptions::default()
     })
     .await?;
     pool.member(1)?.process.tell(&["payout", "pause"], &[])?;
     let (mut expected, mut miners) = (0, 0);
-    // Through a follower the command continues; through the leader it must be repeated.
+    // The command continues if it was sent to a follower, and must be repeated if it was sent to
+    // the leader.
     for (batch, is_through_leader) in [(0, false), (1, true)] {
         let file = save(pool.root(), "rows.csv", &generated(batch, rows))?;
         let leader = pool.member(pool.leader().await?)?;
@@ -251,12 +252,12 @@ async fn the_documented_command_exports_miningcores_balances() -> Result<()> {
     holds(&terms.to_string(), "\"700000000\"")
 }
 
-/// Starts a PostgreSQL server that listens only on a socket in the directory.
+/// Starts a PostgreSQL server that listens only on a Unix socket in `directory`.
 async fn postgres(directory: &Path) -> Result<tokio::process::Child> {
     const NOBODY: u32 = 65_534;
     let versions = std::fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
     let installed = versions.map(|version| version.path().join("bin"));
-    // Outside Debian the programs are on the path.
+    // On systems other than Debian, the programs are on `PATH`.
     let programs: PathBuf =
         installed.filter(|it| it.join("initdb").exists()).max().unwrap_or_default();
     std::fs::set_permissions(directory, std::fs::Permissions::from_mode(0o777))?;

@@ -1,7 +1,8 @@
-//! Monero in a three-node cluster with the real daemon and wallet, from a share to the payee's wallet.
+//! Monero in a three-node cluster with the real daemon and wallet, from a share to the payee's
+//! wallet.
 //!
-//! Node 1 has the pool's wallet and the miners. Node 3 has no wallet, and dies as the leader after it has
-//! stored the payout's transaction. Node 2 has no Monero section, and finishes the payout.
+//! Node 1 has the pool's wallet and the miners. Node 3 has no wallet, and crashes as leader after
+//! storing the payout's transaction. Node 2 has no Monero section, and completes the payout.
 
 mod address;
 mod browser;
@@ -50,7 +51,8 @@ async fn run(world: &mut World) -> Result<()> {
     Ok(())
 }
 
-/// A load balancer sends Monero's miners only to the nodes that serve them.
+/// Checks that only nodes that serve Monero report ready for it, so that a load balancer routes its
+/// miners correctly.
 async fn check_readiness(world: &World) -> Result<()> {
     let (first, second) = (world.pool.member(1)?, world.pool.member(2)?);
     let path = "/api/v1/coins/monero/readyz?for=stratum";
@@ -66,7 +68,7 @@ async fn check_readiness(world: &World) -> Result<()> {
     .await
 }
 
-/// Only a signature with the wallet's spend key opens a session, which is returned.
+/// Checks that only a signature with the wallet's spend key opens a session. Returns the session.
 async fn prove_ownership(world: &World) -> Result<String> {
     let api = world.first.addresses().context("node 1 is down")?.api;
     let payee = world.payee.address();
@@ -87,7 +89,8 @@ async fn prove_ownership(world: &World) -> Result<String> {
     session.context("no session")
 }
 
-/// The operator and the payee get the same transaction key, and the payee's wallet accepts it.
+/// Checks that the operator and the payee get the same transaction key, and that the payee's wallet
+/// accepts it.
 async fn prove_payment(world: &World, session: &str, payout: &Value) -> Result<()> {
     let api = world.first.addresses().context("node 1 is down")?.api;
     let (payee, id) = (world.payee.address(), payout["id"].to_string());
@@ -107,7 +110,8 @@ async fn prove_payment(world: &World, session: &str, payout: &Value) -> Result<(
     Ok(())
 }
 
-/// Lets the block mature and be paid under two leaders without a wallet. Returns the payout.
+/// Matures the block and pays it under two successive leaders that have no wallet. Returns the
+/// payout.
 async fn pay(world: &World, block: &Value) -> Result<Value> {
     world.step("mature the block");
     world.generate(COINBASE_LOCK_BLOCKS - 5).await?;
@@ -134,7 +138,7 @@ async fn pay(world: &World, block: &Value) -> Result<Value> {
     wait::until("the payee's wallet has the payout", DEADLINE, || async {
         world.generate(1).await?;
         let has_balance = world.payee_balance().await? > 0;
-        // A balance can include a transaction that is in no block yet, but the outputs cannot.
+        // The balance can include an unconfirmed transaction, but the outputs cannot.
         let outputs = world.payee.client().unspent_outputs().await?;
         Ok((has_balance && !outputs.is_empty()).then_some(()))
     })
@@ -148,7 +152,7 @@ async fn pay(world: &World, block: &Value) -> Result<Value> {
     Ok(payout)
 }
 
-/// Compares the ledger with both wallets, to the last atomic unit.
+/// Checks that the ledger matches both wallets exactly.
 async fn audit(world: &World, block: &Value, payout: &Value) -> Result<()> {
     let miner = format!("/api/v1/miners/{}", world.payee.address());
     let miner = world.first.api(&miner).await?;

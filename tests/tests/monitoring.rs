@@ -1,7 +1,8 @@
-//! What operators watch a cluster with. The alert rules of `ops/prometheus`: each fires in its
-//! situation, and has a page that tells whoever is woken what to do, with commands that exist. The
-//! dashboards of `ops/grafana`: their expressions can be evaluated. Both ask for metrics that nodes
-//! have.
+//! Checks the monitoring configuration.
+//!
+//! Each alert rule in `ops/prometheus` fires on its condition and has a runbook whose commands
+//! exist. The expressions of the dashboards in `ops/grafana` are valid. Both use only metrics that
+//! nodes export.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -24,7 +25,7 @@ fn rules() -> Result<String> {
     std::fs::read_to_string(&path).with_context(|| format!("read {}", path.display()))
 }
 
-/// The files of a directory, without those of directories in it.
+/// Returns the files in a directory under `ops`, non-recursively.
 fn pages_in(directory: &str) -> Result<Vec<std::path::PathBuf>> {
     let mut pages = Vec::new();
     for page in std::fs::read_dir(ops().join(directory))? {
@@ -34,13 +35,13 @@ fn pages_in(directory: &str) -> Result<Vec<std::path::PathBuf>> {
     Ok(pages)
 }
 
-/// What follows `prefix` in the lines that begin with it.
+/// Returns the remainder of each line that starts with `prefix`.
 fn values<'t>(text: &'t str, prefix: &str) -> Vec<&'t str> {
     let lines = text.lines().map(str::trim_start);
     lines.filter_map(|line| line.strip_prefix(prefix)).collect()
 }
 
-/// The words of a text that begin with `prefix` and consist of lower-case letters and `_`.
+/// Returns the identifiers in `text`, made of lower-case letters and `_`, that start with `prefix`.
 fn words(text: &str, prefix: &str) -> BTreeSet<String> {
     let words = text.split(|c: char| !(c.is_ascii_lowercase() || c == '_'));
     let named = words.filter(|word| word.starts_with(prefix));
@@ -92,7 +93,7 @@ fn every_alert_has_its_page_and_every_page_its_alert() -> Result<()> {
     Ok(())
 }
 
-/// A command in a page is `raftpool` and the words behind it that no option or file begins.
+/// A command is `raftpool` and the words that follow it, up to the first option or file.
 #[test]
 fn every_command_in_a_page_exists() -> Result<()> {
     let mut tried = 0;
@@ -119,7 +120,7 @@ fn every_command_in_a_page_exists() -> Result<()> {
     Ok(())
 }
 
-/// What the panels of all dashboards ask for, with a node chosen.
+/// Returns the panel expressions of all dashboards, with `$node` substituted.
 fn panel_expressions() -> Result<Vec<String>> {
     let mut expressions = Vec::new();
     for board in std::fs::read_dir(ops().join("grafana"))? {
@@ -139,13 +140,13 @@ fn panel_expressions() -> Result<Vec<String>> {
     Ok(expressions)
 }
 
-/// Each expression as a recording rule, which promtool reads as Prometheus does.
+/// Wraps each expression in a recording rule, which promtool parses as Prometheus does.
 #[test]
 fn every_panel_asks_what_prometheus_can_answer() -> Result<()> {
     let rule =
         |(number, expression)| json!({"record": format!("panel:{number}"), "expr": expression});
     let rules: Vec<_> = panel_expressions()?.into_iter().enumerate().map(rule).collect();
-    // JSON is YAML.
+    // JSON is valid YAML.
     let file = json!({"groups": [{"name": "panels", "rules": rules}]});
     let directory = tempfile::tempdir()?;
     let path = directory.path().join("panels.yml");
@@ -172,7 +173,7 @@ async fn every_metric_of_rules_and_dashboards_is_one_that_nodes_have() -> Result
         .collect();
     ensure!(asked.len() > 40, "only {asked:?}");
 
-    // Few entries, so that there is a snapshot soon.
+    // Low limits, so that a snapshot is taken early.
     let options = ClusterOptions {
         nodes: 1,
         snapshot_entries: 4,
@@ -189,7 +190,7 @@ async fn every_metric_of_rules_and_dashboards_is_one_that_nodes_have() -> Result
         miner.submit(nonce).await?;
         miner.read_answers().await?;
     }
-    // One answer of the API, so that it is counted.
+    // Send one API request, so that the request metrics appear.
     process.api("/api/v1/pool").await?;
     let asked = &asked;
     wait::until("every metric is there", DEADLINE, || async move {

@@ -1,4 +1,4 @@
-//! What an operator does to a running pool from the command line, and what a stopped one answers.
+//! Operator CLI commands against running and stopped nodes.
 
 mod branding;
 mod incentives;
@@ -46,7 +46,7 @@ async fn paused_payouts_wait_and_resumed_ones_are_paid_once() -> Result<()> {
         (block["status"] == json!("settled")).then_some(())
     })
     .await?;
-    // The payouts have looked at the mature balance, and the pause was what held them.
+    // Confirm that the payout service has seen the payable balance and is blocked by the pause.
     mine_until(&pool, "payouts wait", "/api/v1/pool", |answer| {
         let threshold = atomic(&answer["settings"]["payout_threshold_atomic"])?;
         let is_payable = atomic(&answer["accounts"]["balances_atomic"])? >= threshold;
@@ -107,7 +107,7 @@ async fn a_block_nobody_recorded_is_shown_until_it_is_acknowledged_and_never_boo
     let settings = pool.api("/api/v1/pool").await?["settings"].clone();
     let address = &settings["pool_address"];
     pool.control("produce_blocks", json!({"count": 1, "miner": address})).await?;
-    // More than a sample of stable blocks.
+    // More stable blocks than one fee sample covers.
     pool.control("produce_blocks", json!({"count": 150})).await?;
     let fees = pool
         .api_until("a sample is published", "/api/v1/network/fees", |fees| {
@@ -182,7 +182,7 @@ async fn an_applied_fee_is_shown_and_holds_for_the_next_found_block() -> Result<
         ensure!(atomic(&block["fee_atomic"]) == Some(amount * bps / 10_000), "not {bps}: {block}");
     }
 
-    // What can never change is refused, and the file that was applied is the one in force.
+    // Changes to immutable settings are rejected, and the applied settings stay in effect.
     let applied = std::fs::read_to_string(pool.config_file())?;
     write(applied.replace(&pool.network.addresses.pool_address, MINERS[1]))?;
     let refused = node.refusal(&["pool", "apply"], &["--yes"])?;
@@ -211,7 +211,7 @@ async fn commands_to_a_node_that_does_not_run_say_so() -> Result<()> {
     ensure!(socket.exists(), "a killed node cannot clean up");
     check_not_running(&pool)?;
 
-    // The next start takes the place of the dead socket.
+    // The next start replaces the stale socket.
     pool.start_node(&[]).await?;
     pool.node.tell(&["payout", "status"], &[])?;
     Ok(())
@@ -234,7 +234,7 @@ async fn fee_bps(pool: &Pool) -> Result<Value> {
     Ok(pool["settings"]["schemes"][0]["fee_bps"].clone())
 }
 
-/// Everything below some folders: when each was changed last, and whose it is.
+/// Returns the ctime (seconds and nanoseconds) and owner of every path under `folders`.
 fn below(folders: &[&Path]) -> Result<BTreeMap<PathBuf, (i64, i64, u32)>> {
     let mut found = BTreeMap::new();
     let mut open: Vec<PathBuf> = folders.iter().map(|path| path.to_path_buf()).collect();
@@ -249,7 +249,7 @@ fn below(folders: &[&Path]) -> Result<BTreeMap<PathBuf, (i64, i64, u32)>> {
     Ok(found)
 }
 
-/// A stopped pool with a folder for backups, and the folder of its data.
+/// Returns a stopped pool, its data directory and its backup directory.
 async fn stopped_pool() -> Result<(Pool, PathBuf, PathBuf)> {
     let mut pool = Pool::start(PoolOptions::default()).await?;
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
@@ -272,11 +272,12 @@ async fn looking_at_the_books_of_a_stopped_node_changes_no_file() -> Result<()> 
     Ok(())
 }
 
-/// Somebody who is not root, and need not have a name.
+/// A non-root user ID, which need not have a name.
 const SOMEBODY: u32 = 54_321;
 
-/// Runs a command that continues as [`SOMEBODY`], and returns what it printed. A development build
-/// may link libraries below root's home directory, so that user gets a readable copy of them.
+/// Runs a command that drops privileges to [`UNPRIVILEGED_UID`], and returns its output. A
+/// development build may link libraries under root's home directory, so that user gets a readable
+/// copy of them.
 fn run_for_somebody(pool: &Pool, command: [&str; 2], options: &[&str]) -> Result<String> {
     let libraries = pool.directory().join("libraries");
     if let Some(source) = option_env!("ROCKSDB_LIB_DIR")
@@ -297,7 +298,7 @@ fn run_for_somebody(pool: &Pool, command: [&str; 2], options: &[&str]) -> Result
     Ok(String::from_utf8(output.stdout)?)
 }
 
-/// Only root can leave files where somebody else needs them.
+/// Requires root, the only user that can create files for another user.
 #[tokio::test(flavor = "multi_thread")]
 async fn root_writes_books_as_the_user_whose_they_are() -> Result<()> {
     if !rustix::process::geteuid().is_root() {
@@ -352,7 +353,7 @@ async fn an_export_never_replaces_the_configuration() -> Result<()> {
     Ok(())
 }
 
-/// A name from a machine with another encoding.
+/// Returns a Latin-1 name that is not valid UTF-8.
 fn gruesse() -> OsString {
     OsString::from_vec(b"Gr\xfc\xdfe".to_vec())
 }
@@ -403,7 +404,7 @@ async fn folders_and_variables_that_are_no_text_do_not_matter() -> Result<()> {
     holds(&complaint, "RAFTPOOL__PUBLIC__REGION: the value is not")
 }
 
-/// Runs a command whose output nobody reads.
+/// Runs a command whose stdout is a closed pipe.
 fn run_unread(words: &[&str]) -> Result<Output> {
     // Closed before the command starts, so that its first write fails.
     let (reader, writer) = std::io::pipe()?;
@@ -432,12 +433,12 @@ async fn a_pipe_that_nobody_reads_any_more_is_an_end_and_no_accident() -> Result
         vec!["ledger", "export", &config, "--format=csv"],
         vec!["backup", "create", &config],
         vec!["pow", "hash", &"00".repeat(112)],
-        // These would go on for ever.
+        // This command would otherwise run indefinitely.
         vec!["devnet", "--daemon-port=0", "--wallet-port=0", "--control-port=0"],
     ] {
         succeeds(&run_unread(&words)?).with_context(|| format!("{words:?}"))?;
     }
-    // A disk without room is another matter.
+    // A full disk, in contrast, is an error.
     let full = fs::OpenOptions::new().write(true).open("/dev/full")?;
     let output = Command::new(executable()?).args(["config", "reference"]).stdout(full).output()?;
     ensure!(output.status.code() == Some(1), "{output:?}");

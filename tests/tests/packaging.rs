@@ -1,5 +1,5 @@
-//! What operators install: everything in `ops/` and `docker/` that can be checked is valid, and the
-//! recipe for HAProxy does what it says with real nodes.
+//! Validates the deployment files in `ops/` and `docker/`, and tests the HAProxy configuration with
+//! real nodes.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ use raftpool_tests::processes::{DEADLINE, MINERS, executable};
 use raftpool_tests::wait;
 use serde_json::Value;
 
-/// From where miners come that the nodes shall see behind the balancer.
+/// The address from which the load balancer connects to the nodes.
 const BALANCER: &str = "127.0.0.1";
 
 fn repository() -> PathBuf {
@@ -75,7 +75,7 @@ fn only_the_isolated_hasher_unit_may_run_generated_code() -> Result<()> {
     check("raftpool-hasher@.service", &hasher, &forbidden)
 }
 
-/// Lies beside the one that the tests run; `make build` builds it.
+/// The shipped binary is next to the test binary. `make build` builds it.
 #[test]
 fn the_program_that_is_shipped_has_no_switches_of_the_tests() -> Result<()> {
     let tested = executable()?;
@@ -94,8 +94,8 @@ fn the_program_that_is_shipped_has_no_switches_of_the_tests() -> Result<()> {
     Ok(())
 }
 
-/// What `cargo install --git` does about the dashboard: a clone in which nobody has run `make`, of which the
-/// build script changes nothing.
+/// Reproduces the dashboard build of `cargo install --git`: the build script must work in a fresh
+/// clone without `make`, and must not modify the clone.
 #[test]
 fn a_plain_clone_builds_the_dashboard_by_itself() -> Result<()> {
     let directory = tempfile::tempdir()?;
@@ -120,7 +120,7 @@ fn a_plain_clone_builds_the_dashboard_by_itself() -> Result<()> {
             .env("CARGO_MANIFEST_DIR", clone.join("node/bin"))
             .env("OUT_DIR", &out)
             .env("PROFILE", "release")
-            // `make dashboard` has fetched the same packages before.
+            // `make dashboard` has already fetched these packages.
             .env("npm_config_prefer_offline", "true"),
     )?;
     let page = std::fs::read_to_string(out.join("dashboard/index.html"))?;
@@ -132,7 +132,7 @@ fn a_plain_clone_builds_the_dashboard_by_itself() -> Result<()> {
     Ok(())
 }
 
-/// Runs a command to its end, and returns what it printed.
+/// Runs a command that must succeed, and returns its stdout.
 fn succeed(command: &mut Command) -> Result<String> {
     let output = command.stdin(Stdio::null()).output();
     let output = output.with_context(|| format!("run {command:?}"))?;
@@ -141,7 +141,7 @@ fn succeed(command: &mut Command) -> Result<String> {
     Ok(String::from_utf8(output.stdout)?)
 }
 
-/// HAProxy with the committed recipe; killed when it is dropped.
+/// HAProxy running the shipped configuration. Killed on drop.
 struct Balancer {
     process: Child,
     miners: SocketAddr,
@@ -156,7 +156,7 @@ impl Drop for Balancer {
 }
 
 impl Balancer {
-    /// Only addresses are replaced, and how many files may be open.
+    /// Starts HAProxy, changing only the addresses and the connection limit in the configuration.
     fn start(directory: &Path, nodes: &[(SocketAddr, SocketAddr)]) -> Result<Self> {
         let recipe = std::fs::read_to_string(repository().join("ops/haproxy/haproxy.cfg"))?;
         let (miners, statistics) = (free_address()?, free_address()?);
@@ -164,7 +164,7 @@ impl Balancer {
             ("maxconn 60000".to_owned(), "maxconn 100".to_owned()),
             ("bind :5077".to_owned(), format!("bind {miners}")),
             ("127.0.0.1:8404".to_owned(), statistics.to_string()),
-            // Each node has a port of its own for the checks here.
+            // In this test, each node has a different health check port.
             (" check port 8001".to_owned(), " check".to_owned()),
         ];
         for (number, (stratum, health)) in (1..).zip(nodes) {
@@ -193,7 +193,7 @@ impl Balancer {
         Ok(Self { process, miners, statistics })
     }
 
-    /// The state of a node in its eyes, such as `UP` or `DOWN`.
+    /// Returns HAProxy's state for a node, such as `UP` or `DOWN`.
     async fn state_of(&self, number: u64) -> Result<String> {
         let url = format!("http://{}/;csv", self.statistics);
         let table = reqwest::get(url).await?.text().await?;
@@ -217,7 +217,7 @@ impl Balancer {
     }
 }
 
-/// Gives a node a listener for balancers, and starts it anew.
+/// Adds a PROXY protocol listener to a node and restarts it.
 async fn add_listener(process: &NodeProcess) -> Result<()> {
     let file = process.config_file();
     let listener = format!(
@@ -229,13 +229,13 @@ async fn add_listener(process: &NodeProcess) -> Result<()> {
     process.start(&[]).await
 }
 
-/// Where a node takes miners from balancers, and where it says whether it is ready.
+/// Returns the addresses of a node's proxied stratum listener and its health listener.
 async fn ports_of(process: &NodeProcess) -> Result<(SocketAddr, SocketAddr)> {
     wait::until("the node listens for balancers", DEADLINE, || async {
         let addresses = process.addresses().context("not running")?;
         // A node that fails HAProxy's first check gets fewer miners during its slow start.
         ensure!(process.probe("/readyz?for=stratum").await? == 200);
-        // The recipe asks the health listener; where the program has none yet, the API answers.
+        // HAProxy checks the health listener. Fall back to the API if the binary has none.
         let file: Value = serde_json::from_slice(&std::fs::read(process.addresses_file())?)?;
         let health = file["health"].as_str().and_then(|text| text.parse().ok());
         let stratum = addresses.stratum.get(1).copied();
@@ -244,7 +244,7 @@ async fn ports_of(process: &NodeProcess) -> Result<(SocketAddr, SocketAddr)> {
     .await
 }
 
-/// The number of shares that the books of a node have of the miner.
+/// Returns the number of shares that the node's ledger has credited to the miner.
 async fn credited(process: &NodeProcess) -> Result<u64> {
     let path = format!("/api/v1/miners/{}/workers", MINERS[0]);
     let Some(workers) = process.api_if_found(&path).await? else {
@@ -258,7 +258,7 @@ async fn credited(process: &NodeProcess) -> Result<u64> {
     Ok(accepted.sum())
 }
 
-/// Six miners, each with an accepted share, of whom every node has some.
+/// Connects six miners with one accepted share each, and checks that every node has some of them.
 async fn spread(pool: &ClusterPool, balancer: &Balancer) -> Result<Vec<ScriptedMiner>> {
     let mut miners = Vec::new();
     for number in 0..6 {
@@ -305,7 +305,7 @@ async fn behind_the_haproxy_recipe_miners_survive_a_node_and_nothing_acknowledge
     let mut acknowledged = 6;
     let mut moved = 0;
     for (number, mut miner) in miners.into_iter().enumerate() {
-        // Those of the dead node are cut off, and come back at the same address.
+        // The killed node's miners are disconnected, and reconnect to the same address.
         let lives = miner.submit_fresh(1).await.is_ok() && miner.read_answers().await.is_ok();
         if !lives {
             moved += 1;
@@ -316,7 +316,7 @@ async fn behind_the_haproxy_recipe_miners_survive_a_node_and_nothing_acknowledge
             miner.submit_fresh(1).await?;
             miner.read_answers().await?;
         }
-        // One of those that live was counted before.
+        // For a miner that stayed connected, the first share is already counted.
         acknowledged += miner.accepted - u64::from(lives);
         ensure!(miner.refused.is_empty(), "{:?}", miner.refused);
     }

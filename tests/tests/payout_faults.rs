@@ -1,9 +1,9 @@
-//! A payout is executed exactly once, whatever dies or lies (promise P3).
+//! A payout is executed exactly once despite crashes and faulty responses (guarantee P3).
 //!
-//! Method: one pool lives through round after round. In each a block is found, and the node is
-//! ended at one named step of settling or paying it, or the wallet and the daemon misbehave at one
-//! call; then the node is started again if need be, and everything is driven to its end. After
-//! each round the simulated chain, which executes by its own rules, is compared with the ledger.
+//! One pool runs through many rounds. In each, a block is found, and either the node crashes at a
+//! named step of settling or paying it, or one wallet or daemon call fails. The node is restarted
+//! if necessary and the payout is driven to completion. After each round, the ledger is compared
+//! with the simulated chain, which executes transactions by its own rules.
 
 use anyhow::{Context, Result, ensure};
 use raftpool_payout::PayoutPoint;
@@ -15,7 +15,7 @@ use raftpool_tests::story::{
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
-/// Steps that an undisturbed block and payout pass.
+/// Returns the crash points that a block and its payout pass when nothing fails.
 fn passed_points() -> impl Iterator<Item = PayoutPoint> {
     PayoutPoint::ALL.iter().copied().filter(|point| {
         let others =
@@ -32,7 +32,8 @@ async fn killed_before_and_after_each_step_it_is_paid_once() -> Result<()> {
         pool.stop_node().await;
         pool.start_node(&[("RAFTPOOL_TEST_CRASH_AT", point.as_str())]).await?;
         find_block(&pool).await.with_context(|| format!("{point}: find a block"))?;
-        // The chain grows only now, so it can neither orphan the block nor end the node too early.
+        // The chain grows only from here on, so it cannot orphan the block or trigger the crash too
+        // early.
         let ended = wait::until("the node ends", DEADLINE, || async {
             pool.control("produce_blocks", json!({"count": 1})).await?;
             Ok((!pool.node.is_running().await).then_some(()))
@@ -68,7 +69,7 @@ async fn with_a_wallet_and_a_daemon_that_misbehave_it_is_paid_once() -> Result<(
     for (round, (endpoint, method, kind)) in faults.into_iter().enumerate() {
         let fault = json!({"endpoint": endpoint, "method": method, "kind": kind, "count": 1});
         find_block(&pool).await?;
-        // Any earlier, the fault could strike the request with which the test checks the block.
+        // If injected earlier, the fault could hit the test's own request for the block.
         pool.control("fault", fault.clone()).await?;
         mine_until_quiet(&pool).await.with_context(|| format!("with {fault}"))?;
         let paid = audit_payouts(&pool).await.with_context(|| format!("with {fault}"))?;
@@ -84,7 +85,7 @@ async fn a_lost_mempool_and_a_rewound_chain_are_paid_once() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
 
-    // The transaction is sent, then forgotten by the daemon: the stored bytes are sent again.
+    // The daemon drops the transaction after it was sent, so the stored bytes are resent.
     pool.control("stall_execution", json!({"on": true})).await?;
     find_block(&pool).await?;
     raftpool_tests::story::mine_until(&pool, "a payout is sent", "/api/v1/pool", |answer| {
@@ -116,7 +117,7 @@ async fn a_lost_mempool_and_a_rewound_chain_are_paid_once() -> Result<()> {
     Ok(())
 }
 
-/// The commonest trouble of all: something outside of the node does not do what it should.
+/// The most common failure is an external service that misbehaves.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_payout_that_does_not_move_says_why_everywhere() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
@@ -139,7 +140,7 @@ async fn a_payout_that_does_not_move_says_why_everywhere() -> Result<()> {
     })
     .await?;
     let node = &pool.node;
-    // What nodes say of each other is up to a second old.
+    // The status that nodes exchange can be up to a second old.
     wait::until("the status says why", DEADLINE, || async {
         let told = node.tell(&["payout", "status"], &[])?;
         Ok(told.contains(why).then_some(()))

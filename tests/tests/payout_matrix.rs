@@ -1,19 +1,22 @@
-//! The crash matrix of payouts over three real nodes (promise P3): the leader dies before and after
-//! every step of settling and paying a block, also inside the wallet's and the daemon's answers,
-//! and each death is combined with everything that may befall the chain, the daemon and the wallet.
+//! The payout crash matrix on three real nodes (guarantee P3).
 //!
-//! One cluster lives through round after round; the node that died is started again in each. A
-//! round is judged by the simulated chain, which executes by its own rules. The same matrix over a
-//! ledger in memory is `node/xelis/payout/src/tests/matrix.rs`.
+//! The leader crashes before and after every step of settling and paying a block, and also during
+//! wallet and daemon calls. Each crash point is combined with every fault of the chain, the daemon
+//! and the wallet.
 //!
-//! Nothing of it needs a person, except that somebody else spends from the pool's wallet.
+//! One cluster runs through many rounds, and the crashed node is restarted in each. Rounds are
+//! audited against the simulated chain, which executes transactions by its own rules.
+//! `node/xelis/payout/src/tests/matrix.rs` runs the same matrix on an in-memory ledger.
 //!
-//! The simulated daemon and wallet word their answers otherwise in each round: as one release, as
-//! the next, and as none ever did. `RAFTPOOL_TEST_DIALECT=other-words` keeps them to one dialect.
+//! No case needs operator intervention, except a foreign spend from the pool's wallet.
 //!
-//! The usual run draws one round for each trouble, and so that each death occurs.
-//! `RAFTPOOL_TEST_SEED=8` draws another sample; `RAFTPOOL_TEST_MATRIX=all` runs everything
-//! (`make matrix`), and with other words in it all combinations whose names contain them.
+//! The simulated daemon and wallet change the wording of their responses in each round: that of one
+//! release, that of the next, and one that no release has used. `RAFTPOOL_TEST_DIALECT=other-words`
+//! fixes the dialect.
+//!
+//! By default, a sample is run that has one round per fault and covers every crash point.
+//! `RAFTPOOL_TEST_SEED=8` draws another sample. `RAFTPOOL_TEST_MATRIX=all` runs all combinations
+//! (`make matrix`), and any other value runs those whose names contain it.
 
 mod combination;
 mod foreign;
@@ -33,12 +36,12 @@ use rand::seq::IndexedRandom;
 use combination::{Combination, Death, When, combinations, sample};
 use series::{Report, run_in_clusters};
 
-/// Chooses other combinations than a sample.
+/// Selects combinations by name instead of sampling them.
 const CHOICE_VARIABLE: &str = "RAFTPOOL_TEST_MATRIX";
-/// Deaths with a foreign spend in the usual run.
+/// Number of crash points that are combined with a foreign spend by default.
 const FOREIGN_SPENDS: usize = 2;
 
-/// All, or those whose names contain the words of the choice; `None` when nothing is chosen.
+/// Returns the items selected by [`FILTER_VARIABLE`], or `None` if it is not set.
 fn chosen<C: Display>(mut all: Vec<C>) -> Option<Vec<C>> {
     let words = std::env::var(CHOICE_VARIABLE).ok()?;
     all.retain(|one| words == "all" || one.to_string().contains(&words));
@@ -49,7 +52,7 @@ fn ensure_passed(report: &Report, count: usize) -> Result<()> {
     println!("{report}");
     let failed = report.failed.join("\n");
     ensure!(failed.is_empty(), "failed:\n{failed}");
-    // Where the leader did not die, something led around the point: a round that proves less.
+    // A round in which the leader did not crash has bypassed the crash point, and proves less.
     let met = report.met;
     ensure!(met * 20 >= count * 19, "{met} of {count} met their death");
     Ok(())

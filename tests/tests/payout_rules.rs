@@ -1,4 +1,4 @@
-//! What an operator decides about payouts of a running pool, from the command line.
+//! Operator control of a running pool's payouts through the CLI.
 
 use anyhow::{Result, ensure};
 use raftpool_tests::command::holds;
@@ -26,7 +26,7 @@ async fn a_payout_waits_for_its_approval_and_the_history_tells_of_it() -> Result
     let status = node.tell(&["payout", "status"], &[])?;
     holds(&status, "needs   an operator's approval")?;
 
-    // Rejected, it does not come again before payouts are resumed.
+    // A rejected payout is not planned again until payouts are resumed.
     node.tell(&["payout", "reject"], &["--reason", "a rehearsal"])?;
     let simulated = node.tell(&["payout", "simulate"], &[])?;
     holds(&simulated, "payout 1 was rejected: a rehearsal")?;

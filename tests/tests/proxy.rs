@@ -1,4 +1,5 @@
-//! The proxies between nodes do what the fault tests rely on: delay, hold one way, break, refuse.
+//! Tests the behaviour of the inter-node proxies that the fault tests rely on: delaying, holding
+//! one direction, breaking links and rejecting connections.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -9,14 +10,14 @@ use raftpool_tests::proxy::{Front, Way, Ways, source_address};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
-/// Bytes that have to come, come within this time.
+/// Timeout for data that is expected to arrive.
 const DEADLINE: Duration = Duration::from_secs(10);
-/// Bytes that must not come would come within this time on loopback.
+/// How long to wait for data that must not arrive. On loopback, it would arrive within this time.
 const SILENCE: Duration = Duration::from_millis(300);
-/// Far above what loopback takes, also on a busy machine.
+/// Far above loopback latency, even on a busy machine.
 const SLOW_MS: u64 = 500;
 
-/// A link from node 1 to node 2, with both ends in the hands of the test.
+/// A link from node 1 to node 2, with both ends controlled by the test.
 struct Link {
     ways: Ways,
     front: Front,
@@ -32,14 +33,14 @@ impl Link {
         Ok(Self { ways, front, listener })
     }
 
-    /// A connection of node 1, from its own end.
+    /// Opens a connection from node 1's source address.
     async fn dial(&self) -> Result<TcpStream> {
         let socket = TcpSocket::new_v4()?;
         socket.bind(SocketAddr::new(source_address(1), 0))?;
         Ok(socket.connect(self.front.address()).await?)
     }
 
-    /// Both ends of a new connection.
+    /// Opens a connection and returns both ends.
     async fn connect(&self) -> Result<(TcpStream, TcpStream)> {
         let one = self.dial().await?;
         let accepted = tokio::time::timeout(DEADLINE, self.listener.accept()).await;
@@ -47,11 +48,11 @@ impl Link {
     }
 }
 
-/// What arrives next; empty when the connection has ended.
+/// Returns the next bytes received, or an empty vector if the connection is closed.
 async fn receive(stream: &mut TcpStream) -> Result<Vec<u8>> {
     let mut bytes = vec![0; 64];
     let read = tokio::time::timeout(DEADLINE, stream.read(&mut bytes)).await;
-    // A reset is an end as well.
+    // Treat a reset as end of stream.
     let count = read.context("nothing arrives")?.unwrap_or(0);
     bytes.truncate(count);
     Ok(bytes)
@@ -125,7 +126,7 @@ async fn a_way_that_is_held_passes_nothing_while_the_other_way_is_open() -> Resu
     ensure!(is_silent(&mut two).await, "a held way passes bytes");
     two.write_all(b"heard").await?;
     ensure!(receive(&mut one).await? == b"heard");
-    // Nothing is lost: when the way is open again everything arrives.
+    // Held data is not lost, and is delivered when the link heals.
     link.ways.heal();
     ensure!(receive(&mut two).await? == b"unheard");
     Ok(())

@@ -1,11 +1,12 @@
-//! What people, scripts and programs use of the last release is still there: its commands, its
-//! configuration, the fields of its API, its metrics, and the paths of its admin socket.
+//! Backward compatibility of the released interfaces: commands, configuration, API fields, metrics
+//! and admin socket paths.
 //!
-//! `tests/testdata/released` holds the list. Nothing is ever taken out of it; a release adds its own with
-//! `UPDATE_EXPECT=1 cargo test --workspace --test system -- released::`, and its paths of the admin socket by hand.
+//! `tests/testdata/released` contains the list of interfaces. Entries are never removed. Each
+//! release adds its own with `UPDATE_EXPECT=1 cargo test --workspace --test system -- released::`,
+//! and adds its admin socket paths manually.
 //!
-//! `tests/testdata/released/VERSION` holds what each release's binary sent and wrote, which the tests
-//! replay without that binary. The same command records a fixture that is missing.
+//! `tests/testdata/released/VERSION` contains the traffic and files that each release's binary
+//! produced, which the tests replay without that binary. The same command records missing fixtures.
 
 mod admin;
 mod api;

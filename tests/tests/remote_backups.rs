@@ -1,5 +1,5 @@
-//! Backups in a real S3-compatible server: an outage, retention, damage, and a restore on a machine
-//! that has only the configuration.
+//! Backups to a real S3-compatible server: an outage, retention, corruption, and a restore on a
+//! machine that has only the configuration.
 
 use std::collections::BTreeSet;
 
@@ -66,13 +66,13 @@ async fn backups_in_a_bucket_survive_an_outage_damage_and_the_loss_of_the_machin
     for _ in 0..2 {
         back_up(&pool.node).await?;
     }
-    // The retention of the new cluster leaves the old cluster's backups alone.
+    // The new cluster's retention does not delete the old cluster's backups.
     pool.node.tell(&["backup", "verify"], &[&old[0]])?;
     pool.stop_node().await;
     pool.verify_books()
 }
 
-/// What backups of a small ledger do not exercise.
+/// Tests the storage operations that backups of a small ledger do not exercise.
 async fn check_storage(s3: &S3Server) -> Result<()> {
     let storage = s3.storage("other")?;
     let directory = tempfile::tempdir()?;
@@ -100,7 +100,7 @@ async fn check_storage(s3: &S3Server) -> Result<()> {
     Ok(())
 }
 
-/// Damages a file that two backups share, and returns the name of the backup that repairs it.
+/// Corrupts a file that two backups share, and returns the name of the backup that repairs it.
 async fn check_damage(node: &NodeProcess, storage: &Storage) -> Result<String> {
     let name = back_up(node).await?;
     let verified = node.tell(&["backup", "verify"], &[&name, "--remote"])?;
@@ -110,7 +110,7 @@ async fn check_damage(node: &NodeProcess, storage: &Storage) -> Result<String> {
     let index = storage.get(&index.context("no index")?.key).await?;
     let index: Value = serde_json::from_slice(&index)?;
     let files = index["files"].as_array().context("no files")?;
-    // Every backup of one run of the node has the same `CURRENT`.
+    // All backups from one run of the node share the same `CURRENT` file.
     let file = files.iter().find(|file| file["name"] == "CURRENT");
     let hash = file.and_then(|file| file["blake3"].as_str());
     let hash = hash.context("no hash")?;

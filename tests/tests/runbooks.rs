@@ -1,7 +1,8 @@
-//! Every state in which payouts or settlement stop has a way out (promises P10 and P12).
+//! Every state in which payouts or settlement stop is recoverable (guarantees P10 and P12).
 //!
-//! Method: real processes are brought into the state. Either the pool recovers by itself, or the test
-//! runs the commands that it reads from the runbook. Every test ends with [`check_paid_exactly`].
+//! Each test brings real processes into such a state. Either the pool recovers by itself, or the
+//! test runs the commands that it parses from the runbook. Every test ends with
+//! [`check_paid_exactly`].
 
 mod abandoned;
 mod blocks;
@@ -40,8 +41,8 @@ async fn start(options: PoolOptions) -> Result<Pool> {
     Ok(pool)
 }
 
-/// Has `miner` find a block, and waits until the daemon has it. The ledger can have it first, and
-/// the next blocks would then orphan it.
+/// Has `miner` find a block, and waits until the daemon has it. The ledger can record the block
+/// first, and blocks produced at that point would orphan it.
 pub(crate) async fn mine_block(pool: &Pool, miner: &mut ScriptedMiner) -> Result<()> {
     wait_for_current_template(pool).await?;
     miner.mine(hashing_options().network_difficulty).await?;
@@ -54,7 +55,8 @@ pub(crate) async fn mine_block(pool: &Pool, miner: &mut ScriptedMiner) -> Result
     .await
 }
 
-/// Runs the commands of the steps that follow the paragraph with `case`, and returns what they printed.
+/// Runs the commands in the steps after the paragraph that contains `case`, and returns their
+/// output.
 pub(crate) async fn follow<'a>(
     pool: impl Into<Through<'a>>,
     runbook: &str,
@@ -69,7 +71,7 @@ pub(crate) async fn follow<'a>(
     run_all(pool.into(), commands, values).await
 }
 
-/// Repeats each command until it succeeds, while the chain advances.
+/// Retries each command until it succeeds, producing a block after each failure.
 async fn run_all(
     pool: Through<'_>,
     commands: impl Iterator<Item = &str>,
@@ -96,7 +98,7 @@ async fn run_all(
     Ok(printed)
 }
 
-/// Lets the chain advance until the node raises this alarm, and returns its text.
+/// Advances the chain until the node raises an alarm of this kind, and returns its text.
 async fn alarm<'a>(pool: impl Into<Through<'a>>, kind: AlarmKind) -> Result<String> {
     mine_until(pool, kind.as_str(), "/api/v1/pool", |answer| {
         let alarms = answer["node"]["payout_alarms"].as_array()?.iter();
@@ -106,7 +108,7 @@ async fn alarm<'a>(pool: impl Into<Through<'a>>, kind: AlarmKind) -> Result<Stri
     .await
 }
 
-/// Lets the chain advance, without executing anything, until a transaction is in the mempool.
+/// Advances the chain with execution stalled until a transaction is in the mempool.
 async fn hold_next_payout(pool: Through<'_>) -> Result<()> {
     let network = pool.network;
     network.control("stall_execution", json!({"on": true})).await?;
@@ -117,7 +119,7 @@ async fn hold_next_payout(pool: Through<'_>) -> Result<()> {
     .await
 }
 
-/// What the chain says that the pool's wallet holds.
+/// Returns the on-chain balance of the pool's wallet.
 async fn wallet_atomic(pool: Through<'_>) -> Result<u128> {
     let state = pool.network.state().await?;
     let mut accounts = state["accounts"].as_array().context("accounts")?.iter();
@@ -125,7 +127,7 @@ async fn wallet_atomic(pool: Through<'_>) -> Result<u128> {
     Ok(own.and_then(|own| own["balance_atomic"].as_u64()).context("balance")?.into())
 }
 
-/// Sends the pool one block's reward, as an operator would send coins; returns the amount.
+/// Sends the pool one block reward, to simulate an operator's deposit. Returns the amount.
 async fn send_coins(pool: Through<'_>) -> Result<String> {
     let hash = blocks::mine_stray(pool).await?;
     let listed = pool.node.tell_json(&["block", "list-stray"], &[])?;
@@ -138,14 +140,16 @@ async fn send_coins(pool: Through<'_>) -> Result<String> {
         .to_owned())
 }
 
-/// Drives the pool to its end. Then the chain has paid each miner what the ledger says, that is all the
-/// miner has earned but for a rest below the threshold, the wallet holds exactly what the ledger's
-/// accounts do, and no alarm is left. Returns the number of payouts.
+/// Runs the pool until it is idle, audits it, and returns the number of payouts.
+///
+/// The chain must have paid each miner the amount in the ledger, which is all of its earnings
+/// except a remainder below the threshold. The wallet balance must equal the sum of the ledger's
+/// accounts, and no alarm may remain.
 async fn check_paid_exactly<'a>(pool: impl Into<Through<'a>>) -> Result<u64> {
     let pool = pool.into();
     mine_until_quiet(pool).await?;
     let answer = mine_until(pool, "no alarm is left", "/api/v1/pool", |answer| {
-        // The reserve of a short test is never as large as it should be.
+        // The reserve never reaches its target in a short test.
         let is_left = |alarm: &Value| !alarm.to_string().contains("reserve_low");
         let is_clear = !answer["node"]["payout_alarms"].as_array()?.iter().any(is_left);
         (is_clear && answer["payouts"]["paused_reason"].is_null()).then(|| answer.clone())

@@ -1,5 +1,4 @@
-//! The archive for whoever helps: it tells of a node that runs and of one that does not, and holds
-//! nothing that lets anybody in.
+//! `raftpool support-dump` works for running and stopped nodes, and includes no credentials.
 
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -14,7 +13,7 @@ use raftpool_tests::story::{find_block, hashing_options};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
-/// The files of an archive, by name.
+/// Returns the files in an archive, by name.
 fn read(archive: &Path) -> Result<BTreeMap<String, String>> {
     let file = std::fs::File::open(archive)?;
     let mut files = BTreeMap::new();
@@ -37,7 +36,7 @@ fn dump(pool: &Pool, name: &str) -> Result<BTreeMap<String, String>> {
         .arg(&archive)
         .arg("--log")
         .arg(pool.directory().join("node.log"))
-        // Requests to the node must bypass a proxy; this one accepts no connection.
+        // Requests to the node must bypass any proxy. This one refuses all connections.
         .env("http_proxy", format!("http://{}", free_address()?))
         .env_remove("no_proxy")
         .env_remove("NO_PROXY")

@@ -1,4 +1,4 @@
-//! A mainnet node with test settings runs, overrides them, and reports them everywhere.
+//! A mainnet node with test settings starts, overrides them, and reports them everywhere.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use serde_json::Value;
 
 const KEYS: [&str; 2] = ["stratum.verification", "gateways.paypal"];
 
-/// The JSON output of a command whose exit code reports its findings.
+/// Returns the JSON output of a command that exits with an error because of its findings.
 fn report(node: &NodeProcess, command: &[&str]) -> Result<Value> {
     let file = node.config_file();
     let file = file.to_str().context("a path in UTF-8")?;

@@ -1,4 +1,5 @@
-//! Tokens through whole nodes: made on one, good on all, revoked on a third, and written nowhere.
+//! Tokens on real nodes: a token created on one node is valid on all, can be revoked on any, and is
+//! never written to disk.
 
 use std::time::Duration;
 
@@ -12,7 +13,7 @@ use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
-/// For one message of the pool.
+/// Timeout for one message from the pool.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 fn tokens_of(node: &NodeProcess) -> Result<Vec<Value>> {
@@ -32,7 +33,7 @@ async fn is_accepted(miner: &mut ScriptedMiner) -> Result<bool> {
     Ok(miner.accepted > before)
 }
 
-/// Reads until the connection ends; the last message of it.
+/// Reads until the connection closes, and returns the last message.
 async fn last_word(miner: &mut ScriptedMiner) -> Value {
     let mut last = Value::Null;
     while let Ok(message) = miner.read_one(PATIENCE).await {
@@ -64,7 +65,7 @@ async fn a_token_holds_on_every_node_and_revoking_it_closes_connections_everywhe
     let last = last_word(&mut stranger).await.to_string();
     holds(&last, "requires a token")?;
 
-    // As soon as a node has the change, the token is good there.
+    // The token is valid on a node as soon as that node has applied the change.
     let mut miners = Vec::new();
     for node in [one, two, three] {
         let known = wait::until("the node knows the token", DEADLINE, || async move {
@@ -141,7 +142,7 @@ async fn a_token_and_a_session_are_shown_once_and_in_no_file_of_the_node() -> Re
     Ok(())
 }
 
-/// The files below a directory that hold these bytes.
+/// Returns the files under `directory` that contain `bytes`.
 fn files_with(directory: &std::path::Path, bytes: &[u8]) -> Result<Vec<std::path::PathBuf>> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(directory)? {

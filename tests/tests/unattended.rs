@@ -1,4 +1,4 @@
-//! Clocks, certificates, disks and mail relays that fail while no operator is watching.
+//! Failures of clocks, certificates, disks and mail relays while no operator is watching.
 
 mod calendar;
 mod certificates;
@@ -18,7 +18,7 @@ use serde_json::Value;
 
 const DAY_MS: u64 = 86_400_000;
 
-/// The exit code of a command about a node, and all that it printed.
+/// Runs a command for a node, and returns its exit code and combined output.
 fn outcome(node: &NodeProcess, command: &[&str], options: &[&str]) -> Result<(i32, String)> {
     let config = node.config_file().display().to_string();
     let output = run(&[command, &[&config], options].concat())?;
@@ -38,7 +38,7 @@ fn summary_of(node: &NodeProcess, alert: &str) -> Result<Option<String>> {
     Ok(found.map(|finding| finding["summary"].to_string()))
 }
 
-/// Waits until the node's status and its metrics have this alert, and returns its summary.
+/// Waits until the alert appears in the node's status and metrics, and returns its summary.
 async fn alert(node: &NodeProcess, alert: &str) -> Result<String> {
     let series = format!("raftpool_health_findings{{alert=\"{alert}\"}}");
     wait::until(alert, DEADLINE, || async {

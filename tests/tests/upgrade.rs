@@ -1,5 +1,5 @@
-//! From earlier releases to this one while miners work: nodes of both programs beside each other,
-//! the way back, and what may be used only when no node is old any more.
+//! Upgrades from earlier releases under load: mixed-version clusters, rollbacks, and features that
+//! are available only after every node is upgraded.
 //!
 //! Every test that runs a released binary is in this module, which only `make test-full` runs.
 
@@ -24,12 +24,12 @@ use serde_json::{Value, json};
 
 use crate::released::paid_twice::PaidTwice;
 
-/// New jobs come this often.
+/// Interval between blocks, and therefore between jobs.
 const BLOCK_EVERY_MS: u64 = 200;
-/// While no block is found, a miner that hears nothing for so long has the newest job.
+/// While no blocks are produced, a miner that receives nothing for this long has the latest job.
 const JOB_PAUSE: Duration = Duration::from_millis(200);
 
-/// Three nodes of an earlier release, and miners that send shares.
+/// Three nodes of an earlier release, with miners that submit shares.
 struct Scene {
     release: Release,
     pool: Arc<ClusterPool>,
@@ -67,7 +67,7 @@ impl Scene {
         Ok(())
     }
 
-    /// The newest version of commands that each node says it knows, and the one that may be used.
+    /// Returns the highest command version that each node supports, and the finalized version.
     async fn versions(&self, through: &Member) -> Result<(Vec<Option<u64>>, Option<u64>)> {
         let asked = ["status"];
         let output = self.pool.command_through(through, &asked, &["--output", "json"]).await?;
@@ -77,10 +77,10 @@ impl Scene {
         Ok((known.collect(), status["finalized_version"].as_u64()))
     }
 
-    /// Checks that a version cannot be finalized by the word of a node, which names the one that is old.
+    /// Checks that finalizing through a node fails with an error that names the outdated node.
     fn is_not_to_be_finalized(&self, through: &Member, old: u64) -> Result<()> {
         let known = self.release.command_version();
-        // The leader words the error, and it may run either release.
+        // The error text comes from the leader, which may run either release.
         let expected = [
             format!("knows commands up to version {known} and not version"),
             format!("supports command versions up to {known}, not version"),
@@ -94,9 +94,11 @@ impl Scene {
         Ok(())
     }
 
-    /// Puts a binary on every node with the upgrade script, which must restart the leader last.
-    /// While a node is stopped, the miners of the others must stay connected and get new jobs.
-    /// `between` gets each restarted node and one that is still waiting.
+    /// Installs a binary on every node with the upgrade script, which must restart the leader last.
+    /// While a node is stopped, the other nodes' miners must stay connected and receive new jobs.
+    ///
+    /// `between` is called with each restarted node and the ID of a node that has not been
+    /// restarted yet.
     async fn roll_out(
         &self,
         program: &Path,
@@ -124,10 +126,10 @@ impl Scene {
         watch.check(None).await
     }
 
-    /// Checks on every node, whoever leads, that a refusal by the books reaches whoever asked.
+    /// Checks on every node, whichever is the leader, that ledger rejections reach the caller.
     async fn refusals_are_told(&self, pairs: &mut [Pair]) -> Result<()> {
         let network = &self.pool.network;
-        // Nobody's job grows old meanwhile.
+        // Pause block production so that no job becomes stale.
         network.control("auto_mine", json!({"every_ms": null})).await?;
         let top = network.state().await?["height"].as_f64();
         let top = top.context("no height")?;
@@ -150,8 +152,7 @@ impl Scene {
         Ok(())
     }
 
-    /// Ends the miners and checks that nothing of theirs was lost, and that all nodes have the same
-    /// books.
+    /// Stops the miners, and checks that no share was lost and that all ledgers are equal.
     async fn nothing_is_lost(self) -> Result<()> {
         self.is_mined().await?;
         let Self { pool, load, .. } = self;
@@ -167,8 +168,8 @@ impl Scene {
     }
 }
 
-/// Two miners of one node. The pool offered the scheme of the second one when it came, and does not any
-/// more: its books refuse a part of each batch that has shares of both.
+/// Two miners on one node. The second one's scheme was disabled after it connected, so the ledger
+/// rejects part of each batch that contains shares of both.
 struct Pair {
     node: u64,
     paid: ScriptedMiner,
@@ -192,7 +193,8 @@ impl Pair {
         ["paid", "unpaid"].map(|name| format!("{name}-{node}"))
     }
 
-    /// Sends shares of both in turn, and checks that each miner is told what came of its own.
+    /// Submits shares from both miners alternately, and checks that each gets the results of its
+    /// own shares.
     async fn is_answered(&mut self) -> Result<()> {
         let (paid, unpaid) = (&mut self.paid, &mut self.unpaid);
         for miner in [&mut *paid, &mut *unpaid] {
@@ -220,7 +222,7 @@ impl Pair {
         Ok(())
     }
 
-    /// Says what its miners were told, so that the books are compared with it.
+    /// Adds the miners' results to the load's tallies, so that the audit includes them.
     fn leave(self, load: &Load) {
         let names = Self::names(self.node);
         for (miner, name) in [self.paid, self.unpaid].iter().zip(names) {
@@ -231,7 +233,7 @@ impl Pair {
     }
 }
 
-/// Puts a program in the place of a node's own while the node does not run.
+/// Stops a node, replaces its binary, and restarts it.
 async fn run_with(pool: &ClusterPool, member: &Member, program: &Path) -> Result<()> {
     ensure!(member.process.stop().await, "node {} ended badly", member.id);
     std::fs::copy(program, member.program())?;
@@ -290,7 +292,8 @@ async fn an_upgrade_from_the_first_release_loses_nothing_and_is_finalized_when_n
     holds(&told, "can be finalized")?;
     let told = asked.process.tell(&["cluster", "finalize"], &[])?;
     holds(&told, &format!("version {COMMAND_VERSION} is finalized"))?;
-    // A follower applies the entry after the command returns, and a status is reused for a second.
+    // A follower applies the entry after the command returns, and the status is cached for a
+    // second.
     wait::until("the status has the version", DEADLINE, || async {
         ensure!(scene.versions(&asked).await? == (vec![known; 3], known));
         Ok(Some(()))
@@ -332,8 +335,8 @@ async fn nodes_of_the_first_release_and_this_one_work_under_either_leader() -> R
     mixed_cluster(Release::First).await
 }
 
-/// One node is upgraded, leadership passes both ways by transfer and by election, and the node is
-/// rolled back.
+/// Upgrades one node, moves leadership in both directions by transfer and by election, and rolls
+/// the node back.
 async fn mixed_cluster(release: Release) -> Result<()> {
     let Some(old) = release.program()? else {
         return Ok(());
@@ -370,7 +373,7 @@ async fn mixed_cluster(release: Release) -> Result<()> {
     }
     pairs.into_iter().for_each(|pair| pair.leave(&scene.load));
 
-    // One node of each release is left, so the winner needs the vote of the other.
+    // One node of each release remains, so the winner needs the other's vote.
     let killed = pool.member(old_leader)?;
     killed.process.kill().await;
     scene.is_mined().await?;
@@ -402,7 +405,7 @@ async fn accounts_begin_only_when_the_upgrade_is_finalized() -> Result<()> {
         let (node, file) = (&member.process, member.process.config_file());
         std::fs::write(&file, std::fs::read_to_string(&file)? + &sections)?;
         run_with(&pool, &member, &executable()?).await?;
-        // What only a leader proposes must wait as well.
+        // Commands that only a leader proposes must wait for finalization too.
         pool.insist(&["transfer"], &[&member.id.to_string()]).await?;
         let mut visitor = Visitor::new(node.addresses().context("no API")?.api);
         let body = json!({"name": "miner", "password": PASSWORD});

@@ -1,4 +1,4 @@
-//! Builds can be told apart wherever an operator looks for a version.
+//! The commit hash identifies the build wherever the version is reported.
 
 use std::process::Command;
 

@@ -1,6 +1,8 @@
-//! A newcomer's walk: `docs/setup/first-cluster.md`, done word for word on three hosts that have nothing
-//! but the program, and a workstation. Only what the page tells its reader to replace is replaced:
-//! addresses, the network, and the directory that `scp` copies to.
+//! Runs `docs/setup/first-cluster.md` verbatim on a workstation and three hosts that have only the
+//! binary.
+//!
+//! Only the values that the page tells the reader to replace are substituted: addresses, the
+//! network, and the destination directory of `scp`.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -17,9 +19,9 @@ use serde_json::json;
 use tokio::process::{Child, Command};
 
 const NODES: u8 = 3;
-/// Longest time that one block may take.
+/// Timeout for one code block.
 const BLOCK_TIMEOUT: Duration = Duration::from_secs(120);
-/// Stands in for scp: a host's home is a directory here.
+/// A replacement for `scp`. Each host's home is a local directory.
 const STAND_IN: &str = r#"#!/bin/sh
 set -e
 while [ $# -gt 1 ]; do
@@ -30,7 +32,7 @@ host=${1%%.*} path=${1#*:}
 cp $options $files "$WALK_HOMES/$host/$path"
 "#;
 
-/// A block of the page: where it is run, and its lines.
+/// A code block from the page, and the host on which it runs.
 struct Block {
     place: String,
     stays: bool,
@@ -65,7 +67,7 @@ struct Walk {
     hosts: Hosts,
     home: PathBuf,
     network: SimulatedNetwork,
-    /// What stays open; it ends with the walk.
+    /// Background processes, which are killed when the walkthrough is dropped.
     open: Vec<Child>,
 }
 
@@ -91,7 +93,7 @@ impl Walk {
         Ok(Self { hosts, home: home.to_owned(), network, open: Vec::new() })
     }
 
-    /// The block as its reader types it on a node.
+    /// Substitutes the values that a reader would fill in on a node.
     fn as_typed(&self, script: &str, node: Option<u64>) -> String {
         let replaced = [
             ("NETWORK=mainnet", "NETWORK=devnet".to_owned()),
@@ -112,7 +114,7 @@ impl Walk {
 
     fn command(&self, place: &str, script: &str) -> Result<Command> {
         let node = place.strip_prefix("node-").map(str::parse).transpose()?;
-        // A mount of the names that this host knows, which ends with the command.
+        // Bind-mounts the test's `/etc/hosts` for the duration of the command.
         let entered = format!(
             "mount --bind '{}' /etc/hosts && exec bash -eu -o pipefail -c \"$0\"",
             self.home.join("hosts").display()
@@ -162,8 +164,8 @@ impl Walk {
         Ok(())
     }
 
-    /// Whoever follows the page waits until the prompt comes back, and a moment longer after a node
-    /// was started or a cluster was formed.
+    /// Waits after a node was started or the cluster was formed, as a reader would before typing
+    /// the next command.
     async fn settle(&self, block: &Block) -> Result<()> {
         let question = if block.stays {
             "test -S data/admin.sock"
@@ -206,7 +208,7 @@ impl Walk {
         Ok(())
     }
 
-    /// The pool that came of it takes a miner's work, at the lowest difficulty of its configuration.
+    /// Checks that the resulting pool accepts a share at its minimum difficulty.
     async fn is_mined_at(&self) -> Result<()> {
         let stratum = (self.hosts.host(3).ip, 5_077).into();
         let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "rig", "d=1").await?;

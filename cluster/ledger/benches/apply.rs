@@ -1,7 +1,9 @@
-//! Commands applied per second, on a state in memory: batches of 100 shares of 1,000 miners.
+//! Measures commands applied per second on an in-memory state, with batches of 100 shares from
+//! 1,000 miners.
 //!
-//! Prints the median and the range over some rounds, beside a batch that is refused at once,
-//! which shows what a command costs without shares. `RAFTPOOL_BENCH_ROUNDS` (9) says how many.
+//! Prints the median and range over several rounds. A batch that is rejected immediately serves as
+//! the baseline for the cost of a command without shares. `RAFTPOOL_BENCH_ROUNDS` sets the number
+//! of rounds (default 9).
 
 use std::time::{Duration, Instant};
 
@@ -17,13 +19,13 @@ use raftpool_ledger::{EntryContext, apply, compose};
 
 const ROUNDS: usize = 9;
 const COMMANDS: u64 = 2_000;
-/// Once over the commands takes two milliseconds, which measure the machine more than the ledger.
+/// A single pass over the rejected commands takes 2 ms, which is too short to measure reliably.
 const REFUSALS_REPEATED: u64 = 500;
 const SHARES: u64 = 100;
 const MINERS: u64 = 1_000;
-/// Entries the store applies to one overlay.
+/// Number of entries that the store applies to one overlay.
 const CHUNK: usize = 64;
-/// A block is expected every 1,000 batches, so that the window holds 2,000 of them.
+/// One block is expected every 1,000 batches, so the window holds 2,000 batches.
 const NETWORK_DIFFICULTY: u64 = SHARES * 1_000 * 1_000;
 
 struct Ledger {
@@ -35,7 +37,7 @@ fn main() {
     let mut ledger = Ledger { state: MemoryState::default(), index: 0 };
     ledger.apply(&[command(change_settings(sample_settings()))]);
     let mut sequence = 0;
-    // The window and every record are full before anything is measured.
+    // Warm up: fill the window and all records before measuring.
     let mut batches = || -> Vec<Command> {
         let from = sequence;
         sequence += COMMANDS;
@@ -59,10 +61,9 @@ fn main() {
     crowd();
 }
 
-/// Miners of the crowd.
 const CROWD: u64 = 100_000;
 
-/// Each command of a block whose window holds a hundred thousand miners.
+/// Times each command of a block whose window holds 100,000 miners.
 fn crowd() {
     let mut ledger = Ledger { state: MemoryState::default(), index: 0 };
     ledger.apply(&[command(change_settings(sample_settings()))]);
@@ -101,7 +102,7 @@ fn crowd() {
 
 fn batch(sequence: u64) -> Command {
     let share = |position: u64| {
-        // Every miner comes in every tenth batch.
+        // Each miner appears in every tenth batch.
         let miner = (sequence * SHARES + position) % MINERS;
         let address = format!("xel:{miner:059}");
         sample_share(&address, 1_000, NETWORK_DIFFICULTY)
@@ -123,7 +124,7 @@ fn command(body: Body) -> Command {
 }
 
 impl Ledger {
-    /// Applies commands in chunks, as a store does; returns how long it took.
+    /// Applies commands in chunks, as the store does, and returns the elapsed time.
     fn apply(&mut self, commands: &[Command]) -> Duration {
         let begin = Instant::now();
         for chunk in commands.chunks(CHUNK) {

@@ -1,4 +1,5 @@
-//! What users cost in the books, on a state in memory: 100,000 of them with 1,000,000 placed workers.
+//! Measures user operations on an in-memory state with 100,000 users and 1,000,000 workers assigned
+//! to groups.
 
 use std::hint::black_box;
 use std::time::Instant;
@@ -12,7 +13,8 @@ use raftpool_ledger::users::{USERS_MAX, credential_hash};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{EntryContext, Outcome, apply, compose, verify};
 
-/// The first users have a farm of 1,000 workers each, the others ten workers; ten share an address.
+/// Number of users with 1,000 workers each. The other users have ten workers, and ten users share
+/// an address.
 const FARMS: u64 = 9;
 
 #[derive(Default)]

@@ -1,10 +1,9 @@
-//! The table of every path by which value changes owner or leaves the pool, with who may use it
-//! (promise P13).
+//! Access table of every path by which value changes owner or leaves the pool (guarantee P13).
 //!
-//! It lists every command, every action nested in one, and every field of the settings and of an
-//! address owner's change, including those without an effect on funds. The build fails until a new one
-//! has a row. The panel's role check reads the table, and `tests/access` compares the rest of it with the
-//! ledger's behaviour. A node and its admin socket are fully trusted, and may use every path.
+//! It lists every command, every nested action, and every field of the settings and of an address
+//! owner's change, including those that do not affect funds. The build fails until a new one has a
+//! row. The panel's role check reads the table, and `tests/access` compares the rest of it with the
+//! ledger's behaviour. A node and its admin socket are fully trusted and may use every path.
 
 use self::Access::*;
 use crate::command::Role::{Cashier, Owner, Support};
@@ -16,27 +15,26 @@ use crate::command::{
     Settings,
 };
 
-/// A row of the table.
+/// A row of the access table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Path {
     /// `Command`, `Command case`, `Command.Action` or `Message.field`.
     pub name: &'static str,
-    /// The least that is needed to use it.
+    /// Minimum access required.
     pub access: Access,
-    /// The most that it does to funds.
+    /// Strongest effect on funds.
     pub effect: Effect,
 }
 
-/// Who may use a path.
+/// The authorization required to use a path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Access {
-    /// Only a node, on its own initiative or for its admin socket.
+    /// Only a node, acting by itself or for its admin socket.
     Node,
     /// An operator with at least this role, in the panel.
     Operator(Role),
     /// An owner in the panel. While two approvals are required, some or all values need the admin socket.
     RestrictedOwner,
-    /// Anyone.
     Public,
     /// The recipient of a verification code, an unsubscribe link or an invitation.
     Recipient,
@@ -56,20 +54,19 @@ pub enum Access {
     OwnerSession,
     /// A wallet session, or a fresh session of the account that owns the address.
     FreshOwnerSession,
-    /// A wallet session.
     WalletSession,
     /// A signature of the address's wallet for this purpose, which the proposing node has verified.
     Signature,
 }
 
-/// What a path does to funds, from the least to the most.
+/// The effect of a path on funds, from weakest to strongest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Effect {
-    /// Nothing.
+    /// No effect.
     Neutral,
     /// Changes who can use other paths.
     Control,
-    /// Changes who may mine, what work earns, or when it is paid.
+    /// Changes who may mine, how much work earns, or when it is paid.
     Terms,
     /// Chooses who receives later credits or payments.
     Routing,
@@ -81,8 +78,8 @@ pub enum Effect {
     Payment,
 }
 
-/// A row is a variant, optionally with the name and condition of a case, then its access and its effect.
-/// The first matching row applies.
+/// Defines the access table. A row consists of a variant, an optional case name and condition, the
+/// access and the effect. The first matching row applies.
 macro_rules! paths {
     (
         commands($it:ident) { $(
@@ -92,7 +89,7 @@ macro_rules! paths {
         account_actions { $($action:ident => $action_access:expr, $action_effect:ident;)* }
         $(fields_of $message:ident { $($field:ident => $field_access:expr, $field_effect:ident;)* })*
     ) => {
-        /// Every row.
+        /// All rows of the access table.
         pub const PATHS: &[Path] = &[
             $(row!($command $(" " $case)?, $access, $effect),)*
             $(row!(ByUser "." stringify!($change), $change_access, $change_effect),)*
@@ -100,8 +97,8 @@ macro_rules! paths {
             $($(row!($message "." stringify!($field), $field_access, $field_effect),)*)*
         ];
 
-        /// The row of a command, or of the action nested in it. A missing action has none, and neither
-        /// has `ByOperator`, which only authenticates another command.
+        /// Returns the row of a command or of its nested action. Returns `None` if the action is
+        /// missing, and for `ByOperator`, which only authenticates another command.
         #[allow(unused_variables)]
         pub fn path_of(body: &Body) -> Option<Path> {
             Some(match body {
@@ -169,7 +166,7 @@ paths! {
         ConfirmPayout => Node, Payment;
         ReleasePayout => Operator(Cashier), Transfer;
         AbandonPayout => Node, Transfer;
-        // These report what the chain did, or that the ledger was restored.
+        // These report an on-chain event or a restore of the ledger.
         PausePayouts "incident"
             if it.until_reconciled || it.unexplained_nonce > 0 || !it.executed_tx_hash.is_empty()
             => Node, Terms;
@@ -227,7 +224,7 @@ paths! {
         ChangeInvitation => Operator(Owner), Control;
         AcceptInvitation => Recipient, Control;
         Reseal => Node, Routing;
-        // It deletes idle accounts, and their destinations with them.
+        // Deletes idle accounts together with their destinations.
         Sweep => Node, Control;
 
         ConfirmContact => Recipient, Control;
@@ -242,7 +239,7 @@ paths! {
         Touch => ReadOnly, Neutral;
         SetTimeZone => ApiToken, Neutral;
         FollowAddress => ApiToken, Neutral;
-        // An address that is owned, or receives the commissions, needs a fresh session.
+        // Requires a fresh session if the address is owned or receives the commissions.
         UnfollowAddress => ApiToken, Routing;
         MakeGroup => ApiToken, Neutral;
         ChangeGroup => ApiToken, Neutral;
@@ -265,7 +262,7 @@ paths! {
         AddPasskey => FreshSession, Control;
         RemovePasskey => FreshSession, Control;
         MakeCredential => FreshSession, Control;
-        // Also needs a signature of that address's wallet.
+        // Also requires a signature from the address's wallet.
         OwnAddress => FreshSession, Control;
         AddContact => FreshSession, Control;
         RemoveContact => FreshSession, Control;
@@ -278,7 +275,7 @@ paths! {
         SetDestination => FreshSession, Routing;
     }
 
-    // Only an owner may manage another operator, and nobody their own account.
+    // Only an owner may manage another operator. No operator may manage their own account.
     account_actions {
         Activate => Operator(Support), Control;
         Suspend => Operator(Support), Control;
@@ -287,7 +284,7 @@ paths! {
         EndCredentials => Operator(Support), Control;
         SetRole => Operator(Owner), Control;
         Delete => Operator(Owner), Control;
-        // An operator who could set a password could act under another's name.
+        // An operator who could set a password could impersonate another user.
         SetPassword => Node, Control;
         ConfirmPayee => Node, Routing;
     }
@@ -360,7 +357,7 @@ paths! {
     }
 }
 
-/// The least role that may give a command in the panel; none when no role may.
+/// Returns the minimum role that may issue a command from the panel, or `None` if no role may.
 pub fn role_needed(body: &Body) -> Option<Role> {
     match path_of(body)?.access {
         Operator(role) => Some(role),

@@ -1,4 +1,4 @@
-//! The accounts: what there are, and what each holds.
+//! The ledger's accounts and their balances.
 
 pub(crate) mod funds;
 pub(crate) mod opening;
@@ -11,7 +11,7 @@ use crate::command::Account;
 use crate::key;
 use crate::reader::{LedgerView, Result};
 
-/// Accounts whose amount is the sum over miners.
+/// Accounts whose balance is a sum over all miners.
 pub const MINERS_ACCOUNTS: [Account; 7] = [
     Account::Mature,
     Account::InFlight,
@@ -22,8 +22,8 @@ pub const MINERS_ACCOUNTS: [Account; 7] = [
     Account::Sold,
 ];
 
-/// Whether an account stands for what is outside of the pool; such amounts are never above zero,
-/// all others never below.
+/// Returns whether an account represents a party outside the pool. External balances are never
+/// positive, and all others are never negative.
 pub(crate) fn is_outer(account: Account) -> bool {
     matches!(
         account,
@@ -36,60 +36,60 @@ pub(crate) fn is_outer(account: Account) -> bool {
     )
 }
 
-/// Every account at one moment. Each atomic unit is in exactly one of them (promise P4): what came
-/// in from outside is what all the others hold together.
+/// A snapshot of all account balances. Each atomic unit is in exactly one account (guarantee P4),
+/// so the external inflows equal the sum of the other accounts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Accounts {
-    /// From outside: all that settled blocks brought.
+    /// External: total rewards of settled blocks.
     pub income_atomic: u128,
-    /// From outside: what blocks that are not final are expected to bring.
+    /// External: expected rewards of blocks that are not final.
     pub expected_atomic: u128,
-    /// From outside: what the operator put into the wallet.
+    /// External: the operator's deposits into the wallet.
     pub deposits_atomic: u128,
-    /// From outside: what payouts that a reconciliation found had paid beyond the balances of the
-    /// restored books.
+    /// External: the amount by which reconciled payouts exceeded the balances of the restored
+    /// ledger.
     pub reconciled_atomic: u128,
-    /// From outside: what miners received beyond their earnings and have not repaid yet.
+    /// External: overpayments to miners that have not been repaid yet.
     pub debt_atomic: u128,
     /// Sum of the miners' balances.
     pub balances_atomic: u128,
-    /// Sum of what is in flight.
+    /// Total reserved for payouts that are not final.
     pub in_flight_atomic: u128,
-    /// Sum of what was transferred.
+    /// Total transferred by payouts.
     pub paid_atomic: u128,
-    /// Fees paid to the network for payouts, borne by the miners.
+    /// Network fees of payouts, paid by miners.
     pub network_fees_atomic: u128,
-    /// What blocks that are not final will probably bring, before anybody's part of it is known.
+    /// Expected rewards of blocks that are not final, not yet attributed to miners.
     pub immature_atomic: u128,
-    /// What settled blocks owe to miners who did not get their part yet.
+    /// Rewards of settled blocks that have not been distributed to miners yet.
     pub undistributed_atomic: u128,
-    /// The pool's fees of PPLNS.
+    /// Pool fees from PPLNS blocks.
     pub fees_pplns_atomic: u128,
-    /// The pool's fees of solo blocks.
+    /// Pool fees from solo blocks.
     pub fees_solo_atomic: u128,
-    /// What the pool took out of the reserve for PPS.
+    /// Amount that the pool took from the reserve as PPS fees.
     pub fees_pps_atomic: u128,
-    /// What the pool took out of the reserve for FPPS.
+    /// Amount that the pool took from the reserve as FPPS fees.
     pub fees_fpps_atomic: u128,
-    /// What PPS and FPPS are paid from.
+    /// Funds PPS and FPPS earnings.
     pub reserve_atomic: u128,
-    /// Remainders of divisions.
+    /// Remainders of integer divisions.
     pub rounding_atomic: u128,
-    /// What the pool gives away.
+    /// Fees allocated to donations.
     pub donations_atomic: u128,
-    /// What the pool set aside for the network's fee of the open payout.
+    /// The pool's budget for the network fees of open payouts.
     pub fee_budget_atomic: u128,
-    /// Fees paid to the network for payouts, borne by the pool.
+    /// Network fees of payouts, paid by the pool.
     pub network_fees_pool_atomic: u128,
-    /// What is set aside of fees until the daily run.
+    /// Fees set aside for incentives until the daily run.
     pub incentives_atomic: u128,
-    /// The pot of the bonus.
+    /// The bonus pool.
     pub bonus_atomic: u128,
-    /// Sum of what miners have in open sales.
+    /// Total in open sales.
     pub selling_atomic: u128,
-    /// Sum of what miners have sold to the pool.
+    /// Total that miners have sold to the pool.
     pub sold_atomic: u128,
-    /// From outside: the coins for which the pool has paid in fiat.
+    /// External: coins that the pool has paid for in fiat.
     pub exchanged_atomic: u128,
     /// Coins that the pool has bought and not withdrawn.
     pub bought_atomic: u128,
@@ -131,7 +131,8 @@ impl Accounts {
         }
     }
 
-    /// Every account with its amount; those from outside are below zero, and the sum is zero.
+    /// Returns every account with its signed balance. External balances are negative, and the sum
+    /// is zero.
     pub fn by_account(&self) -> [(Account, i128); 26] {
         let held = |amount: u128| i128::try_from(amount).unwrap_or(i128::MAX);
         [
@@ -164,7 +165,7 @@ impl Accounts {
         ]
     }
 
-    /// The pool's fees of all schemes.
+    /// Returns the pool fees of all schemes.
     pub fn pool_fees_atomic(&self) -> u128 {
         self.fees_pplns_atomic
             + self.fees_solo_atomic
@@ -172,8 +173,8 @@ impl Accounts {
             + self.fees_fpps_atomic
     }
 
-    /// What the pool owes to miners: balances, what is in flight or in open sales, what is not handed
-    /// out yet, and what is set aside for their rebates.
+    /// Returns the total owed to miners: balances, amounts in flight or in open sales,
+    /// undistributed rewards, and funds set aside for incentives.
     pub fn owed_atomic(&self) -> u128 {
         self.balances_atomic
             + self.in_flight_atomic
@@ -182,8 +183,8 @@ impl Accounts {
             + self.incentives_atomic
     }
 
-    /// What the wallet should hold according to the ledger, without blocks that are not settled and
-    /// before the open payout executes. Below zero while a restore lacks blocks that were paid out.
+    /// Returns the wallet balance that the ledger implies, excluding unsettled blocks and before
+    /// open payouts execute. Negative while a restored ledger lacks blocks that were paid out.
     pub fn expected_in_wallet_atomic(&self) -> i128 {
         let received = self.income_atomic + self.deposits_atomic;
         let spent = self.paid_atomic + self.network_fees_atomic + self.network_fees_pool_atomic;
@@ -192,28 +193,24 @@ impl Accounts {
 }
 
 impl LedgerView<'_> {
-    /// The pool's accounts.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
     pub fn accounts(&self) -> Result<Accounts> {
         let accounts = self.load(key::accounts())?.unwrap_or_default();
         Ok(Accounts::of(&accounts))
     }
 }
 
-/// Every account, by number.
+/// Returns all accounts, ordered by number.
 pub fn accounts() -> impl Iterator<Item = Account> {
-    // Their numbers are far below this.
+    // Account numbers are far below this bound.
     (1..=i32::from(u8::MAX)).filter_map(|number| Account::try_from(number).ok())
 }
 
-/// The account of this name ([`account_name`]).
+/// Inverse of [`account_name`].
 pub fn account_of_name(name: &str) -> Option<Account> {
     accounts().find(|account| account_name(*account) == name)
 }
 
-/// Name of an account as it appears in the API, in exports and on the command line.
+/// Returns the name of an account in the API, in exports and on the command line.
 pub fn account_name(account: Account) -> &'static str {
     match account {
         Account::Unspecified => "unspecified",

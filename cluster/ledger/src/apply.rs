@@ -1,8 +1,7 @@
-//! Folding one command into the state.
+//! Applies one command to the state.
 //!
-//! A command either changes everything it means to change or nothing: it works on a layer of its
-//! own, which is thrown away when the command is refused. What always changes is the head: the
-//! log index, the ledger's time and the running digest.
+//! Commands are atomic: each runs on its own overlay, which is discarded if the command is
+//! rejected. The head (log index, ledger time and running digest) is updated in either case.
 
 use prost::Message;
 use raftpool_proto::ledger as row;
@@ -21,13 +20,13 @@ use crate::version::FinalizedVersion;
 use crate::version::known::COMMAND_FORMAT;
 use crate::{Outcome, Rejection, StateError, StateRead, invariant, key};
 
-/// Room for a key and its record in what is digested.
+/// Typical size of a key and its record in the digest input.
 const CHANGE_BYTES_USUAL: usize = 256;
 
-/// A key with its new record; none deletes it.
+/// A key and its new record; `None` is a deletion.
 type Change = (Vec<u8>, Option<Vec<u8>>);
 
-/// A command in the format of this program.
+/// Creates a command in the current format.
 pub fn compose(author: impl Into<String>, proposed_at_ms: u64, body: Body) -> Command {
     Command {
         format: COMMAND_FORMAT,
@@ -38,14 +37,15 @@ pub fn compose(author: impl Into<String>, proposed_at_ms: u64, body: Body) -> Co
     }
 }
 
-/// Applies one command: the whole meaning of the replicated log.
+/// Applies one command. This function defines the semantics of the replicated log.
 ///
-/// Pure and deterministic: the same commands over the same state give the same state, outcomes
-/// and digest on every node. On an error `state` is left as it was.
+/// It is pure and deterministic: the same commands on the same state produce the same state,
+/// outcomes and digest on every node. On error, `state` is unchanged.
 ///
 /// # Errors
-/// When the state cannot be read, the command comes from a newer program, or an invariant is
-/// broken. All of them are fatal; a refusal is an [`Outcome::Rejected`].
+///
+/// Fails if the state cannot be read, the command comes from a newer release, or an invariant is
+/// violated. All errors are fatal; a rejected command returns [`Outcome::Rejected`] instead.
 pub fn apply(
     state: &mut Overlay<'_>,
     entry: EntryContext,
@@ -56,7 +56,7 @@ pub fn apply(
     Ok(outcome)
 }
 
-/// What came of a command, and what it changes.
+/// Returns the outcome of a command and the changes to apply.
 fn advance(
     state: &dyn StateRead,
     entry: EntryContext,
@@ -74,7 +74,7 @@ fn advance(
     head.index = entry.index;
     head.time_ms = head.time_ms.max(command.proposed_at_ms);
 
-    // A preview through the view of a coin means that coin, as a proposal through its handle does.
+    // A preview through a coin's view targets that coin, like a proposal through the coin's handle.
     let named = match command.coin {
         0 => state.coin(),
         number => CoinId::new(number),
@@ -89,7 +89,7 @@ fn advance(
     });
     let (outcome, changes) = match done {
         Ok((outcome, draft)) => {
-            // Only `RewindTime` changes it.
+            // Only `RewindTime` changes the draft's time.
             head.time_ms = draft.time_ms;
             match &scoped {
                 Some(scoped) => (outcome, scoped.to_base(draft.into_changes())),
@@ -104,8 +104,9 @@ fn advance(
     Ok((outcome, changes.into_iter().chain([head])))
 }
 
-/// The command with a plain author and a plain reason, when they were not and the rule holds; a
-/// reason may quote a wallet or a daemon, and no command must fail for what they say.
+/// Returns a copy of the command with a sanitized author and reason, or `None` if both are plain or
+/// the rule is not finalized yet. A reason may quote a wallet or a daemon, whose output must never
+/// make a command fail.
 fn tidied(state: &dyn StateRead, command: &Command) -> Result<Option<Command>, StateError> {
     let reason = command.body.as_ref().and_then(reason);
     if is_plain(&command.author) && reason.is_none_or(|reason| is_plain(reason)) {
@@ -123,9 +124,9 @@ fn tidied(state: &dyn StateRead, command: &Command) -> Result<Option<Command>, S
     Ok(Some(tidy))
 }
 
-/// The next running digest: over the previous one, the head and the changes in key order.
+/// Computes the next running digest from the previous one, the head and the changes in key order.
 fn digest(head: &row::Head, changes: &Changes) -> Vec<u8> {
-    // In one piece, because only then does BLAKE3 work on several chunks at once.
+    // Hash one contiguous buffer, because only then does BLAKE3 process several chunks at once.
     let mut input = Vec::with_capacity((1 + changes.len()) * CHANGE_BYTES_USUAL);
     input.extend_from_slice(&head.digest);
     input.extend_from_slice(&head.index.to_be_bytes());
@@ -136,7 +137,7 @@ fn digest(head: &row::Head, changes: &Changes) -> Vec<u8> {
     };
     for (key, change) in changes {
         part(key);
-        // The leading byte keeps a deletion apart from every value.
+        // The leading byte distinguishes a deletion from any value.
         match change {
             Some(value) => {
                 part(&[1]);
@@ -148,25 +149,21 @@ fn digest(head: &row::Head, changes: &Changes) -> Vec<u8> {
     blake3::hash(&input).as_bytes().to_vec()
 }
 
-/// Trying commands out. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// Why a command would be refused if it was the next one; none when it would not, as far as this
-    /// state tells. Nothing changes.
+    /// Returns the rejection that `command` would get if it were applied next to this state.
     pub fn refusal_of(&self, command: &Command) -> ViewResult<Option<Rejection>> {
         Ok(self.preview(command, |_| Ok(()))?.err())
     }
 
-    /// Why a command would stop every node if it was the next one of this term.
-    ///
-    /// # Errors
-    /// With what `apply` would fail.
+    /// Checks that `command` would not stop every node if it were applied next in `term`. Fails
+    /// exactly when `apply` would.
     pub fn dry_run(&self, command: &Command, term: u64) -> Result<(), ApplyError> {
         let index = self.index()?.saturating_add(1);
         advance(self.state, EntryContext { index, term }, command).map(drop)
     }
 
-    /// Reads the state as it would be if a command was the next one, or says why that command would be
-    /// rejected. Nothing changes.
+    /// Runs `read` on the state that would result from applying `command` next, or returns the
+    /// command's rejection. The actual state is unchanged.
     pub fn preview<T>(
         &self,
         command: &Command,

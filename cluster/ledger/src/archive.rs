@@ -1,9 +1,9 @@
-//! Moving old history from the ledger to an archive of immutable files (promise P8).
+//! Moves old history from the ledger to an archive of immutable files (guarantee P8).
 //!
-//! A segment is a calendar month that can no longer change. It is sealed with the hashes of its files,
-//! marked as stored once those are as durable as the ledger, and then pruned in small steps that replace
-//! its records with summaries. Views read pruned history through an [`Archive`]. Commands never do, so
-//! applying the log does not depend on a file.
+//! A segment is a calendar month that can no longer change. It is sealed with the hashes of its
+//! files, marked as stored once those are as durable as the ledger, and then pruned in small steps
+//! that replace its records with summaries. Views read pruned history through an [`Archive`].
+//! Commands never do, so applying the log does not depend on any file.
 
 mod pages;
 pub(crate) mod prune;
@@ -28,14 +28,14 @@ use crate::Rejection;
 use crate::check::invalid;
 use crate::command::Settings;
 
-/// Days of full detail when the settings name none.
+/// Default number of days kept in full detail.
 pub const HISTORY_DAYS_DEFAULT: u32 = 120;
-/// The fewest days of full detail: the daily run reads the work of 90 days from the ledger.
+/// Minimum number of days kept in full detail. The daily run reads 90 days of work from the ledger.
 pub const HISTORY_DAYS_MIN: u32 = 100;
-/// The most days that the settings can name.
 pub const HISTORY_DAYS_MAX: u32 = 36_500;
 
-/// For how many days with work the ledger keeps full detail; `None` if it never prunes.
+/// Returns the number of days with work that the ledger keeps in full detail, or `None` if it never
+/// prunes.
 pub fn history_days(settings: &Settings) -> Option<u32> {
     match settings.history_days {
         _ if settings.history_forever => None,
@@ -44,7 +44,7 @@ pub fn history_days(settings: &Settings) -> Option<u32> {
     }
 }
 
-/// Whether something is set that a program without the archive would lose.
+/// Returns whether a setting is used that a release without archive support would lose.
 pub(crate) fn is_configured(settings: &Settings) -> bool {
     settings.history_days != 0 || settings.history_forever
 }

@@ -1,4 +1,4 @@
-//! Checked arithmetic whose failures carry a name.
+//! Checked arithmetic with labelled errors.
 
 use ruint::aliases::U256;
 
@@ -7,17 +7,17 @@ use crate::stop::ApplyError;
 /// 100 % in basis points.
 pub(crate) const WHOLE_BPS: u32 = 10_000;
 
-/// `a + b`, which the bounds on commands keep inside the type.
+/// Returns `a + b`. The limits on commands should make an overflow impossible.
 pub(crate) fn add(a: u64, b: u64, what: &'static str) -> Result<u64, ApplyError> {
     a.checked_add(b).ok_or(ApplyError::Overflow { what })
 }
 
-/// `a + b`, which the bounds on commands keep inside the type.
+/// Like [`add`], for `u128`.
 pub(crate) fn add_wide(a: u128, b: u128, what: &'static str) -> Result<u128, ApplyError> {
     a.checked_add(b).ok_or(ApplyError::Overflow { what })
 }
 
-/// `a - b` of money, which is never negative.
+/// Returns `a - b`. A negative amount violates invariant L2.
 pub(crate) fn take(a: u64, b: u64, what: &'static str) -> Result<u64, ApplyError> {
     a.checked_sub(b).ok_or_else(|| ApplyError::InvariantBroken {
         id: "L2",
@@ -25,18 +25,18 @@ pub(crate) fn take(a: u64, b: u64, what: &'static str) -> Result<u64, ApplyError
     })
 }
 
-/// `floor(amount * part / whole)` for `part <= whole`; nothing when there is no whole.
+/// Returns `floor(amount * part / whole)` for `part <= whole`, or 0 if `whole` is 0.
 pub(crate) fn share_of(amount: u64, part: u128, whole: u128) -> u64 {
     if whole == 0 {
         return 0;
     }
     let share = U256::from(amount) * U256::from(part) / U256::from(whole);
-    // At most `amount` for every part of a whole; a larger part is an error of the caller that
-    // the conservation of money reports, so that it must not stop here.
+    // The result is at most `amount` if `part <= whole`. A larger part is a bug in the caller,
+    // which the conservation check reports, so saturate instead of panicking.
     share.saturating_to()
 }
 
-/// `floor(amount * bps / 10000)`.
+/// Returns `floor(amount * bps / 10000)`.
 pub(crate) fn basis_points(amount: u64, bps: u32) -> u64 {
     share_of(amount, bps.into(), WHOLE_BPS.into())
 }

@@ -1,4 +1,4 @@
-//! What was changed by hand: who, when and why, kept for ever beside the state that it changed.
+//! The audit log: a permanent record of the author, time and reason of each manual change.
 
 use std::ops::ControlFlow;
 
@@ -14,7 +14,7 @@ use crate::record::{damaged, each, hash};
 use crate::state::Direction;
 use crate::version::has_security;
 
-/// Keeps who changed what, and why, beside the state it changed.
+/// Records a change in the audit log.
 pub(crate) fn audit(books: &mut Draft<'_>, reason: &str, change: Row) -> Result<()> {
     let index = books.entry.index;
     let mut audit = row::Audit {
@@ -36,184 +36,145 @@ pub(crate) fn audit(books: &mut Draft<'_>, reason: &str, change: Row) -> Result<
     Ok(())
 }
 
-/// A change that somebody made by hand.
+/// An entry of the audit log.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Audit {
-    /// Index of its log entry.
+    /// Log index of the command.
     pub index: u64,
     /// Ledger time.
     pub time_ms: u64,
-    /// Who made it.
     pub author: String,
-    /// The id of the author's account, which no later account of that name has.
+    /// ID of the author's account, which distinguishes it from later accounts with the same name.
     pub author_id: Option<u64>,
-    /// Why.
     pub reason: String,
-    /// What.
     pub change: Change,
-    /// What else the same command changed.
+    /// Further changes by the same command.
     pub more: Vec<Change>,
 }
 
-/// What was changed by hand.
+/// A manual change.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Change {
-    /// The settings, as they were from then on.
+    /// The new settings.
     Settings(Box<Settings>),
-    /// The branding was changed.
     Branding(row::BrandingChanged),
-    /// Payouts were paused.
     Paused,
-    /// Payouts were resumed.
     Resumed,
-    /// A token was made.
     TokenMade {
-        /// For which address.
         miner: String,
-        /// What it is for.
         label: String,
     },
-    /// A token was revoked.
     TokenRevoked {
-        /// Of which address.
         miner: String,
-        /// What it was for.
         label: String,
     },
-    /// It was set whether an address requires a token.
+    /// The token requirement of an address was set or cleared.
     TokenRequired {
-        /// Which address.
         miner: String,
-        /// Whether it does.
         is_required: bool,
     },
-    /// Money was moved between accounts.
     FundsMoved(Box<MoveFunds>),
     /// Opening balances were credited or taken back.
     BalancesImported(row::BalancesImported),
     /// The price was set, accepted or cleared.
     PriceSet(SetPrice),
-    /// The ledger's time was set back.
+    /// Ledger time was set back.
     TimeRewound {
-        /// By how much.
         by_ms: u64,
     },
-    /// A move was undone.
+    /// A manual transfer was reversed.
     MoveReversed {
-        /// Log index of the move.
+        /// Log index of the original transfer.
         index: u64,
-        /// The move.
         original: Box<MoveFunds>,
     },
-    /// A stray block was recorded as a found one.
+    /// A stray block was recorded as a found block.
     BlockAdopted {
-        /// Its hash.
         hash: [u8; 32],
-        /// What the chain paid for it.
+        /// Reward paid by the chain.
         amount_atomic: u64,
     },
     /// An operator discarded a block that could not be settled.
     BlockDiscarded {
-        /// Its hash.
         hash: [u8; 32],
     },
-    /// A payout may be signed.
+    /// A payout was approved for signing.
     PayoutApproved {
-        /// Which.
         payout_id: u64,
     },
-    /// A payout was undone and payouts were paused.
+    /// A payout was cancelled and payouts were paused.
     PayoutRejected {
-        /// Which.
         payout_id: u64,
     },
     /// A sale, a destination or a payment gateway was changed.
     Gateway {
-        /// The name of the command.
+        /// Name of the command.
         action: String,
-        /// What it did.
+        /// Description of the change.
         summary: String,
     },
-    /// A reconciliation with the chain was booked, or a part of it.
+    /// All or part of a reconciliation with the chain was recorded.
     PayoutsReconciled {
-        /// Whether payouts may be resumed since then.
+        /// Whether the reconciliation ended, so that payouts may be resumed.
         is_complete: bool,
     },
-    /// A signed payout was given up.
+    /// A signed payout was abandoned.
     PayoutAbandoned {
-        /// Which.
         payout_id: u64,
     },
-    /// An operator undid an unsigned payout.
+    /// An operator cancelled an unsigned payout.
     PayoutReleased {
-        /// Which.
         payout_id: u64,
     },
-    /// It was set whether an address is paid.
+    /// A payout hold was placed on an address or lifted.
     AddressHeld {
-        /// Which address.
         miner: String,
-        /// Whether it is held.
         is_held: bool,
     },
-    /// A miner's preferences were set.
     PreferencesSet {
-        /// Whose.
         miner: String,
-        /// The smallest balance that is paid out; 0: the pool's.
+        /// Minimum balance for a payout; 0 means the pool's threshold.
         threshold_atomic: u64,
-        /// Scheme of shares that name none; unspecified: the pool's default.
+        /// Scheme for shares that specify none; unspecified means the pool's default.
         scheme: Scheme,
     },
-    /// A user was made or changed.
+    /// A user was created or changed.
     UserManaged(row::UserManaged),
     /// A worker was banned by an operator.
     WorkerBanned {
-        /// The miner's address.
         miner: String,
-        /// The worker's name.
         worker: String,
-        /// When the ban is over.
         until_ms: u64,
     },
     /// An address or a network was banned.
     BroadBanImposed {
-        /// Which.
         target: BanTarget,
-        /// When the ban expires.
         until_ms: u64,
     },
     /// The ban of an address or a network was lifted.
     BroadBanLifted {
-        /// Which.
         target: BanTarget,
     },
     /// A worker's ban was lifted.
     BanLifted {
-        /// The miner's address.
         miner: String,
-        /// The worker's name.
         worker: String,
     },
-    /// A block was settled because an operator confirmed what the chain paid for it.
+    /// A block was settled because an operator confirmed its reward.
     BlockConfirmed {
-        /// Which.
         hash: [u8; 32],
-        /// What it paid.
         amount_atomic: u64,
     },
-    /// A block that the books do not have was looked at.
+    /// An operator acknowledged a stray block.
     StrayAcknowledged {
-        /// Its hash.
         hash: [u8; 32],
-        /// What the chain paid for it.
+        /// Reward paid by the chain.
         amount_atomic: u64,
     },
 }
 
-/// Changes by hand. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// Changes made by hand, newest first, below the log index `before`.
+    /// Returns audit entries below log index `before`, newest first.
     pub fn audits(&self, before: Option<u64>, limit: usize) -> Result<Vec<Audit>> {
         let range = key::audits_below(before.unwrap_or(u64::MAX));
         self.page_back(range, limit, |_, audit| {
@@ -231,8 +192,8 @@ impl LedgerView<'_> {
         })
     }
 
-    /// The settings that were in force before a log index, if they were set within the last
-    /// `changes_max` changes before it.
+    /// Returns the settings in effect before log index `index`, if they were set within the
+    /// preceding `changes_max` audit entries.
     pub fn settings_before(&self, index: u64, changes_max: usize) -> Result<Option<Settings>> {
         let (mut found, mut count, range) = (None, 0, key::audits_below(index));
         each(self.state, range, Direction::Descending, |_, audit| {
@@ -248,7 +209,8 @@ impl LedgerView<'_> {
         Ok(found)
     }
 
-    /// Ledger time of the first settings, with which the pool was created; a restore keeps it.
+    /// Returns the ledger time of the first settings, with which the pool was created. A restore
+    /// preserves it.
     pub fn created_at_ms(&self) -> Result<Option<u64>> {
         let (mut first, all) = (None, key::audits_below(u64::MAX));
         each(self.state, all, Direction::Ascending, |_, audit| {
@@ -258,8 +220,8 @@ impl LedgerView<'_> {
         Ok(first)
     }
 
-    /// The settings that were in force at a ledger time, as far as the changes by hand tell; those of
-    /// two changes within the same millisecond cannot be told apart.
+    /// Returns the settings in effect at `time_ms` according to the audit log. Changes within the
+    /// same millisecond cannot be distinguished.
     pub fn settings_at(&self, time_ms: u64) -> Result<Option<Settings>> {
         let mut found = None;
         each(

@@ -1,11 +1,11 @@
-//! Bans: workers no node takes shares of for a limited time.
+//! Temporary worker bans. No node accepts shares from a banned worker.
 //!
-//! Nodes see misbehaviour, each by itself; the ban is in the books so that it holds on every node
-//! (promise P7: a worker's standing is the same wherever it connects). It costs nobody money: work
-//! that was credited stays credited.
+//! Each node detects misbehaviour independently, but bans are stored in the ledger so that they
+//! apply on every node (guarantee P7: a worker's status is the same wherever it connects). A ban
+//! does not affect work that was already credited.
 //!
-//! A ban is over by the ledger's time. What is over is cleaned away by the next commands that ban
-//! somebody, a few records each, so that the table never holds more than has its bound.
+//! Bans expire by ledger time. Each later ban command removes a few expired records, which keeps
+//! the table within its limit.
 //!
 //! Bans of whole addresses and of networks are in `broad`.
 
@@ -28,15 +28,15 @@ use crate::record::{damaged, keys};
 use crate::stop::Stop;
 use crate::{Outcome, Rejection, key};
 
-/// Most bans at a time.
+/// Maximum number of concurrent worker bans.
 pub const BANS_MAX: u64 = 10_000;
-/// Places among them for workers with accepted work only: names are free, and whoever makes them
-/// up must not keep those from being banned who have something to lose.
+/// Number of slots reserved for workers with accepted work. Names cost nothing, so made-up names
+/// must not be able to fill the table and shield established workers from bans.
 pub const BANS_OF_KNOWN_WORKERS: u64 = 1_000;
-/// Longest ban, in milliseconds: a year.
+/// Maximum ban duration: one year.
 pub const BAN_MS_MAX: u64 = 366 * 86_400_000;
 
-/// Records of bans that are over which one command cleans away.
+/// Maximum number of expired bans that one command removes.
 const CLEANED_MAX: usize = 16;
 
 pub(crate) fn ban(books: &mut Draft<'_>, command: &BanWorker) -> Result<Outcome, Stop> {
@@ -93,7 +93,7 @@ fn check_expiry(books: &Draft<'_>, until_ms: u64) -> Result<(), Rejection> {
     Ok(())
 }
 
-/// Counts one more ban, when there is a place for it.
+/// Increments the ban count, or rejects the ban if no slot is free.
 fn take_place(books: &mut Draft<'_>, miner: &str, worker: &str) -> Result<(), Stop> {
     let is_known = books.get(&key::worker(miner, worker))?.is_some_and(|worker| worker.shares > 0);
     let places = match is_known {
@@ -109,7 +109,7 @@ fn take_place(books: &mut Draft<'_>, miner: &str, worker: &str) -> Result<(), St
     })
 }
 
-/// Removes some of the bans that are over.
+/// Removes up to [`EXPIRED_REMOVED_MAX`] expired bans.
 fn clean(books: &mut Draft<'_>) -> Result<(), Stop> {
     let over = key::ban_ends_until(books.time_ms);
     for end in keys(books.state(), over, CLEANED_MAX)? {
@@ -129,7 +129,7 @@ fn remove(books: &mut Draft<'_>, ban: &row::Ban) -> Result<(), Stop> {
     })
 }
 
-/// Lets nodes see that they must look at the bans anew.
+/// Signals to nodes that they must reload the bans.
 fn note_change(books: &mut Draft<'_>) -> Result<(), Stop> {
     let index = books.entry.index;
     books.change(key::bans_head(), |head| {

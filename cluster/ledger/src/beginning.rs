@@ -1,12 +1,13 @@
-//! Books that begin anew as those of another cluster: made of a backup, or of what a lost majority
-//! left.
+//! Restarts a ledger as that of a new cluster, from a backup or from the state that survived the
+//! loss of a majority.
 //!
-//! They do not know what happened since, and what was closed or revoked in the meantime is open in
-//! them. Sessions last half an hour and are ended, all of them: an owner signs once more. Tokens are
-//! left as they are, because taking them away would stop every miner that has done nothing wrong; it
-//! is noted from when they are, so that owners and operators find those they have to look at.
-//! Users lose their sessions, API tokens and links, and notices that wait are dropped: they may have
-//! been sent since.
+//! The restored ledger lacks later history, so anything closed or revoked since then is valid
+//! again. All owner sessions are ended: they last only half an hour, and an owner just signs again.
+//! Tokens are kept, because revoking them would stop every legitimate miner. Instead the time of
+//! the restored state is recorded, so that owners and operators can find the tokens to review.
+//!
+//! Users lose their sessions, API tokens and links. Pending notifications are dropped, because they
+//! may have been sent already.
 
 use std::ops::ControlFlow;
 
@@ -23,19 +24,19 @@ use crate::version::known::COMMAND_VERSION;
 use crate::version::raise;
 use crate::{Outcome, key, notices, owners, payouts, sales, users};
 
-/// When the books began anew as those of another cluster.
+/// Details of a restore of the ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Beginning {
-    /// When that was, by the ledger's time.
+    /// Ledger time of the restore.
     pub time_ms: u64,
-    /// Up to when they had everything: what was revoked after it is good in them.
+    /// Ledger time up to which history is complete. Anything revoked later is valid again.
     pub kept_until_ms: u64,
-    /// Why.
     pub reason: String,
 }
 
 impl Beginning {
-    /// Whether something was made before, so that it may have been taken back since.
+    /// Returns whether an item created at this time predates the restored state, so that its
+    /// revocation may have been lost.
     pub fn is_after(&self, made_at_ms: u64) -> bool {
         made_at_ms <= self.kept_until_ms
     }
@@ -57,8 +58,8 @@ pub(crate) fn begin(books: &mut Draft<'_>, command: &BeginAnew) -> Result<Outcom
 fn begin_coin(books: &mut Draft<'_>, reason: &str) -> Result<(), Stop> {
     let before = books.get_or_default(&key::head())?;
     end_sessions(books)?;
-    // Promise P3. A restore pauses the default coin with a command of its own, but cannot know which
-    // other coins the log will add before it.
+    // Guarantee P3. A restore pauses the default coin with a separate command, but cannot know
+    // which other coins the log will add before it.
     if !books.coin.id.is_default() {
         let pause = PausePayouts {
             paused: true,
@@ -80,7 +81,8 @@ fn begin_coin(books: &mut Draft<'_>, reason: &str) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Only those of the last hour can be open, so that few records change, however many owners there are.
+/// Only sessions from the last hour can be open, so few records change regardless of the number of
+/// owners.
 fn end_sessions(books: &mut Draft<'_>) -> Result<(), Stop> {
     let now_ms = books.time_ms;
     let mut changed = Vec::new();
@@ -96,10 +98,8 @@ fn end_sessions(books: &mut Draft<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// When these books began anew, made of a backup or of what a lost majority left; none when they
-    /// never have.
+    /// Returns the latest restore from a backup or after the loss of a majority, if any.
     pub fn beginning(&self) -> ViewResult<Option<Beginning>> {
         let beginning = self.load(key::beginning())?;
         Ok(beginning.map(|beginning| Beginning {

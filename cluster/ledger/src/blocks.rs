@@ -1,4 +1,4 @@
-//! Found blocks: recorded with the weights of that moment.
+//! Records found blocks, together with the miners' weights at that moment.
 
 mod effort;
 mod given_up;
@@ -31,10 +31,10 @@ use crate::shares::{self, score};
 use crate::stop::Stop;
 use crate::{Outcome, key, strays};
 
-/// Books a found block and the share that found it.
+/// Records a found block and the share that found it.
 ///
-/// The block is worth more than the rules for new work: it is recorded also when its scheme is
-/// no longer offered.
+/// A block is too valuable to be subject to the rules for new work, so it is recorded even if its
+/// scheme is no longer offered.
 pub(crate) fn record(
     books: &mut Draft<'_>,
     settings: &Settings,
@@ -75,7 +75,7 @@ pub(crate) fn record(
     Ok(Outcome::Done)
 }
 
-/// Stores a block that waits to be settled.
+/// Stores a block that awaits settlement.
 pub(crate) fn store_maturing(books: &mut Draft<'_>, block: &row::Block) -> Result<(), Stop> {
     let number = block.number;
     let reference = row::Reference { number };
@@ -103,14 +103,14 @@ fn new_row(command: &RecordBlock, booked: Booked<'_>) -> row::Block {
     }
 }
 
-/// Books what the block will probably pay, until it does or does not.
+/// Records the block's expected reward, which stays immature until the block is final.
 fn expect(books: &mut Draft<'_>, block: &row::Block) -> Result<(), Stop> {
     books.begin_entry(EntryKind::BlockFound, Subject::Block(block.number), "");
     books.transfer(Account::Expected, Account::Immature, block.expected_atomic)
 }
 
-/// Weights of a final block go when enough newer blocks are known; those of a block that is not
-/// final by then go when it is.
+/// Expires the weights of the block that now has enough newer blocks. If that block is not final
+/// yet, its weights expire when it becomes final.
 fn forget_old_weights(books: &mut Draft<'_>, newest: u64) -> Result<(), Stop> {
     let Some(old) = newest.checked_sub(BLOCKS_KEPT) else {
         return Ok(());
@@ -121,7 +121,7 @@ fn forget_old_weights(books: &mut Draft<'_>, newest: u64) -> Result<(), Stop> {
     }
 }
 
-/// Whether nothing will happen to the block any more.
+/// Returns whether the block is orphaned, or settled and fully distributed.
 pub(crate) fn is_done(block: &row::Block) -> bool {
     match &block.end {
         None => false,

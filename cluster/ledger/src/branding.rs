@@ -1,7 +1,7 @@
-//! Branding: the name, logo and texts under which the pool presents itself.
+//! The pool's branding: name, logo and texts.
 //!
 //! No share or payout depends on it. Every visitor sees it, so the rules for its texts, links and
-//! image are enforced here, whoever proposes the command.
+//! image are enforced here, regardless of who proposes the command.
 
 mod rules;
 mod view;
@@ -20,7 +20,7 @@ use crate::key::Key;
 use crate::stop::Stop;
 use crate::{Outcome, Rejection, key};
 
-/// The headline of a coin's home page; empty if none is set.
+/// Returns the headline of a coin's home page, or an empty string if none is set.
 pub fn headline_of(branding: &Branding, coin: CoinId) -> &str {
     if coin.is_default() {
         return &branding.headline;

@@ -1,4 +1,4 @@
-//! What every command may be asked for, and how it is refused.
+//! Field validation shared by all commands.
 
 use crate::Rejection;
 use crate::draft::Draft;
@@ -6,13 +6,13 @@ use crate::record::hash;
 use crate::stop::Stop;
 use crate::version::has_corrections;
 
-/// Most bytes of a miner's address.
+/// Maximum length of a miner's address.
 pub const ADDRESS_BYTES_MAX: usize = 512;
-/// Most bytes of an address in the settings, and of every address before version 4 of the commands.
+/// Maximum length of an address in the settings, and of any address before command version 4.
 const SHORT_ADDRESS_BYTES_MAX: usize = 128;
-/// Most bytes of a worker's name.
+/// Maximum length of a worker name.
 pub const WORKER_BYTES_MAX: usize = 128;
-/// Most bytes of the reason of a change.
+/// Maximum length of the reason for a change.
 pub const REASON_BYTES_MAX: usize = 500;
 
 pub(crate) fn check_address(
@@ -37,7 +37,7 @@ pub(crate) fn check_short_address(field: &'static str, address: &str) -> Result<
     }
 }
 
-/// Refuses what cannot be kept beside a change as its reason.
+/// Rejects a reason that is blank or too long.
 pub(crate) fn check_reason(reason: &str) -> Result<(), Rejection> {
     if reason.trim().is_empty() {
         return Err(invalid("reason", "must not be empty"));
@@ -64,7 +64,7 @@ pub(crate) fn invalid(field: &'static str, problem: impl Into<String>) -> Reject
     Rejection::Invalid { field, problem: problem.into() }
 }
 
-/// Lower-case hexadecimal text, as explorers show hashes.
+/// Encodes bytes as lower-case hex, as block explorers display hashes.
 pub(crate) fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

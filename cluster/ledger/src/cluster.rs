@@ -1,4 +1,4 @@
-//! The handle through which every other crate knows the cluster.
+//! The handle through which all other crates access the cluster.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -14,72 +14,65 @@ pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 /// A boxed stream, so that the handle can be a trait object.
 pub type BoxStream<T> = Pin<Box<dyn Stream<Item = T> + Send>>;
 
-/// Wall-clock time; only the binary and tests make one.
+/// A wall clock. Only the binary and tests create one.
 pub trait Clock: Send + Sync + 'static {
-    /// Milliseconds since the Unix epoch.
+    /// Returns the milliseconds since the Unix epoch.
     fn now_ms(&self) -> u64;
 }
 
-/// Where a command stands in the log, and what came of it.
+/// The log position and outcome of a committed command.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Committed {
-    /// Index of the log entry.
     pub index: u64,
-    /// Term of the log entry.
     pub term: u64,
-    /// Result of applying it.
     pub outcome: Outcome,
 }
 
-/// A proposal's fate is not known to be success.
+/// A proposal failed, or its outcome is unknown.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
-    /// Not in the log and never will be: it may be proposed again freely.
+    /// The command is not in the log and never will be, so it is safe to propose again.
     #[error("not accepted by the cluster: {0}")]
     NotAccepted(String),
-    /// It may or may not be applied: propose the same command with the same ids again.
+    /// The command may or may not be applied. Retry the same command with the same IDs.
     #[error("outcome unknown: {0}")]
     Unknown(String),
-    /// This node's storage or consensus has stopped for good; the process must end.
+    /// This node's storage or consensus has stopped permanently, and the process must exit.
     #[error("the node has stopped: {0}")]
     Stopped(String),
 }
 
-/// Why a read failed.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
-    /// The state could not be read.
     #[error(transparent)]
     State(#[from] StateError),
-    /// Leadership could not be confirmed, or the wanted index was not reached in time.
+    /// Leadership could not be confirmed, or the required index was not reached in time.
     #[error("cannot read up-to-date state: {0}")]
     NotCurrent(String),
 }
 
-/// Who leads.
+/// A node's view of the current leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Leadership {
-    /// This node.
+    /// ID of this node.
     pub node_id: u64,
-    /// The current term.
     pub term: u64,
-    /// The leader, when known.
+    /// ID of the leader, if known.
     pub leader_id: Option<u64>,
 }
 
 impl Leadership {
-    /// Whether this node leads, as far as it knows.
+    /// Returns whether this node believes that it is the leader.
     pub fn is_leader(&self) -> bool {
         self.leader_id == Some(self.node_id)
     }
 }
 
-/// What a watcher of the cluster is told. Events are hints: a slow watcher may miss some.
+/// An event from [`Cluster::watch`]. Events are hints: a slow watcher may miss some.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ClusterEvent {
-    /// Everything up to this index is applied.
+    /// All entries up to `index` have been applied.
     Applied {
-        /// The newest applied index.
         index: u64,
     },
     /// The leader or term changed.
@@ -89,39 +82,34 @@ pub enum ClusterEvent {
 /// A query over a consistent view of the state.
 pub type Query<'q> = &'q mut (dyn FnMut(&dyn StateRead) -> Result<(), StateError> + Send);
 
-/// The cluster, as the miner side, the payout side and the API know it.
+/// The cluster interface used by mining, payouts and the API.
 pub trait Cluster: Send + Sync + 'static {
-    /// Proposes a command and waits until it is committed and applied on this node's side. A batch of
-    /// shares that was applied before is answered as it was then, and as [`Outcome::AlreadyCredited`]
-    /// only when this node does not know any more which of its shares were refused.
+    /// Proposes a command and waits until it is committed and applied on this node's side.
     ///
-    /// # Errors
-    /// See [`ProposeError`]; a business refusal is not an error but an [`Outcome::Rejected`].
+    /// A share batch that was already applied returns its original outcome, or
+    /// [`Outcome::AlreadyCredited`] if this node no longer knows which of its shares were rejected.
+    /// A rejection by the ledger is not an error but an [`Outcome::Rejected`].
     fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>>;
 
-    /// Runs `query` over this node's applied state, as of one moment, and returns its index.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Runs `query` on a snapshot of this node's applied state and returns the snapshot's log
+    /// index.
     fn read(&self, query: Query<'_>) -> Result<u64, ReadError>;
 
     /// Waits until this node's state contains everything committed before the call.
     ///
     /// # Errors
-    /// When no leader confirms it in time.
+    ///
+    /// Fails if no leader confirms this in time.
     fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>>;
 
-    /// Who leads, as far as this node knows.
+    /// Returns this node's view of the current leader.
     fn leadership(&self) -> Leadership;
 
-    /// Applied indexes and changes of leadership, beginning with the present state of both.
+    /// Streams applied indexes and leadership changes, starting with the current value of both.
     fn watch(&self) -> BoxStream<ClusterEvent>;
 }
 
-/// Runs a query that returns a value.
-///
-/// # Errors
-/// When the state cannot be read.
+/// Runs a query and returns its result.
 pub fn read<T: Send>(
     cluster: &dyn Cluster,
     query: impl FnOnce(&dyn StateRead) -> Result<T, StateError> + Send,

@@ -1,8 +1,8 @@
-//! Several coins in one ledger.
+//! Support for several coins in one ledger.
 //!
 //! Each kind of record is either global or exists once per coin (`key/table.rs`). A [`CoinState`]
-//! presents one coin's records together with the global ones, so that commands and queries are written
-//! for a single coin. [`CoinCluster`] does the same for the cluster handle.
+//! presents one coin's records together with the global ones, so that commands and queries can be
+//! written for a single coin. [`CoinCluster`] does the same for the cluster handle.
 
 mod cluster;
 mod currency;

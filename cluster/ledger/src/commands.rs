@@ -1,5 +1,4 @@
-//! The one table of commands: how each is called, which version of the commands it needs, and what
-//! applies it.
+//! The command table: each command's name, required command version and handler.
 
 use crate::accounts::{funds, opening, pool_fees, reversal};
 use crate::coin::CoinId;
@@ -15,20 +14,20 @@ use crate::{
     terms, tokens, users, version,
 };
 
-/// Writes what every row of the table says into the functions that ask for it.
+/// Generates the lookup and dispatch functions from the command table.
 ///
-/// A row is the command's message, with the field that says why in parentheses if it has one; its
-/// name; the version it needs, and a later one under a condition, because an older program would
-/// lose a field that it does not know; and what applies it.
+/// A row consists of the command's message, its reason field in parentheses if it has one, its
+/// name, its required version and its handler. A row may also require later versions conditionally,
+/// because an older release would drop a field that it does not know.
 macro_rules! commands {
     (($books:ident, $settings:ident, $command:ident) $(
         $kind:ident $(($reason:ident))? $name:literal
         $version:literal $(, $later:literal if $is_set:expr)* => $apply:expr;
     )*) => {
-        /// What every command is called.
+        /// The names of all commands.
         pub const COMMAND_NAMES: &[&str] = &[$($name,)*];
 
-        /// What a command is called in logs and texts.
+        /// Returns the name of a command for logs and messages.
         pub fn command_name(body: &Body) -> &'static str {
             match body {
                 $(Body::$kind(_) => $name,)*
@@ -44,14 +43,13 @@ macro_rules! commands {
             }
         }
 
-        /// Why somebody wants it, where a command says so.
+        /// Returns the command's reason, if it has such a field.
         fn own_reason(body: &Body) -> Option<&String> {
             match body {
                 $(Body::$kind(_command) => first!($(&_command.$reason)?),)*
             }
         }
 
-        /// The same, to be changed.
         fn own_reason_mut(body: &mut Body) -> Option<&mut String> {
             match body {
                 $(Body::$kind(_command) => first!($(&mut _command.$reason)?),)*
@@ -90,7 +88,7 @@ commands! { (books, settings, command)
         10 if command.settings.as_ref().is_some_and(archive::is_configured),
         11 if command.settings.as_ref().is_some_and(sales::settings::is_configured) =>
         settings::change(books, command);
-    // The step itself: who proposes it has asked every member instead.
+    // This command raises the version, so its proposer checks with every member instead.
     FinalizeVersion(reason) "finalize_version" 2 => version::finalize(books, command);
     BeginAnew(reason) "begin_anew" 3 => beginning::begin(books, command);
     RewindTime(reason) "rewind_time" 5 => rewind::rewind(books, command);
@@ -105,7 +103,7 @@ commands! { (books, settings, command)
         shares::credit(books, settings, command);
     RecordBlock "record_block" 1, 8 if command.share.iter().any(shares::has_referral_code) =>
         blocks::record(books, settings, command);
-    // An older program would not keep who confirmed a block, and why.
+    // An older release would not record who confirmed a block, or why.
     SettleBlock(reason) "settle_block" 1, 3 if !command.reason.is_empty() =>
         blocks::settle(books, settings, command);
     DistributeBlock "distribute_block" 1 => blocks::distribute(books, settings, command);
@@ -126,7 +124,7 @@ commands! { (books, settings, command)
     ReleasePayout(reason) "release_payout" 1, 6 if command.is_manual =>
         payouts::release(books, command);
     AbandonPayout(reason) "abandon_payout" 1 => payouts::abandon(books, command);
-    // An older program would let payouts be resumed without a reconciliation.
+    // An older release would let payouts resume without a reconciliation.
     PausePayouts(reason) "pause_payouts" 1, 2 if command.until_reconciled =>
         payouts::pause(books, command);
     ReconcilePayouts(reason) "reconcile_payouts" 2,
@@ -207,13 +205,14 @@ commands! { (books, settings, command)
     NoteNotices "note_notices" 3 => notices::delivery::note(since_3(books)?, command);
 }
 
-/// The smallest version that a cluster must have finalized so that a command may be proposed.
+/// Returns the minimum version that the cluster must have finalized before a command may be
+/// proposed.
 pub fn version_needed(body: &Body) -> u32 {
     own_version(body).max(carried(body).map_or(0, own_version))
 }
 
-/// The coin under which a command runs. Commands that concern the whole pool run under the default coin,
-/// which has the pool-wide settings and their audit log, whichever coin they name.
+/// Returns the coin under which a command runs. Pool-wide commands always run under the default
+/// coin, which holds the pool-wide settings and their audit log.
 pub(crate) fn coin_for(body: &Body, named: CoinId) -> CoinId {
     match body {
         Body::FinalizeVersion(_)
@@ -230,7 +229,7 @@ pub(crate) fn coin_for(body: &Body, named: CoinId) -> CoinId {
     }
 }
 
-/// The command inside that of an operator.
+/// Returns the command wrapped in a `ByOperator`.
 fn carried(body: &Body) -> Option<&Body> {
     match body {
         Body::ByOperator(outer) => outer.command.as_ref()?.body.as_ref(),
@@ -238,8 +237,8 @@ fn carried(body: &Body) -> Option<&Body> {
     }
 }
 
-/// The books, once they may have users. Older commands do more where there are users, so there must be
-/// none while an older program can be a member.
+/// Rejects the command unless version 3, which introduced users, is finalized. Older commands have
+/// extra effects when users exist, so there must be none while an older release can be a member.
 fn since_3<'b, 'a>(books: &'b mut Draft<'a>) -> Result<&'b mut Draft<'a>, Stop> {
     match version::is_finalized(books, 3)? {
         true => Ok(books),
@@ -247,12 +246,11 @@ fn since_3<'b, 'a>(books: &'b mut Draft<'a>) -> Result<&'b mut Draft<'a>, Stop> 
     }
 }
 
-/// The reason of a command, or of the one that an operator's carries.
+/// Returns the reason of a command, or of the command wrapped in a `ByOperator`.
 pub(crate) fn reason(body: &Body) -> Option<&String> {
     own_reason(carried(body).unwrap_or(body))
 }
 
-/// The same, to be changed.
 pub(crate) fn reason_mut(body: &mut Body) -> Option<&mut String> {
     match body {
         Body::ByOperator(outer) => own_reason_mut(outer.command.as_mut()?.body.as_mut()?),
@@ -274,8 +272,8 @@ const fn newest(versions: &[u32]) -> u32 {
     newest
 }
 
-/// Does what a command is for. A cluster is founded with the newest version and with settings;
-/// everything else needs these.
+/// Dispatches a command to its handler. Until the pool has settings, only the bootstrap commands,
+/// which set the version and the settings, are accepted.
 pub(crate) fn run(books: &mut Draft<'_>, body: &Body) -> Result<Outcome, Stop> {
     let is_founding = matches!(body, Body::ChangeSettings(_) | Body::FinalizeVersion(_));
     let settings = match books.get(&key::settings())? {

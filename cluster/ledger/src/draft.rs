@@ -1,4 +1,4 @@
-//! The draft of one command: typed records over the state, thrown away when the command is refused.
+//! Typed record access for one command, on an overlay that is discarded if the command is rejected.
 
 use raftpool_proto::ledger::Reference;
 
@@ -11,25 +11,25 @@ use crate::state::{Changes, Overlay};
 use crate::stop::{EntryContext, Stop};
 use crate::{Rejection, StateError, StateRead, invariant};
 
-/// The books as one command changes them.
+/// The ledger with the uncommitted changes of one command.
 pub(crate) struct Draft<'a> {
     state: Overlay<'a>,
-    /// The coin whose records it changes.
+    /// The coin whose records are being changed.
     pub(crate) coin: CoinParams,
-    /// Where the command stands in the log.
+    /// The command's position in the log.
     pub(crate) entry: EntryContext,
-    /// The ledger's time at this command.
+    /// Ledger time of the command.
     pub(crate) time_ms: u64,
-    /// Who asked for it.
     pub(crate) author: &'a str,
-    /// The account that asked for it; 0 when none did.
+    /// ID of the author's account; 0 if there is none.
     pub(crate) author_id: u64,
-    /// The money this command moves.
+    /// The command's transfers.
     pub(crate) journal: Journal,
 }
 
 impl<'a> Draft<'a> {
-    /// A draft for the coin that `base` presents; rejected if the pool does not have that coin.
+    /// Creates a draft for the coin of `base`. Rejects the command if the pool does not have that
+    /// coin.
     pub(crate) fn new(
         base: &'a dyn StateRead,
         entry: EntryContext,
@@ -54,8 +54,9 @@ impl<'a> Draft<'a> {
         Ok(invariant::check_totals(self.state(), &self.coin)?)
     }
 
-    /// Works on another coin's records as part of the same command. `work` must not move funds of a
-    /// coin whose journal an enclosing draft has open, because that draft would overwrite the accounts.
+    /// Runs `work` on another coin's records as part of the same command. `work` must not move
+    /// funds of a coin whose journal is open in an enclosing draft, because that draft would
+    /// overwrite the accounts.
     pub(crate) fn in_coin<T>(
         &mut self,
         coin: CoinId,
@@ -74,7 +75,7 @@ impl<'a> Draft<'a> {
         Ok(result)
     }
 
-    /// Does the same work on the records of every coin.
+    /// Runs `work` on the records of every coin.
     pub(crate) fn in_each_coin(
         &mut self,
         mut work: impl FnMut(&mut Draft<'_>) -> Result<(), Stop>,
@@ -86,12 +87,12 @@ impl<'a> Draft<'a> {
         Ok(())
     }
 
-    /// The state as this command has changed it so far.
+    /// Returns the state, including this command's changes so far.
     pub(crate) fn state(&self) -> &dyn StateRead {
         &self.state
     }
 
-    /// The same, to be asked what readers ask.
+    /// Returns a view that includes this command's changes so far.
     pub(crate) fn view(&self) -> LedgerView<'_> {
         LedgerView::new(&self.state)
     }
@@ -108,7 +109,7 @@ impl<'a> Draft<'a> {
         self.state.put(key.into_bytes(), record.encode_to_vec());
     }
 
-    /// Puts a key that says everything by itself.
+    /// Stores a key with an empty value.
     pub(crate) fn put_mark(&mut self, key: Key<Mark>) {
         self.state.put(key.into_bytes(), Vec::new());
     }
@@ -117,7 +118,7 @@ impl<'a> Draft<'a> {
         self.state.delete(key.into_bytes());
     }
 
-    /// Changes the keys by which the record of a number is found.
+    /// Replaces the index keys `before` with `after` for the record `number`.
     pub(crate) fn reindex(
         &mut self,
         number: u64,
@@ -135,7 +136,6 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// Deletes every record of a range.
     pub(crate) fn delete_all<R>(&mut self, range: Range<R>) -> Result<(), StateError> {
         for key in record::keys(&self.state, range, usize::MAX)? {
             self.delete(key);
@@ -147,7 +147,7 @@ impl<'a> Draft<'a> {
         self.state.into_changes()
     }
 
-    /// Changes one record, which is made when it is missing.
+    /// Updates a record, starting from the default if it is missing.
     pub(crate) fn change<R: Record, T>(
         &mut self,
         key: Key<R>,

@@ -1,7 +1,7 @@
-//! Groups of workers, as one user sees them.
+//! Per-user worker groups.
 //!
-//! A group has no figures of its own: readers add up those of its workers, so that a share costs nothing
-//! more, and a new worker is in the group of its prefix without a command.
+//! A group stores no statistics; readers sum those of its workers. Groups therefore add no cost per
+//! share, and a new worker joins the group of its prefix without a command.
 
 pub(crate) mod verify;
 pub(crate) mod view;
@@ -19,12 +19,13 @@ use crate::users::addresses::check_followed;
 use crate::users::check::{check_count, check_id, check_label, require};
 use crate::{UserRejection, key};
 
-/// Most groups of a user.
+/// Maximum number of groups per user.
 pub const GROUPS_MAX: usize = 64;
-/// Most prefixes of a group.
+/// Maximum number of prefixes per group.
 pub const PREFIXES_MAX: usize = 16;
 
-/// The group with the longest prefix of a worker; of two as long, that which names the address.
+/// Returns the group with the longest prefix that matches a worker. On a tie, a prefix that
+/// specifies the address wins.
 pub fn group_of(groups: &[Group], miner: &str, worker: &str) -> Option<u64> {
     let fits = |prefix: &Prefix| {
         let start = worker.get(..prefix.text.len());
@@ -63,7 +64,7 @@ pub(crate) fn change(books: &mut Draft<'_>, user: &User, group: &Group) -> Resul
     Ok(())
 }
 
-/// Its workers go where the prefixes say, and keep their names.
+/// Deletes a group. Its workers keep their names and fall back to prefix matching.
 pub(crate) fn delete(books: &mut Draft<'_>, user: &mut User, id: u64) -> Result<(), Stop> {
     let mut groups = books.view().groups(user.id)?;
     groups.remove(place_of(&groups, id)?);
@@ -107,7 +108,8 @@ fn check_group(user: &User, groups: &[Group], group: &Group) -> Result<(), Stop>
     require(!group.name.trim().is_empty(), "name", "must not be empty")?;
     check_count("prefixes per group", group.prefixes.len(), PREFIXES_MAX)?;
     let others = || groups.iter().filter(|other| other.id != group.id);
-    // ASCII only: the cases of other letters change with Unicode's version, and so with the program's.
+    // Fold ASCII only: case mappings of other letters depend on the Unicode version, and therefore
+    // on the release.
     if others().any(|other| other.name.eq_ignore_ascii_case(&group.name)) {
         return Err(UserRejection::Exists("group name").into());
     }

@@ -1,8 +1,9 @@
-//! Incentives: what the pool gives back of its fees, as rebates, commissions and bonuses.
+//! Incentives: rebates, commissions and bonuses, paid out of pool fees.
 //!
-//! Blocks and shares cost the full fee, of which `fees` sets aside for each miner the most that the
-//! `rules` could give. After midnight the `run` pays out of that by each miner's `standing`, and returns
-//! the rest. So nothing is credited that was not taken, and an orphan has nothing to take back.
+//! Blocks and shares are charged the full fee, from which `fees` sets aside, per miner, the maximum
+//! that the `rules` could pay. After midnight, the daily `run` pays from that amount according to
+//! each miner's `tier_metrics` and returns the remainder. Only collected fees are ever credited, so
+//! an orphaned block requires no clawback.
 
 pub(crate) mod bonus;
 pub(crate) mod consent;

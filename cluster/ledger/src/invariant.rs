@@ -1,7 +1,7 @@
-//! What must always hold, by id, and the checks that run with every command, also in release.
+//! The ledger's invariants, and the checks that run on every command, including in release builds.
 //!
-//! The checks here cost a few comparisons because they compare totals that are kept along the
-//! way; [`crate::verify()`] recomputes the totals from single records.
+//! These checks are cheap because they compare running totals; [`crate::verify()`] recomputes those
+//! totals from individual records.
 
 use raftpool_proto::ledger as row;
 
@@ -12,18 +12,15 @@ use crate::record::load;
 use crate::stop::{ApplyError, EntryContext, Stop};
 use crate::{StateRead, key};
 
-/// Something that must always hold.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Invariant {
-    /// How logs, metrics and the registry call it.
+    /// Identifier in logs, metrics and the registry.
     pub id: &'static str,
-    /// What it says.
     pub statement: &'static str,
-    /// Whether a node that finds it broken stops. The others are found by a full scan only.
+    /// Whether a violation stops the node. Other violations are found only by a full scan.
     pub fatal: bool,
 }
 
-/// All of them.
 pub const INVARIANTS: &[Invariant] = &[
     Invariant {
         id: "L1",
@@ -112,7 +109,7 @@ pub(crate) fn broken(id: &'static str, detail: String) -> ApplyError {
     ApplyError::InvariantBroken { id, detail }
 }
 
-/// L3, before a command is applied.
+/// Checks L3 before a command is applied.
 pub(crate) fn check_order(head: &row::Head, entry: EntryContext) -> Result<(), ApplyError> {
     if entry.index > head.index {
         return Ok(());
@@ -120,7 +117,7 @@ pub(crate) fn check_order(head: &row::Head, entry: EntryContext) -> Result<(), A
     Err(broken("L3", format!("entry {} follows entry {}", entry.index, head.index)))
 }
 
-/// L1, L2, L5 and L8 as far as totals tell, after a command is applied.
+/// Checks L1, L2, L5 and L8 on the running totals after a command is applied.
 pub(crate) fn check_totals(state: &dyn StateRead, coin: &CoinParams) -> Result<(), ApplyError> {
     let accounts = load(state, &key::accounts())?.unwrap_or_default();
     if let Some((id, detail)) = unbalanced(&accounts, coin) {
@@ -148,7 +145,7 @@ pub(crate) fn check_totals(state: &dyn StateRead, coin: &CoinParams) -> Result<(
     Ok(())
 }
 
-/// L5 for sales. A ledger that has never had one does not read their head.
+/// Checks L5 for sales. The sales head is not read if the ledger has never had a sale.
 fn check_sales(state: &dyn StateRead, accounts: &row::Accounts) -> Result<(), ApplyError> {
     let open = match accounts.amounts.contains_key(&i32::from(Account::Selling)) {
         true => load(state, &key::sales_head())?.unwrap_or_default().open_atomic,
@@ -164,13 +161,13 @@ fn check_sales(state: &dyn StateRead, accounts: &row::Accounts) -> Result<(), Ap
     Err(broken("L5", detail))
 }
 
-/// What an account holds.
+/// Returns the signed balance of an account.
 pub(crate) fn amount(accounts: &row::Accounts, account: Account) -> i128 {
     let amount = accounts.amounts.get(&account.into());
     amount.copied().unwrap_or_default().into()
 }
 
-/// What is wrong with the accounts, when they do not balance, and which invariant says so.
+/// Returns the violated invariant and a description if the accounts do not balance.
 pub(crate) fn unbalanced(
     accounts: &row::Accounts,
     coin: &CoinParams,
@@ -196,7 +193,7 @@ pub(crate) fn unbalanced(
         .then(|| ("L2", format!("total inflow {came_in} exceeds the maximum supply")))
 }
 
-/// L7, after a miner is changed.
+/// Checks L7 after a miner is changed.
 pub(crate) fn check_miner(address: &str, miner: &row::Miner) -> Result<(), Stop> {
     let kept = [
         miner.balance_atomic,

@@ -1,11 +1,10 @@
-//! Double entry: money moves between two named accounts, and the journal says when, how much, by
-//! whose command and why.
+//! Double-entry accounting. Funds move between two accounts, and the journal records the time,
+//! amount, author and reason.
 //!
-//! Moving is the only way to change an amount, so that every entry is balanced by its making; that
-//! the accounts stay balanced is checked all the same with every command. An entry has the sums
-//! over all miners by account, and a line for each miner with that miner's part. Shares that are
-//! paid at once are too many for an entry each: all of an hour share one, which grows. So do
-//! repayments of debt, which follow such shares.
+//! Transfers are the only way to change a balance, so every entry is balanced by construction. The
+//! accounts are still checked after every command. An entry holds the totals by account, plus one
+//! line per miner with that miner's part. PPS and FPPS shares are too numerous for one entry each,
+//! so they accumulate in one entry per hour, as do the debt repayments that follow them.
 
 pub(crate) mod income;
 pub(crate) mod verify;
@@ -26,21 +25,21 @@ use crate::payouts::moved;
 use crate::record::{wide, wide_bytes};
 use crate::stop::{ApplyError, Stop};
 
-/// How long the shares that are paid at once are gathered into one entry.
+/// Period over which PPS and FPPS shares accumulate in one entry.
 const PAID_HOUR_MS: u64 = 3_600_000;
 
-/// What one command writes into the journal.
+/// The pending journal writes of one command.
 #[derive(Default)]
 pub(crate) struct Journal {
-    /// The accounts, once one of them is needed.
+    /// Loaded on first use.
     accounts: Option<row::Accounts>,
     drafts: BTreeMap<EntryKind, NewEntry>,
     current: EntryKind,
-    /// Whether one operator causes the transfers while two approvals are required.
+    /// Whether a single operator causes the transfers while two approvals are required.
     pub(crate) is_marking: bool,
 }
 
-/// What an entry is about.
+/// The subject of a journal entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Subject {
     Block(u64),
@@ -55,7 +54,7 @@ struct NewEntry {
     lines: BTreeMap<u64, row::JournalLine>,
 }
 
-/// Changes the miner's own amount behind an account; false when miners have none.
+/// Changes the miner's part of an account. Returns `false` if the account is not tracked per miner.
 fn change_own(open: &mut OpenMiner, account: Account, change: i64) -> Result<bool, ApplyError> {
     let miner = &mut open.miner;
     let (own, change) = match account {
@@ -65,7 +64,7 @@ fn change_own(open: &mut OpenMiner, account: Account, change: i64) -> Result<boo
         Account::NetworkFees => (&mut miner.network_fees_atomic, change),
         Account::Selling => (&mut miner.selling_atomic, change),
         Account::Sold => (&mut miner.sold_atomic, change),
-        // The account is below zero, and the record holds its magnitude.
+        // The account is negative, and the record holds its magnitude.
         Account::Debt => (&mut miner.debt_atomic, -change),
         _ => return Ok(false),
     };
@@ -78,7 +77,7 @@ fn change_own(open: &mut OpenMiner, account: Account, change: i64) -> Result<boo
 }
 
 impl Draft<'_> {
-    /// What is moved from now on belongs to an entry of this kind.
+    /// Assigns subsequent transfers to an entry of this kind.
     pub(crate) fn begin_entry(&mut self, kind: EntryKind, subject: Subject, reason: &str) {
         self.journal.current = kind;
         let draft = self.journal.drafts.entry(kind).or_default();
@@ -93,7 +92,7 @@ impl Draft<'_> {
         }
     }
 
-    /// Moves money between accounts of the pool or outside of it.
+    /// Transfers funds between pool or external accounts.
     pub(crate) fn transfer(
         &mut self,
         from: Account,
@@ -118,9 +117,10 @@ impl Draft<'_> {
         Ok(())
     }
 
-    /// Moves money to, from, or between accounts of a miner.
+    /// Transfers funds to, from or between a miner's accounts.
     ///
-    /// What comes from elsewhere adds to the miner's earnings, and what goes elsewhere reduces them.
+    /// Funds from other accounts add to the miner's earnings, and funds to other accounts reduce
+    /// them.
     pub(crate) fn transfer_of(
         &mut self,
         open: &mut OpenMiner,
@@ -148,8 +148,8 @@ impl Draft<'_> {
         Ok(())
     }
 
-    /// Moves money out of a miner's balance in an entry of another kind than the current one, so that
-    /// the credit which it follows stays whole.
+    /// Transfers funds out of a miner's balance in an entry of a different kind, so that the
+    /// preceding credit appears in full in the current entry.
     pub(crate) fn transfer_apart(
         &mut self,
         kind: EntryKind,
@@ -164,7 +164,7 @@ impl Draft<'_> {
         Ok(())
     }
 
-    /// Notes in the line of a miner which work is paid.
+    /// Adds paid shares and their score to a miner's line.
     pub(crate) fn note_paid_work(
         &mut self,
         number: u64,
@@ -178,13 +178,13 @@ impl Draft<'_> {
         Ok(())
     }
 
-    /// Notes in the line of a miner which fee it has paid.
+    /// Adds a paid fee to a miner's line.
     pub(crate) fn note_fee(&mut self, number: u64, fee_atomic: u64) {
         let line = self.journal.line(number);
         line.fee_atomic = line.fee_atomic.saturating_add(fee_atomic);
     }
 
-    /// What an account of the pool holds.
+    /// Returns the absolute balance of an account.
     pub(crate) fn account(&mut self, account: Account) -> Result<u64, Stop> {
         self.load_accounts()?;
         let accounts = self.journal.accounts.get_or_insert_default();
@@ -199,7 +199,7 @@ impl Draft<'_> {
         Ok(())
     }
 
-    /// Stores what the command has moved; the last thing a command does.
+    /// Stores the command's transfers. Must be the last step of a command.
     pub(crate) fn close_journal(&mut self) -> Result<(), Stop> {
         let journal = std::mem::take(&mut self.journal);
         if let Some(accounts) = &journal.accounts {
@@ -241,7 +241,7 @@ impl Draft<'_> {
         Ok(())
     }
 
-    /// An entry without amounts, and what it is found by.
+    /// Creates an entry without amounts and stores its index keys.
     fn new_entry(&mut self, index: u64, draft: &row::JournalEntry) -> row::JournalEntry {
         let kind = draft.kind();
         if draft.block_number > 0 {
@@ -255,7 +255,7 @@ impl Draft<'_> {
         row::JournalEntry {
             index,
             time_ms: self.time_ms,
-            // An hour's work is no single author's.
+            // An hourly entry has no single author.
             author: match kind {
                 EntryKind::WorkPaid | EntryKind::DebtRepaid => String::new(),
                 _ => self.author.to_owned(),
@@ -281,7 +281,7 @@ impl Draft<'_> {
         Ok(entry)
     }
 
-    /// The log index of the entry in which this hour is gathered.
+    /// Returns the log index of the current hour's entry.
     fn hourly_index(&mut self, key: Key<row::PaidHour>) -> Result<u64, Stop> {
         let (hour, index) = (self.time_ms / PAID_HOUR_MS, self.entry.index);
         self.change(key, |known| {
@@ -316,7 +316,7 @@ fn merge(into: &mut BTreeMap<i32, i64>, from: &BTreeMap<i32, i64>) -> Result<(),
     Ok(())
 }
 
-/// No amount is above the supply, which is below 2^63.
+/// No amount exceeds the supply, which is below 2^63.
 fn signed(amount_atomic: u64) -> Result<i64, ApplyError> {
     i64::try_from(amount_atomic).map_err(|_| ApplyError::Overflow { what: "amount" })
 }

@@ -1,8 +1,8 @@
 //! Keys of the ledger's records.
 //!
-//! A key is the coin, the kind of record, then numbers in big-endian order or text, so that a
-//! range reads in a meaningful order. Text that is followed by something carries its length, so
-//! that no name can reach into the keys of another one.
+//! A key consists of the coin, the record kind, and then big-endian numbers or text, so that ranges
+//! iterate in a meaningful order. Text that is followed by another part is length-prefixed, so that
+//! the key ranges of different names cannot overlap.
 
 mod archive;
 mod incentives;

@@ -1,9 +1,8 @@
 //! The pool's ledger, as a pure, deterministic state machine.
 //!
-//! [`apply()`] applies a [`command::Command`] to an ordered key-value state and returns an [`Outcome`].
-//! A rejection is an outcome too.
-//! Storage implements [`StateRead`], readers use [`view::LedgerView`], and other crates access the
-//! cluster through the [`Cluster`] handle.
+//! Start with [`apply()`], which applies a [`command::Command`] to an ordered key-value state and
+//! returns an [`Outcome`]. A rejection is an outcome too. Storage implements [`StateRead`], readers
+//! use [`view::LedgerView`], and other crates access the cluster through the [`Cluster`] handle.
 //!
 //! # Core
 //!
@@ -19,8 +18,9 @@
 //!
 //! # Subjects
 //!
-//! Each subject, such as `shares`, `window`, `blocks`, `payouts` or `terms`, is a directory with its
-//! command handlers (its root module), queries (`view.rs`) and consistency checks (`verify.rs`).
+//! Each subject, such as `shares`, `window`, `blocks`, `payouts` or `terms`, is a directory with
+//! its command handlers (its root module), queries (`view.rs`) and consistency checks
+//! (`verify.rs`).
 //!
 //! | Module | Contents |
 //! |---|---|
@@ -32,35 +32,33 @@
 //! | `payouts::moved` | Funds that an operator moved, which stay subject to approval until they are paid |
 //! | `sales` | Buys balances that are paid through a payment gateway (`docs/internals/sales.md`) |
 //! | `incentives` | Sets aside part of each fee. The daily run pays rebates and commissions only from that amount, and bonuses only from the bonus pool |
-//! | `users`, `groups`, `notices`, `operators` | User accounts, worker groups, notifications and roles |
+//! | `users`, `groups`, `notifications`, `operators` | User accounts, worker groups, notifications and roles |
 //! | `archive` | Replaces old months with summaries, and lets views read them from the archive (`docs/internals/pruning.md`) |
 //! | `wallet_move` | Replaces a coin's own address once no payout of the former wallet can execute |
 //!
 //! # Coins
 //!
-//! Every key starts with the coin's number.
-//! Each kind of record is global or exists once per coin, and `coin` presents one coin's records
-//! together with the global ones.
-//! A command runs under the coin that it names, and reaches other coins through `Draft::in_coin`.
-//! Commands that concern the whole pool run under the default coin, which has the pool-wide settings
-//! and their audit log.
-//! An address belongs to one coin, and amounts of different coins are never added.
+//! Every key starts with the coin's number. Each kind of record is global or exists once per coin,
+//! and `coin` presents one coin's records together with the global ones. A command runs under the
+//! coin that it names, and reaches other coins through `Draft::in_coin`. Pool-wide commands run
+//! under the default coin, which has the pool-wide settings and their audit log. An address belongs
+//! to one coin, and amounts of different coins are never added.
 //!
 //! # Invariants
 //!
-//! - The crate uses no clock, randomness, floating point, threads or I/O, and depends on neither tokio
-//!   nor RocksDB.
+//! - The crate uses no clock, randomness, floating point, threads or I/O, and depends on neither
+//!   tokio nor RocksDB.
 //! - Commands are atomic: a command applies all of its changes, or changes only the index, time and
 //!   digest.
-//! - Funds move only through `Draft::transfer` and `Draft::transfer_of`, and all accounts sum to zero
-//!   after every command.
+//! - Funds move only through `Draft::transfer` and `Draft::transfer_for`, and all accounts sum to
+//!   zero after every command.
 //! - Only `shares::schemes` decides how a share is paid.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 #![deny(clippy::float_arithmetic)]
 
-// From a command to what it does.
+// Command dispatch.
 pub mod access;
 mod apply;
 pub mod coin;
@@ -68,7 +66,7 @@ mod commands;
 mod outcome;
 mod stop;
 
-// The subjects, in the order in which money comes about.
+// Domain modules, ordered by the flow of funds.
 pub mod settings;
 
 pub mod series;
@@ -101,7 +99,7 @@ pub mod tokens;
 pub mod version;
 mod wallet_move;
 
-// Accounts of people, on which no share and no payout depends.
+// User accounts. No share or payout depends on them.
 pub mod groups;
 pub mod notices;
 pub mod operators;
@@ -109,7 +107,7 @@ mod quota;
 mod sweep;
 pub mod users;
 
-// What they are written with.
+// Shared building blocks.
 mod arithmetic;
 mod check;
 mod draft;
@@ -120,13 +118,13 @@ mod record;
 pub mod state;
 pub mod text;
 
-// How they are read and verified together.
+// Queries and verification across modules.
 mod reader;
 mod scan;
 mod verify;
 pub mod view;
 
-// How others know the ledger.
+// Interfaces for other crates.
 pub mod cluster;
 pub mod testing;
 
@@ -147,7 +145,7 @@ pub use verify::{Checkpoint, Verified, verify, verify_from};
 pub use version::known::{ACCESS_VERSION, ARCHIVE_VERSION, COINS_VERSION, WALLET_VERSION};
 pub use version::{COMMAND_FORMAT, COMMAND_VERSION, FIRST_COMMAND_VERSION, SECURITY_VERSION};
 
-/// What the example of a typed key is made of.
+/// Items used by the doctests of typed keys.
 #[doc(hidden)]
 pub mod example {
     pub use crate::key::{Key, ban, hold};

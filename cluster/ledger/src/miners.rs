@@ -1,8 +1,8 @@
-//! Miners: their records, and the index that finds who may be paid.
+//! Miner records, and the balance indexes used to select payees.
 //!
-//! Who may be paid is found by an index of balances. Miners with a threshold of their own are in an index of their own, and only while their balance
-//! reaches it; held ones are in none. So a look for the next payees never walks over miners that are
-//! not to be paid.
+//! Miners with their own threshold are in a separate index, and only while their balance reaches
+//! it. Held miners are in neither index. Selecting payees therefore never scans miners that are not
+//! payable.
 
 pub(crate) mod verify;
 pub(crate) mod view;
@@ -17,19 +17,19 @@ use crate::key::{self, Key, Mark};
 use crate::record::damaged;
 use crate::stop::Stop;
 
-/// In place of a threshold: no balance is enough.
+/// A threshold that no balance reaches.
 pub(crate) const NEVER: u64 = u64::MAX;
 
-/// A miner that is being changed.
+/// A miner record that is being modified.
 pub(crate) struct OpenMiner {
     pub(crate) address: String,
     pub(crate) miner: row::Miner,
-    /// Its key among those that may be paid.
+    /// The miner's balance index key when the record was opened.
     listed_before: Option<Key<Mark>>,
 }
 
 impl Draft<'_> {
-    /// A miner to be changed; a new one gets the next number.
+    /// Opens a miner for modification. A new miner gets the next number.
     pub(crate) fn open_miner(&mut self, address: &str) -> Result<OpenMiner, Stop> {
         let known = self.get(&key::miner(address))?;
         let miner = match known {
@@ -43,7 +43,7 @@ impl Draft<'_> {
         })
     }
 
-    /// The miner of this number, which is known.
+    /// Opens an existing miner by its number.
     pub(crate) fn open_miner_of_number(&mut self, number: u64) -> Result<OpenMiner, Stop> {
         let known = self.get(&key::miner_number(number))?;
         let address = known.ok_or_else(|| damaged("miner number index"))?.address;
@@ -60,7 +60,7 @@ impl Draft<'_> {
         Ok(row::Miner { number, ..row::Miner::default() })
     }
 
-    /// Raises a balance that is below `amount_atomic` to it; the miner owes the difference.
+    /// Raises a balance to at least `amount_atomic`, recording the difference as debt.
     pub(crate) fn lend_up_to(
         &mut self,
         open: &mut OpenMiner,
@@ -70,8 +70,8 @@ impl Draft<'_> {
         self.transfer_of(open, Account::Debt, Account::Mature, missing_atomic)
     }
 
-    /// Stores a changed miner, and keeps the index of balances. A balance repays debt first, so that no
-    /// payout can take it.
+    /// Stores a modified miner and updates the balance index. The balance repays debt first, so
+    /// that no payout can take it.
     pub(crate) fn close_miner(&mut self, mut open: OpenMiner) -> Result<(), Stop> {
         let repaid_atomic = open.miner.debt_atomic.min(open.miner.balance_atomic);
         if repaid_atomic > 0 {
@@ -94,8 +94,8 @@ impl Draft<'_> {
     }
 }
 
-/// Where a miner is found when payees are looked for; nowhere when it is not to be paid, whatever
-/// the pool's threshold.
+/// Returns a miner's key in the balance indexes, or `None` if the miner is not payable regardless
+/// of the pool's threshold.
 pub(crate) fn listing(address: &str, miner: &row::Miner) -> Option<Key<Mark>> {
     let balance = miner.balance_atomic;
     match miner.payable_from_atomic {
@@ -107,7 +107,7 @@ pub(crate) fn listing(address: &str, miner: &row::Miner) -> Option<Key<Mark>> {
     }
 }
 
-/// What a miner's record must say of its threshold.
+/// Returns the threshold that a miner's record must hold.
 pub(crate) fn payable_from(preferences: &row::MinerPreferences, is_held: bool) -> u64 {
     match is_held {
         true => NEVER,

@@ -1,8 +1,8 @@
-//! Names of what others know by a number.
+//! String names of protobuf enum values.
 
 use crate::command::{RejectReason, Role, Scheme};
 
-/// Name of a scheme as it appears in the API, in settings and in passwords.
+/// Returns the name of a scheme in the API, in settings and in passwords.
 pub fn scheme_name(scheme: Scheme) -> &'static str {
     match scheme {
         Scheme::Unspecified => "unspecified",
@@ -13,7 +13,7 @@ pub fn scheme_name(scheme: Scheme) -> &'static str {
     }
 }
 
-/// Name of a reason as it appears in the API, the metrics and the logs.
+/// Returns the name of a reject reason in the API, metrics and logs.
 pub fn reject_reason_name(reason: RejectReason) -> &'static str {
     match reason {
         RejectReason::RejectUnspecified => "other",
@@ -28,7 +28,7 @@ pub fn reject_reason_name(reason: RejectReason) -> &'static str {
     }
 }
 
-/// Name of a role in the API and on the command line.
+/// Returns the name of a role in the API and on the command line.
 pub fn role_name(role: Role) -> &'static str {
     match role {
         Role::None => "none",

@@ -1,16 +1,18 @@
-//! What the network's blocks pay in fees, as samples that anybody can check against the chain.
+//! Transaction fees of the network's blocks, stored as samples that anyone can check against the
+//! chain.
 //!
-//! Schemes that pay for expected fees need a figure that everybody can recompute. The leader walks
-//! the stable blocks of the whole network in their order and publishes the sums of each stretch.
-//! The newest samples are kept, and their average is
+//! Schemes that pay for expected fees need a reproducible figure. The leader scans the network's
+//! stable blocks in order and publishes the sums for each range. The newest samples are kept, and
+//! their average is a trimmed mean:
 //!
-//! 1. the samples sorted by their mean fees per block, the earlier one first where those are equal;
-//! 2. a tenth of them, rounded down, left out at either end, so that a few absurd blocks move it
-//!    by no more than the next ordinary ones would;
-//! 3. the sum of the fees of the others over the sum of their blocks, rounded down.
+//! 1. Sort the samples by mean fees per block, with the earlier sample first on a tie.
+//! 2. Drop a tenth of them, rounded down, from each end, so that a few outliers move the average no
+//!    more than the nearest ordinary samples would.
+//! 3. Divide the total fees of the remaining samples by their total blocks, rounding down.
 //!
-//! `testdata/network_fees.txt` works an example out, and is a test. The average is kept in a record
-//! of its own that changes only with a sample: crediting a share reads nothing else.
+//! `testdata/network_fees.txt` has a worked example that also runs as a test. The average is stored
+//! in a separate record that changes only with a new sample, so crediting a share reads nothing
+//! else.
 
 pub(crate) mod verify;
 pub(crate) mod view;
@@ -28,15 +30,15 @@ use crate::state::Direction;
 use crate::stop::Stop;
 use crate::{Outcome, Rejection, StateError, StateRead, key};
 
-/// Most samples that are kept, should they be shorter than usual.
+/// Maximum number of samples kept, in case they are shorter than usual.
 pub const NETWORK_SAMPLES_KEPT: u64 = 1_440;
-/// Most blocks of one sample.
+/// Maximum number of blocks per sample.
 pub const SAMPLE_BLOCKS_MAX: u64 = 1_440;
 
-/// Part of the samples that is left out at either end: one in so many.
+/// One in this many samples is dropped from each end.
 const TRIMMED: usize = 10;
 
-/// The published average of the fees of a block, in atomic units; 0 while there is no sample.
+/// Returns the published average fees per block, or 0 if there is no sample.
 pub(crate) fn average_fees_atomic(state: &dyn StateRead) -> Result<u64, StateError> {
     let fees = load(state, &key::network_fees())?;
     Ok(fees.unwrap_or_default().average_fees_atomic)
@@ -73,7 +75,7 @@ pub(crate) fn publish(
 }
 
 fn check(sample: &PublishNetworkSample, coin: &CoinParams) -> Result<(), Rejection> {
-    // A longer sample would be dropped at once, and with it the position of the scan.
+    // A longer sample would be dropped immediately, losing the scan position.
     let blocks_max = SAMPLE_BLOCKS_MAX.min(coin.network_blocks_kept);
     if !(1..=blocks_max).contains(&sample.blocks) {
         return Err(invalid("blocks", format!("must be 1 to {blocks_max}")));
@@ -100,7 +102,7 @@ fn check(sample: &PublishNetworkSample, coin: &CoinParams) -> Result<(), Rejecti
     Ok(())
 }
 
-/// Whether the sample is the next one; false when it is known already, and then nothing changes.
+/// Returns `true` for the next sample and `false` for a duplicate. Rejects gaps and overlaps.
 fn follows(
     books: &Draft<'_>,
     fees: &row::NetworkFees,
@@ -124,7 +126,7 @@ fn follows(
     }
 }
 
-/// Drops the oldest samples above the bounds, and sums up those that stay.
+/// Drops the oldest samples that exceed the limits, and updates the summary.
 fn keep_newest(books: &mut Draft<'_>) -> Result<(), Stop> {
     let mut kept = all(books.state())?;
     let mut blocks: u64 = kept.iter().map(blocks_of).sum();
@@ -141,7 +143,7 @@ fn keep_newest(books: &mut Draft<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Every sample, oldest first.
+/// Returns all samples, oldest first.
 pub(crate) fn all(state: &dyn StateRead) -> Result<Vec<row::NetworkSample>, StateError> {
     let mut samples = Vec::new();
     let range = key::network_samples();
@@ -152,7 +154,7 @@ pub(crate) fn all(state: &dyn StateRead) -> Result<Vec<row::NetworkSample>, Stat
     Ok(samples)
 }
 
-/// What the samples, oldest first, say together.
+/// Summarizes samples, which must be ordered oldest first.
 pub(crate) fn summary(samples: &[row::NetworkSample]) -> row::NetworkFees {
     let counted = counted(samples);
     let blocks: u64 = counted.iter().copied().map(blocks_of).sum();
@@ -167,11 +169,11 @@ pub(crate) fn summary(samples: &[row::NetworkSample]) -> row::NetworkFees {
     }
 }
 
-/// The samples that are not left out, by their mean fees.
+/// Returns the samples that remain after trimming, sorted by mean fees.
 pub(crate) fn counted(samples: &[row::NetworkSample]) -> Vec<&row::NetworkSample> {
     let mut sorted: Vec<&row::NetworkSample> = samples.iter().collect();
     sorted.sort_by(|one, other| {
-        // The means compared without a division.
+        // Cross-multiply to compare the means without dividing.
         let left = u128::from(one.fees_atomic) * u128::from(blocks_of(other));
         let right = u128::from(other.fees_atomic) * u128::from(blocks_of(one));
         left.cmp(&right).then(one.first_topoheight.cmp(&other.first_topoheight))
@@ -182,7 +184,7 @@ pub(crate) fn counted(samples: &[row::NetworkSample]) -> Vec<&row::NetworkSample
 
 fn average(fees: u128, blocks: u64) -> u64 {
     let average = fees.checked_div(u128::from(blocks)).unwrap_or(0);
-    // No mean is above the largest fees, which fit.
+    // The mean cannot exceed the largest fee, which fits in a `u64`.
     u64::try_from(average).unwrap_or(u64::MAX)
 }
 

@@ -1,7 +1,8 @@
-//! Notices: whom a user wants told what, and the outbox that the leader works off.
+//! Notification settings, and the outbox that the leader delivers.
 //!
-//! A fact comes from a command (`events`) or from the leader (`reports`). The `rules` say which of the
-//! user's `contacts` hear of it, the `outbox` merges and bounds, and `delivery` keeps what came of sending.
+//! An event comes from a command (`events`) or from the leader (`reports`). The `rules` select
+//! which of the user's `contacts` are notified, the `outbox` merges and limits notifications, and
+//! `delivery` records the results of sending them.
 
 pub(crate) mod contacts;
 pub(crate) mod delivery;
@@ -31,7 +32,8 @@ use crate::text::shown;
 use crate::users::store::{recount_sealed, sealing_key};
 use crate::version::has_security;
 
-/// The one place that writes a user's settings; `change` must not come here again for the same user.
+/// The only function that writes a user's notification settings. `change` must not re-enter it for
+/// the same user.
 pub(crate) fn change_settings<T>(
     books: &mut Draft<'_>,
     user_id: u64,
@@ -81,7 +83,7 @@ pub(crate) fn forget_user(books: &mut Draft<'_>, user_id: u64) -> Result<(), Sto
     reports::forget_user(books, user_id)
 }
 
-/// Words of other programs, plain and cut: no command may fail for what they say.
+/// Sanitizes and truncates text from other programs, which must never make a command fail.
 fn cut(text: &str, bytes_max: usize) -> String {
     let text = shown(text);
     text[..text.floor_char_boundary(bytes_max)].to_owned()

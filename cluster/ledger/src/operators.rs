@@ -1,7 +1,9 @@
-//! Operators: users with a role. The table in `access` says which role may give which command.
+//! Operators, which are users with a role. The table in `access` defines which role may issue which
+//! command.
 //!
-//! A bare command comes from a node or its admin socket and may do anything. One from the panel is
-//! wrapped with its session, so that a session or role that ended after the click lets nothing through.
+//! A bare command comes from a node or its admin socket and is unrestricted. A command from the
+//! panel is wrapped with its session, so that it is denied if the session or role ends before it is
+//! applied.
 
 pub(crate) mod invitations;
 mod limits;
@@ -29,20 +31,20 @@ use crate::users::{credentials, has_second_factor, is_stepped_up, store};
 use crate::version::{has_security, is_finalized};
 use crate::{ACCESS_VERSION, Outcome, UserRejection, commands, key};
 
-/// Every role, the least first.
+/// All roles, least privileged first.
 pub const ROLES: [Role; 5] = [Role::None, Role::Viewer, Role::Support, Role::Cashier, Role::Owner];
 
-/// The role of this name, in any case of letters.
+/// Parses a role name, ignoring case.
 pub fn role_of_name(name: &str) -> Option<Role> {
     ROLES.into_iter().find(|role| role_name(*role).eq_ignore_ascii_case(name.trim()))
 }
 
-/// A command as the panel gives it; its author must be the name of the session's user.
+/// Wraps a command from the panel. Its author must be the name of the session's user.
 pub fn by_operator(session_hash: &[u8], body: Body) -> Body {
     wrap(session_hash, None, body)
 }
 
-/// The same, refused unless the settings are still those that the operator saw.
+/// Like [`by_operator`], but the command is rejected if the settings differ from `seen`.
 pub fn by_operator_seeing(session_hash: &[u8], seen: Settings, body: Body) -> Body {
     wrap(session_hash, Some(Box::new(seen)), body)
 }
@@ -74,7 +76,7 @@ pub(crate) fn act(
         return Err(UserRejection::SocketOnly.into());
     }
     check_role(books, &operator, body)?;
-    // Stopping payments does no harm, and may be urgent.
+    // Pausing payments is harmless and may be urgent.
     let is_pause = match body {
         Body::PausePayouts(pause) => pause.paused && has_security,
         Body::PauseGateway(pause) => pause.paused && has_access_rules,
@@ -123,11 +125,9 @@ fn check_second_factor(
 }
 
 impl LedgerView<'_> {
-    /// Whether operators need two-factor authentication for changes in the panel. `settings` are those of
-    /// this view's coin; only the default coin's hold the rule.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns whether operators need two-factor authentication for changes in the panel.
+    /// `settings` are those of this view's coin, but only the default coin's settings hold the
+    /// rule.
     pub fn operators_need_second_factor(&self, settings: &Settings) -> ViewResult<bool> {
         let rule = match self.coin_id().is_default() {
             true => settings.operator_second_factor(),

@@ -1,16 +1,16 @@
-//! Owners: whoever has proved that an address is theirs, and what they may change.
+//! Sessions and changes of address owners.
 //!
-//! An address needs no account and no password. Its owner signs a text of the pool with the wallet's
-//! key; a node checks the signature and proposes a session, which every node knows by its hash. A
-//! change names its session and is judged here, at its place in the log, so that a session that is
-//! over somewhere is over everywhere.
+//! An address needs no account or password. Its owner signs a challenge from the pool with the
+//! wallet's key. A node verifies the signature and proposes a session, which all nodes identify by
+//! its hash. Each change names its session and is validated here, at its position in the log, so an
+//! ended session is invalid on every node.
 //!
-//! Nothing an owner changes moves its money to another address. Changes are counted, because what
-//! concerns money is kept for ever beside the operators' changes: those of each session, so that who
-//! has got hold of one cannot use up what its owner needs to undo it, and those of each day, of which
-//! the sessions that can be open at a time leave some over. Closing one is never counted.
+//! No change by an owner moves funds to another address. Changes are limited, because those that
+//! concern funds stay in the audit log permanently. The limit per session keeps a stolen session
+//! from using up the changes that the owner needs to undo the damage. The daily limit exceeds the
+//! total of all sessions that can be open at once. Closing a session is never counted.
 //!
-//! Rules that came with version 3 of the commands hold from its finalizing on.
+//! Rules introduced in command version 3 apply once that version is finalized.
 
 pub(crate) mod view;
 
@@ -30,39 +30,39 @@ use crate::users::policy;
 use crate::version::is_finalized;
 use crate::{Outcome, Rejection, key, tokens, users};
 
-/// What every session begins with, so that people and programs see what it is.
+/// Prefix of every session token, which makes it recognizable to people and tools.
 pub const SESSION_PREFIX: &str = "rps_";
-/// Longest time from the opening of a session to its end.
+/// Maximum lifetime of a session.
 pub const SESSION_TIME_MAX_MS: u64 = 3_600_000;
-/// Most open sessions of an address; before version 3 closed ones whose end has not come counted too.
+/// Maximum number of open sessions per address. Before version 3, closed but unexpired sessions
+/// also counted.
 pub const SESSIONS_MAX: u64 = 8;
-/// Most sessions of an address whose end has not come, closed ones included: their challenges are
-/// kept that long, so that none opens another one.
+/// Maximum number of unexpired sessions per address, including closed ones. Their challenges are
+/// kept until expiry to prevent reuse.
 pub const SESSIONS_KEPT_MAX: u64 = 64;
-/// Bytes of a challenge.
 pub const CHALLENGE_BYTES: usize = 16;
-/// Most changes with one session.
+/// Maximum number of changes per session.
 pub const CHANGES_PER_SESSION_MAX: u64 = 200;
-/// Most changes of an address on one day (UTC, by the ledger's time): more than all sessions that are
-/// open at a time can make.
+/// Maximum number of changes per address and UTC day of ledger time. Exceeds the total of all
+/// sessions that can be open at once.
 pub const CHANGES_PER_DAY_MAX: u64 = (SESSIONS_MAX + 2) * CHANGES_PER_SESSION_MAX;
-/// The same before version 3, when they were not counted by session.
+/// The daily limit before version 3, when changes were not counted per session.
 const CHANGES_PER_DAY_BEFORE: u64 = 200;
-/// Most bytes of a worker's label.
+/// Maximum length of a worker label.
 pub const LABEL_BYTES_MAX: usize = 64;
 
-/// What the hash is for; another use of the same bytes has another hash.
+/// Domain separation context for session hashes.
 const HASH_CONTEXT: &str = "raftpool 2026-11 owner's session";
-/// Stands beside what an owner changes.
+/// Audit log reason for an owner's changes.
 const REASON: &str = "by the owner of the address";
 const DAY_MS: u64 = 86_400_000;
 
-/// The hash a session is known by.
+/// Returns the hash that identifies a session.
 pub fn session_hash(session: &str) -> [u8; 32] {
     blake3::derive_key(HASH_CONTEXT, session.as_bytes())
 }
 
-/// Opens a session. Sessions that are over are let go.
+/// Opens a session and removes expired ones.
 pub(crate) fn open(books: &mut Draft<'_>, command: &OpenOwnerSession) -> Result<Outcome, Stop> {
     check_known(books, &command.miner)?;
     check_hash("session_hash", &command.session_hash)?;
@@ -74,7 +74,7 @@ pub(crate) fn open(books: &mut Draft<'_>, command: &OpenOwnerSession) -> Result<
     owner.sessions.retain(|known| known.expires_at_ms > now_ms);
     let same = |known: &&row::OwnerSession| known.challenge == command.challenge;
     if let Some(known) = owner.sessions.iter().find(same) {
-        // Proposed again after a lost answer, unless the session is another.
+        // The same session is a retry after a lost response. Anything else reuses the challenge.
         return match known.hash == command.session_hash && !known.is_closed {
             true => Ok(Outcome::Done),
             false => Err(Rejection::ChallengeUsed.into()),
@@ -98,7 +98,6 @@ pub(crate) fn open(books: &mut Draft<'_>, command: &OpenOwnerSession) -> Result<
     Ok(Outcome::Done)
 }
 
-/// Refuses when there is no place for another session.
 fn check_places(owner: &row::Owner, counts_open: bool) -> Result<(), Rejection> {
     let (kept, open) = (
         owner.sessions.len() as u64,
@@ -113,7 +112,7 @@ fn check_places(owner: &row::Owner, counts_open: bool) -> Result<(), Rejection> 
     }
 }
 
-/// Closes every session that is open; whether there was one.
+/// Closes all open sessions and returns whether there were any.
 pub(crate) fn close_all(owner: &mut row::Owner, now_ms: u64) -> bool {
     let is_open = |known: &&mut row::OwnerSession| !known.is_closed && known.expires_at_ms > now_ms;
     let mut is_changed = false;
@@ -124,7 +123,7 @@ pub(crate) fn close_all(owner: &mut row::Owner, now_ms: u64) -> bool {
     is_changed
 }
 
-/// Closes a session. Its challenge stays until it would have ended, so that it opens no other.
+/// Closes a session. Its challenge is kept until the session would have expired, to prevent reuse.
 pub(crate) fn close(books: &mut Draft<'_>, command: &CloseOwnerSession) -> Result<Outcome, Stop> {
     let mut owner = owner_of(books, &command.miner)?;
     if !is_open(&owner, &command.session_hash, books.time_ms) {
@@ -137,7 +136,7 @@ pub(crate) fn close(books: &mut Draft<'_>, command: &CloseOwnerSession) -> Resul
     Ok(Outcome::Done)
 }
 
-/// Uses up a signed challenge by recording it as a session that is already closed.
+/// Consumes a signed challenge by recording it as an already closed session.
 pub(crate) fn use_challenge(
     ledger: &mut Draft<'_>,
     miner: &str,
@@ -155,7 +154,7 @@ pub(crate) fn use_challenge(
     close(ledger, &closing).map(drop)
 }
 
-/// Changes what an owner asks for, all of it or nothing.
+/// Applies an owner's changes atomically.
 pub(crate) fn change(
     books: &mut Draft<'_>,
     settings: &Settings,
@@ -203,11 +202,12 @@ pub(crate) fn change(
     Ok(Outcome::Done)
 }
 
-/// Refuses whoever has no open session or has changed too much today, and counts the change.
+/// Counts a change. Rejects it if there is no open session or a change limit is reached.
 fn count(books: &mut Draft<'_>, command: &ChangeByOwner) -> Result<(), Stop> {
     let mut owner = owner_of(books, &command.miner)?;
     if !is_open(&owner, &command.session_hash, books.time_ms) {
-        // A user has a count of its own, so that it cannot use up that of who has the wallet.
+        // A user account has a separate counter, so that it cannot exhaust the wallet holder's
+        // limit.
         users::addresses::count_owners_change(books, command)?;
         if let Some(is_hidden) = command.is_hidden {
             owner.is_hidden = is_hidden;
@@ -251,13 +251,13 @@ fn count_of_session(owner: &mut row::Owner, session_hash: &[u8]) -> Result<(), S
     Ok(())
 }
 
-/// Whether a session with this hash is open.
 fn is_open(owner: &row::Owner, session_hash: &[u8], now_ms: u64) -> bool {
     expires_at_ms(owner, session_hash, now_ms).is_some()
 }
 
-/// When an open session with this hash ends. Hashes of random texts need no constant time: whoever
-/// tries has to guess the text, of which an early difference of hashes says nothing.
+/// Returns the expiry time of the open session with this hash. The comparison need not be
+/// constant-time: an attacker must guess the random token, and timing reveals only a prefix of its
+/// hash.
 pub(crate) fn expires_at_ms(owner: &row::Owner, hash: &[u8], now_ms: u64) -> Option<u64> {
     let is_this = |known: &&row::OwnerSession| {
         known.hash == hash && !known.is_closed && known.expires_at_ms > now_ms

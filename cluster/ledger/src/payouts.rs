@@ -1,16 +1,16 @@
-//! Payouts: reserved, signed, confirmed, released or abandoned (promise P3).
+//! The payout lifecycle: reserved, signed, then confirmed, released or abandoned (guarantee P3).
 //!
-//! A payout is bound to one nonce of the chain, and then it is the only open one, or to wallet outputs
-//! (`inputs.rs`), and then several may be open and end in any order. Its balances are in flight
-//! from the reservation on, until a variant is final on the chain or, while nothing was signed,
-//! until it is released. Commands that lead to a transaction carry the proposer's term, so that
-//! a deposed leader can add nothing.
+//! A payout is bound either to a nonce, in which case it is the only open payout, or to wallet
+//! outputs (`inputs.rs`), in which case several may be open and may end in any order. Its balances
+//! are in flight from the reservation until a variant is final on chain or, if nothing was signed,
+//! until it is released. Commands that lead to a transaction carry the proposer's term, which
+//! fences off a deposed leader.
 //!
-//! A pause stops new reservations and new variants. It never stops a confirmation: what was sent
-//! may execute at any time, and the books must follow.
+//! A pause blocks new reservations and variants. It never blocks a confirmation, because a sent
+//! transaction may execute at any time and the ledger must reflect that.
 //!
-//! The network fee is borne by the payees or by the pool, by the settings at the reservation. What
-//! the pool may have to bear is set aside with the payout, as the payees' amounts are.
+//! The settings at the time of the reservation determine whether the payees or the pool pay the
+//! network fee. The pool's fee budget is reserved together with the payees' amounts.
 
 mod abandon;
 pub(crate) mod approval;

@@ -1,6 +1,6 @@
-//! The coin's price in a fiat currency: reported by the leader, or set by an operator.
+//! The coin's fiat price, reported by the leader or set by an operator.
 //!
-//! Prices are integers, in billionths of the currency per whole coin. Whoever values an amount uses
+//! Prices are integers, in billionths of the currency per whole coin. To value an amount, use
 //! [`LedgerView::current_price`], which never returns an expired or held price.
 
 mod decimal;
@@ -22,38 +22,42 @@ use crate::{ACCESS_VERSION, Outcome, Rejection, key};
 
 /// The command version that introduced prices.
 pub const PRICE_VERSION: u32 = 8;
-/// The highest price: a billion units of the currency per coin.
+/// Maximum price: a billion units of the currency per coin.
 pub const PRICE_NANO_MAX: u64 = NANO * NANO;
-/// The longest time for which a price is valid.
+/// Maximum validity period of a price.
 pub const LIFETIME_MS_MAX: u64 = 30 * 86_400_000;
-/// A report that differs by more than this from any feed price of the last hour waits for an operator.
+/// A report that differs by more than this from any feed price of the last hour is held for an
+/// operator's review.
 pub const JUMP_PERCENT_MAX: u64 = 20;
-/// How long balances wait for a price at which to be sold before they are paid on chain.
+/// How long balances wait for a sale price before they are paid on chain instead.
 pub const SALE_WAIT_MS_MAX: u64 = DAY_MS;
 
 const JUMP_WINDOW_MS: u64 = 3_600_000;
-/// Replaced prices are kept in ranges of this length, which limits the record at any polling interval.
+/// Replaced prices are aggregated into ranges of this duration, which bounds the record size at any
+/// polling interval.
 const RANGE_MS: u64 = 300_000;
 
-/// Whether a text has the form of an ISO 4217 code, such as "USD".
+/// Returns whether `text` has the form of an ISO 4217 code, such as "USD".
 pub fn is_currency(text: &str) -> bool {
     text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_uppercase())
 }
 
-/// A price for messages: "0.05 USD".
+/// Formats a price for messages, such as "0.05 USD".
 pub fn price_text(price: &Price) -> String {
     format!("{} {}", format_nano(price.price_nano), price.currency)
 }
 
-/// Whether a price differs from an earlier one by more than [`JUMP_PERCENT_MAX`] of the earlier one.
+/// Returns whether `to_nano` differs from `from_nano` by more than [`JUMP_PERCENT_MAX`] percent of
+/// `from_nano`.
 pub fn is_jump(from_nano: u64, to_nano: u64) -> bool {
     let limit = u128::from(from_nano) * u128::from(JUMP_PERCENT_MAX);
     u128::from(from_nano.abs_diff(to_nano)) * 100 > limit
 }
 
-/// The last accepted or recently replaced feed price from which `price` is a jump, if there is one.
+/// Returns the last accepted or a recently replaced feed price from which `price` is a jump, if
+/// any.
 pub fn jump_origin_nano(prices: &Prices, price: &Price) -> Option<u64> {
-    // An expired price still counts, or an outage of the sources would let any jump through.
+    // An expired price still counts. Otherwise a source outage would let any jump through.
     let last = prices.feed.as_ref();
     let last = last.filter(|last| last.currency == price.currency)?;
     let ranges = prices.replaced.iter();
@@ -62,12 +66,12 @@ pub fn jump_origin_nano(prices: &Prices, price: &Price) -> Option<u64> {
     earlier.find(|from_nano| is_jump(*from_nano, price.price_nano))
 }
 
-/// The coin's price. Every method fails only when the state cannot be read.
+/// Price queries.
 impl LedgerView<'_> {
-    /// The price that is valid at `now_ms`, or at the ledger's time if that is later.
+    /// Returns the price that is valid at `now_ms`, or at the ledger time if that is later.
     ///
-    /// A manual price takes precedence. The feed has no price while a jump is held, because the
-    /// sources then contradict the last accepted one.
+    /// A manual price takes precedence. The feed price is ignored while a jump is held, because the
+    /// sources then contradict the last accepted price.
     pub fn current_price(&self, now_ms: u64) -> ViewResult<Option<Price>> {
         let now_ms = now_ms.max(self.time_ms()?);
         let Prices { feed, held, manual, .. } = self.prices()?;
@@ -75,9 +79,10 @@ impl LedgerView<'_> {
         Ok(candidates.find(|price| now_ms < price.expires_at_ms))
     }
 
-    /// The price against which a manual one in `currency` is checked: the feed's latest while that is
-    /// valid, and otherwise the latest of any origin. It is in another currency only if none is in this
-    /// one.
+    /// Returns the price against which a manual price in `currency` is checked.
+    ///
+    /// This is the latest feed price if it is still valid, and otherwise the latest price of any
+    /// origin. A price in another currency is returned only if there is none in `currency`.
     pub fn reference_price(&self, currency: &str, now_ms: u64) -> ViewResult<Option<Price>> {
         let Prices { feed, held, manual, .. } = self.prices()?;
         let feed = held.or(feed).map(|it| (now_ms < it.expires_at_ms, it));
@@ -87,8 +92,9 @@ impl LedgerView<'_> {
         Ok(best.map(|(_, price)| price))
     }
 
-    /// Whether sales have a price in `currency` at the ledger's time, or lost it less than
-    /// [`SALE_WAIT_MS_MAX`] ago. Waiting is pointless while the current price is in another currency.
+    /// Returns whether a price in `currency` is valid at the ledger time, or expired less than
+    /// [`SALE_WAIT_MS_MAX`] ago. Returns false if the current price is in another currency, because
+    /// waiting would not help.
     pub(crate) fn has_recent_price(&self, currency: &str) -> ViewResult<bool> {
         let now_ms = self.time_ms()?;
         if let Some(current) = self.current_price(now_ms)? {
@@ -100,7 +106,7 @@ impl LedgerView<'_> {
         Ok(expired.any(|it| it.currency == currency && is_recent(it)))
     }
 
-    /// The latest price of each origin, expired or not; for diagnostics only.
+    /// Returns the latest price of each origin, including expired ones. For diagnostics only.
     pub fn prices(&self) -> ViewResult<Prices> {
         Ok(self.load(key::prices())?.unwrap_or_default())
     }
@@ -147,7 +153,7 @@ pub(crate) fn set(books: &mut Draft<'_>, command: &SetPrice) -> Result<Outcome, 
     Ok(Outcome::Done)
 }
 
-/// Expires every price, because its real age is unknown after the ledger's time was set back.
+/// Expires all prices, because their real age is unknown after the ledger time is rewound.
 pub(crate) fn expire_all(prices: &mut Prices, now_ms: u64) {
     let all = [&mut prices.feed, &mut prices.held, &mut prices.manual];
     for price in all.into_iter().flatten() {
@@ -160,7 +166,8 @@ pub(crate) fn expire_all(prices: &mut Prices, now_ms: u64) {
     prices.feed_changed_at_ms = prices.feed_changed_at_ms.min(now_ms);
 }
 
-/// `history_time_ms` is the ledger's time, or `None` while the command version keeps no history.
+/// Applies a feed report. `history_time_ms` is the ledger time, or `None` if the finalized version
+/// keeps no price history.
 fn report(prices: &mut Prices, price: Price, history_time_ms: Option<u64>) {
     let newest = prices.held.as_ref().or(prices.feed.as_ref());
     // A delayed or repeated report must not replace a later one.

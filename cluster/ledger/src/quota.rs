@@ -1,4 +1,4 @@
-//! How often something may be done on one day (UTC, by the ledger's time), counted for all nodes.
+//! Cluster-wide daily quotas. Days are in UTC, by ledger time.
 
 use crate::draft::Draft;
 use crate::stop::Stop;
@@ -7,13 +7,13 @@ use crate::{UserRejection, key};
 pub(crate) const HOUR_MS: u64 = 3_600_000;
 pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
 
-/// Who is counted when it is everybody together.
+/// The subject of pool-wide quotas.
 pub(crate) const POOL: &[u8] = &[];
 
-/// One thing that is counted.
+/// A daily limit on one kind of action.
 #[derive(Clone, Copy)]
 pub(crate) struct Quota {
-    /// Part of its keys, given once and for ever.
+    /// Identifies the quota in storage keys. Must never change or be reused.
     number: u64,
     max: u64,
     what: &'static str,
@@ -36,24 +36,24 @@ pub(crate) const MESSAGES_OF_NETWORK: Quota = quota(9, 30, "requested messages p
 pub(crate) const MESSAGES_OF_POOL: Quota =
     quota(10, 5_000, "verification and test messages across the pool");
 pub(crate) const SMS_OF_USER: Quota = quota(11, 5, "verification and test messages by SMS");
-// Counted apart, so that many notices of one sort do not crowd out another.
+// Separate quotas keep one category of notifications from crowding out another.
 pub(crate) const NOTICES_OF_WORK: Quota = quota(12, 20, "worker notifications");
 pub(crate) const NOTICES_OF_MONEY: Quota = quota(13, 20, "payout and block notifications");
 pub(crate) const NOTICES_OF_SECURITY: Quota = quota(14, 20, "security notifications");
 pub(crate) const NOTICES_OF_ALARMS: Quota = quota(15, 200, "alarm notifications");
 pub(crate) const LOCK_WARNINGS: Quota = quota(17, 1, "failed login warnings");
 pub(crate) const RESETS_OF_PERIOD: Quota = quota(18, 1, "additional resets in 20 minutes");
-// Counted apart, so that a stolen password cannot use up what the wallet needs.
+// Separate quotas keep a stolen password from exhausting the wallet's allowance.
 pub(crate) const DESTINATIONS: Quota = quota(19, 20, "new payment destinations per account");
 pub(crate) const DESTINATION_SIGNATURES: Quota =
     quota(20, 100, "confirmed payment destinations per account");
 
-/// The operator says how many, because they cost money.
+/// Returns the pool-wide SMS quota. The operator sets the limit, because SMS messages cost money.
 pub(crate) const fn sms_of_pool(max: u64) -> Quota {
     quota(16, max, "SMS messages across the pool")
 }
 
-/// When counts begin anew.
+/// Returns the time at which the counters next reset.
 pub(crate) fn next_day_ms(now_ms: u64) -> u64 {
     (now_ms - now_ms % DAY_MS).saturating_add(DAY_MS)
 }
@@ -63,7 +63,7 @@ impl Quota {
         Self { max, ..self }
     }
 
-    /// Counts one more, or refuses the command.
+    /// Consumes one unit of the quota, or rejects the command if it is exhausted.
     pub(crate) fn take(self, books: &mut Draft<'_>, who: &[u8]) -> Result<(), Stop> {
         if self.try_take(books, who)? {
             return Ok(());
@@ -73,13 +73,13 @@ impl Quota {
         Err(UserRejection::TooOften { what, max, until_ms }.into())
     }
 
-    /// How many were counted today.
+    /// Returns the number of units consumed today.
     pub(crate) fn used(self, books: &Draft<'_>, who: &[u8]) -> Result<u64, Stop> {
         let key = key::count(books.time_ms / DAY_MS, self.number, who);
         Ok(books.get_or_default(&key)?.count)
     }
 
-    /// Counts one more; whether there was room for it.
+    /// Consumes one unit of the quota. Returns false if it is exhausted.
     pub(crate) fn try_take(self, books: &mut Draft<'_>, who: &[u8]) -> Result<bool, Stop> {
         let key = key::count(books.time_ms / DAY_MS, self.number, who);
         let mut today = books.get_or_default(&key)?;

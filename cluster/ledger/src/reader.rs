@@ -1,7 +1,7 @@
-//! Reading the ledger: what each subject's questions are asked of.
+//! [`LedgerView`], the read interface that each module extends with its own queries.
 //!
-//! Every method reads the state it was given and nothing else, so that several questions asked
-//! of one view have answers of one moment.
+//! Every method reads only the state that the view was created with, so several queries on one view
+//! are mutually consistent.
 
 use raftpool_proto::ledger as row;
 
@@ -11,7 +11,7 @@ use crate::record::{self, Record, load, page};
 use crate::state::Direction;
 use crate::{StateError, StateRead};
 
-/// Reads the ledger out of a state.
+/// Read-only view of the ledger in a state.
 pub struct LedgerView<'a> {
     pub(crate) state: &'a dyn StateRead,
 }
@@ -19,24 +19,23 @@ pub struct LedgerView<'a> {
 /// Result of a query.
 pub type Result<T> = std::result::Result<T, StateError>;
 
-/// The ledger as a whole. Every method fails only when the state cannot be read.
+/// Ledger-wide queries. Methods of the view fail only if the state cannot be read.
 impl<'a> LedgerView<'a> {
-    /// A view of one state.
     pub fn new(state: &'a dyn StateRead) -> Self {
         Self { state }
     }
 
-    /// Index of the newest applied command (entries without a command do not count).
+    /// Returns the log index of the last applied command. Entries without a command do not count.
     pub fn index(&self) -> Result<u64> {
         Ok(self.head()?.index)
     }
 
-    /// Ledger time: the largest proposed time so far.
+    /// Returns the ledger time, which is the largest proposed time so far.
     pub fn time_ms(&self) -> Result<u64> {
         Ok(self.head()?.time_ms)
     }
 
-    /// Running digest over every change so far; equal on nodes of equal index.
+    /// Returns the running digest of all changes. Nodes at the same index have the same digest.
     pub fn digest(&self) -> Result<[u8; 32]> {
         match self.head()?.digest.as_slice() {
             [] => Ok([0; 32]),
@@ -44,12 +43,12 @@ impl<'a> LedgerView<'a> {
         }
     }
 
-    /// The pool's settings; none before the first `ChangeSettings`.
+    /// Returns the pool's settings, or `None` before the first `ChangeSettings`.
     pub fn settings(&self) -> Result<Option<Settings>> {
         self.load(key::settings())
     }
 
-    /// Whose number it is.
+    /// Returns the address of the miner with the given number.
     pub(crate) fn address_of(&self, miner: u64) -> Result<String> {
         let known = self.load(key::miner_number(miner))?;
         let known = known.ok_or_else(|| record::damaged("miner number index"))?;
@@ -60,7 +59,7 @@ impl<'a> LedgerView<'a> {
         Ok(self.load(key::head())?.unwrap_or_default())
     }
 
-    /// The first records of a range, `limit` at most.
+    /// Reads up to `limit` records of a range in ascending order.
     pub(crate) fn page<R: Record, T>(
         &self,
         range: Range<R>,
@@ -70,7 +69,7 @@ impl<'a> LedgerView<'a> {
         page(self.state, range, Direction::Ascending, limit, read)
     }
 
-    /// The last records of a range, the last one first.
+    /// Reads up to `limit` records of a range in descending order.
     pub(crate) fn page_back<R: Record, T>(
         &self,
         range: Range<R>,

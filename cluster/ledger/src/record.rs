@@ -1,4 +1,4 @@
-//! Reading and writing typed records of a key-value state.
+//! Typed access to the records of a key-value state.
 
 use std::any::type_name;
 use std::ops::ControlFlow;
@@ -9,7 +9,7 @@ use crate::key::{Key, Range};
 use crate::state::Direction;
 use crate::{StateError, StateRead};
 
-/// A message that is kept under a key.
+/// A protobuf message that is stored under a key.
 pub trait Record: Message + Default {}
 
 impl<R: Message + Default> Record for R {}
@@ -19,10 +19,7 @@ pub(crate) fn decode<R: Record>(bytes: &[u8]) -> Result<R, StateError> {
         .map_err(|source| StateError::Decode { record: type_name::<R>(), source: source.into() })
 }
 
-/// The record under a key.
-///
-/// # Errors
-/// When the state cannot be read.
+/// Loads the record stored under `key`.
 pub fn load<R: Record>(state: &dyn StateRead, key: &Key<R>) -> Result<Option<R>, StateError> {
     let found = state.get(key.as_bytes())?;
     found.map(|bytes| decode(&bytes)).transpose()
@@ -49,7 +46,7 @@ pub(crate) fn each<R: Record>(
     failure.map_or(Ok(()), Err)
 }
 
-/// Visits the keys of a range until `visit` breaks, and does not look at the records.
+/// Visits the keys of a range until `visit` breaks, without decoding the records.
 pub(crate) fn each_key<R>(
     state: &dyn StateRead,
     range: Range<R>,
@@ -60,7 +57,7 @@ pub(crate) fn each_key<R>(
     state.scan(start, end, direction, &mut |key, _| visit(key))
 }
 
-/// The first keys of a range, `limit` at most.
+/// Returns the first `limit` keys of a range.
 pub(crate) fn keys<R>(
     state: &dyn StateRead,
     range: Range<R>,
@@ -77,7 +74,7 @@ pub(crate) fn keys<R>(
     Ok(keys)
 }
 
-/// How many keys a range has.
+/// Counts the keys in a range.
 pub(crate) fn count<R>(state: &dyn StateRead, range: Range<R>) -> Result<u64, StateError> {
     let mut count = 0;
     each_key(state, range, Direction::Ascending, |_| {
@@ -106,7 +103,7 @@ pub(crate) fn page<R: Record, T>(
     Ok(page)
 }
 
-/// A 128-bit number out of a record.
+/// Decodes a big-endian `u128` field. An empty field is 0.
 pub(crate) fn wide(bytes: &[u8]) -> Result<u128, StateError> {
     match bytes {
         [] => Ok(0),
@@ -114,17 +111,17 @@ pub(crate) fn wide(bytes: &[u8]) -> Result<u128, StateError> {
     }
 }
 
-/// A 128-bit number for a record.
+/// Encodes a `u128` field as big-endian bytes, or as an empty field if it is 0.
 pub(crate) fn wide_bytes(number: u128) -> Vec<u8> {
     if number == 0 { Vec::new() } else { number.to_be_bytes().to_vec() }
 }
 
-/// A hash out of a record.
+/// Decodes a 32-byte hash field.
 pub(crate) fn hash(bytes: &[u8]) -> Result<[u8; 32], StateError> {
     bytes.try_into().map_err(|_| damaged("hash"))
 }
 
-/// A name out of a key.
+/// Decodes the UTF-8 name in a key.
 pub(crate) fn text(bytes: &[u8]) -> Result<String, StateError> {
     match std::str::from_utf8(bytes) {
         Ok(text) => Ok(text.to_owned()),
@@ -132,7 +129,7 @@ pub(crate) fn text(bytes: &[u8]) -> Result<String, StateError> {
     }
 }
 
-/// A record or key that this program cannot have written.
+/// Returns the error for a malformed record or key.
 pub(crate) fn damaged(record: &'static str) -> StateError {
     StateError::Decode { record, source: "unexpected record format".into() }
 }

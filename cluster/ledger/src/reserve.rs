@@ -1,13 +1,15 @@
-//! How safe the reserve is that PPS and FPPS are paid from.
+//! Risk assessment of the reserve that funds PPS and FPPS.
 //!
-//! The reserve falls with every share and rises by a whole block now and then. With a fee `f` and
-//! a block's income `W`, a reserve of `R` is ever used up with a probability of about
-//! `exp(-2 f R E[W] / E[W^2])` (the approximation of Rosenfeld, "Analysis of Bitcoin Pooled Mining
-//! Reward Systems", arXiv 1112.4980, for incomes that differ), so that a probability of `p` takes
-//! `R = ln(1/p) E[W^2] / (2 f E[W])`. It holds for honest miners. Work is paid for whether its blocks
-//! reach the chain or not: what they paid less than was expected of them takes from the fee.
+//! The reserve falls with every share and occasionally rises by a whole block. With fee `f` and
+//! block income `W`, a reserve of `R` is eventually exhausted with a probability of about `exp(-2 f
+//! R E[W] / E[W^2])`. This is the approximation in Rosenfeld, "Analysis of Bitcoin Pooled Mining
+//! Reward Systems" (arXiv 1112.4980), for variable incomes. A ruin probability of `p` therefore
+//! requires `R = ln(1/p) E[W^2] / (2 f E[W])`.
 //!
-//! All of it is integer arithmetic: what is shown on one node is shown on every other.
+//! The model assumes honest miners. Work is paid whether or not its blocks reach the chain, so any
+//! shortfall from the expected block income reduces the effective fee.
+//!
+//! All arithmetic uses integers, so every node reports the same figures.
 
 mod ruin;
 
@@ -25,52 +27,48 @@ use crate::{StateError, StateRead, key};
 
 pub use ruin::INCOMES_MIN;
 
-/// Final blocks whose income tells what a block pays.
+/// Number of recent final blocks used to estimate block income.
 pub const INCOMES_KEPT: usize = 256;
 
-/// New work is paid from an exhausted reserve again when it holds this many blocks above its floor.
+/// An exhausted reserve resumes paying for new work once it holds this many blocks above its floor.
 pub const RESUME_BLOCKS: u64 = 10;
 
-/// Where the reserve stands, better before worse.
+/// Health of the reserve, ordered from best to worst.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ReserveLevel {
-    /// At least one and a half times what is required, above its floor.
+    /// The balance above the floor is at least 1.5 times the required amount.
     Safe,
-    /// Below that, or nothing is enough because the scheme has no fee.
+    /// Below the safe level, or no amount is sufficient because the scheme has no fee.
     Low,
-    /// Used up: new work of PPS and FPPS is booked under PPLNS.
+    /// Exhausted. New PPS and FPPS work is credited under PPLNS.
     Exhausted,
-    /// Used up, and PPLNS is not offered: new work of PPS and FPPS is refused.
+    /// Exhausted, and PPLNS is not offered. New PPS and FPPS work is rejected.
     Stopped,
 }
 
-/// The reserve of PPS and FPPS.
+/// Status of the PPS and FPPS reserve.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Reserve {
-    /// What it holds.
+    /// Current balance.
     pub held_atomic: u64,
-    /// What it should hold, its floor included, for the probability of ruin in the settings; none
-    /// when no reserve is enough, because blocks leave nothing of the lowest fee of the offered
-    /// schemes.
+    /// Balance required for the configured ruin probability, including the floor. `None` if no
+    /// amount is sufficient, because the shortfall in block income consumes the lowest fee of the
+    /// offered schemes.
     pub required_atomic: Option<u64>,
-    /// The probability that what it holds above its floor is ever used up, in millionths, rounded
-    /// up.
+    /// Probability that the balance above the floor is ever exhausted, in millionths, rounded up.
     pub ruin_per_million: u32,
-    /// Where it stands.
     pub level: ReserveLevel,
-    /// Ledger time since when it has been exhausted, or not any more; 0 when it never was.
+    /// Ledger time at which the reserve was last exhausted or recovered, or 0 if it was never
+    /// exhausted.
     pub changed_at_ms: u64,
-    /// What a block was expected to pay by the newest share; 0 before the first.
+    /// Expected block income as of the latest share, or 0 before the first share.
     pub expected_income_atomic: u64,
-    /// How many final blocks the required reserve was computed from; with less than
-    /// [`INCOMES_MIN`] it is computed from the expected income.
+    /// Number of final blocks used to compute the required balance. With fewer than
+    /// [`INCOMES_MIN`], the expected income is used instead.
     pub blocks: u64,
 }
 
-/// Reads the reserve.
-///
-/// # Errors
-/// When the state cannot be read.
+/// Computes the status of the reserve.
 pub(crate) fn read(state: &dyn StateRead, settings: &Settings) -> Result<Reserve, StateError> {
     let accounts = load(state, &key::accounts())?.unwrap_or_default();
     let held = accounts.amounts.get(&Account::Reserve.into());
@@ -101,9 +99,10 @@ pub(crate) fn read(state: &dyn StateRead, settings: &Settings) -> Result<Reserve
     })
 }
 
-/// Notes what a final block brought, beside what was expected of it.
+/// Records the actual and expected income of a final block.
 ///
-/// A block that was given up before is noted with nothing already: that is made good.
+/// A reopened block was recorded with zero income when it was orphaned, so that entry is corrected
+/// instead.
 pub(crate) fn note_income(
     books: &mut Draft<'_>,
     block: &row::Block,
@@ -130,8 +129,8 @@ pub(crate) fn note_income(
     })
 }
 
-/// The lowest fee among the offered schemes that are paid from the reserve, after the most that
-/// incentives can take of it.
+/// Returns the lowest fee among the offered reserve-funded schemes, net of the maximum that
+/// incentives can take.
 fn lowest_fee_bps(settings: &Settings) -> u32 {
     let offered = [
         (settings.pps_offered, settings.pps_fee_bps),
@@ -142,16 +141,16 @@ fn lowest_fee_bps(settings: &Settings) -> u32 {
     fee_bps * (WHOLE_BPS - set_aside_bps(settings)) / WHOLE_BPS
 }
 
-/// The reserve. Every method fails only when the state cannot be read.
+/// Reserve queries.
 impl LedgerView<'_> {
-    /// The reserve of PPS and FPPS; none before the first `ChangeSettings`.
+    /// Returns the status of the reserve, or `None` before the first `ChangeSettings`.
     pub fn reserve(&self) -> ViewResult<Option<Reserve>> {
         let settings = self.settings()?;
         let reserve = settings.map(|settings| read(self.state, &settings));
         reserve.transpose()
     }
 
-    /// The reserve, where a scheme is offered that is paid from it or something is in it.
+    /// Returns the status of the reserve if PPS or FPPS is offered, or if it has a balance.
     pub fn reserve_in_use(&self) -> ViewResult<Option<Reserve>> {
         let Some(settings) = self.settings()? else {
             return Ok(None);

@@ -1,7 +1,7 @@
-//! Setting the ledger's time back after a wrong clock has moved it ahead.
+//! Rewinds the ledger time after a faulty clock has moved it ahead.
 //!
-//! Everything that is dated after the true time is dated at it, so order is kept and no amount changes.
-//! It reads every record that has a time, in one command: it is a repair, and as rare as that.
+//! Timestamps after the correct time are clamped to it, which preserves order and changes no
+//! amounts. A single command reads every timestamped record, which is acceptable for a rare repair.
 
 mod money;
 mod people;
@@ -56,7 +56,7 @@ fn rewind_coin(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     Ok(())
 }
 
-/// The true time, in milliseconds since the Unix epoch.
+/// The correct time, in milliseconds since the Unix epoch.
 #[derive(Clone, Copy)]
 struct Now(u64);
 
@@ -73,7 +73,7 @@ impl Now {
         *day = self.day().min(*day);
     }
 
-    /// Has a period that begins in the future begin now, with the same length.
+    /// Moves a period that starts in the future so that it starts now, keeping its length.
     fn shift(self, since_ms: &mut u64, until_ms: &mut u64) {
         *until_ms = until_ms.saturating_sub(since_ms.saturating_sub(self.0));
         self.cap(since_ms);
@@ -87,7 +87,7 @@ struct Changed<R> {
     after: R,
 }
 
-/// The records of a range that `change` changes. Nothing is written.
+/// Returns the records of a range that `change` modifies, without writing them.
 fn changed<R: Record + Clone + PartialEq>(
     books: &Draft<'_>,
     range: Range<R>,
@@ -106,7 +106,7 @@ fn changed<R: Record + Clone + PartialEq>(
     Ok(found)
 }
 
-/// For records that no index finds by a time.
+/// Applies `change` to a range in place. Only for records that are not indexed by time.
 fn rewrite<R: Record + Clone + PartialEq>(
     books: &mut Draft<'_>,
     range: Range<R>,

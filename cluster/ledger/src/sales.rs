@@ -1,8 +1,10 @@
-//! Sales: the pool buys a miner's balance and pays for it through a payment gateway (promise P3).
+//! Sales, in which the pool buys a miner's balance and pays through a payment gateway (guarantee
+//! P3).
 //!
-//! The request and its idempotency key are fixed when a sale is reserved, and every call that could create
-//! the payment is recorded before it is made. Coins return to a balance only on proof that nothing was
-//! paid, or by an operator's decision. Fiat amounts are kept in the sale and never enter the journal.
+//! The request and its idempotency key are fixed when a sale is reserved, and every call that could
+//! create the payment is recorded beforehand. Coins return to a balance only on proof that nothing
+//! was paid, or by an operator's decision. Fiat amounts are stored in the sale and never enter the
+//! journal.
 
 pub(crate) mod destination;
 mod fiat;
@@ -42,10 +44,9 @@ use crate::stop::Stop;
 /// The command version that introduced sales.
 pub const SALES_VERSION: u32 = 11;
 
-/// Every provider.
 pub const PROVIDERS: [Provider; 2] = [Provider::Paypal, Provider::Stripe];
 
-/// A provider's name in the API, the configuration and on the command line.
+/// Returns the provider's identifier in the API, the configuration and the CLI.
 pub fn provider_name(provider: Provider) -> &'static str {
     match provider {
         Provider::Unspecified => "unspecified",
@@ -54,7 +55,7 @@ pub fn provider_name(provider: Provider) -> &'static str {
     }
 }
 
-/// A provider's name in sentences.
+/// Returns the provider's display name.
 pub fn provider_title(provider: Provider) -> &'static str {
     match provider {
         Provider::Unspecified => "an unknown provider",
@@ -63,13 +64,13 @@ pub fn provider_title(provider: Provider) -> &'static str {
     }
 }
 
-/// The provider of a name, in any case.
+/// Parses a provider identifier, ignoring case.
 pub fn provider_of_name(name: &str) -> Option<Provider> {
     let is_it = |it: &Provider| provider_name(*it).eq_ignore_ascii_case(name.trim());
     PROVIDERS.into_iter().find(is_it)
 }
 
-/// A state's name in the API and on the command line.
+/// Returns the state's identifier in the API and the CLI.
 pub fn state_name(state: SaleState) -> &'static str {
     match state {
         SaleState::Unspecified => "unspecified",
@@ -83,13 +84,13 @@ pub fn state_name(state: SaleState) -> &'static str {
     }
 }
 
-/// Whether the sale's coins are neither sold nor back in the balance.
+/// Returns whether the sale's coins are neither sold nor returned to the balance.
 pub fn is_open(sale: &Sale) -> bool {
     use SaleState::{Reserved, Sending, Sent, Unknown};
     matches!(sale.state(), Reserved | Sending | Sent | Unknown)
 }
 
-/// Whether the sale cannot be sent before an operator approves it.
+/// Returns whether the sale needs an operator's approval before it can be sent.
 pub fn awaits_approval(sale: &Sale) -> bool {
     sale.state() == SaleState::Reserved && sale.needs_approval && sale.approval.is_none()
 }
@@ -110,7 +111,7 @@ fn record_audit(
     Ok(audit(ledger, reason, change)?)
 }
 
-/// "sale 7 (12.34 USD through PayPal)".
+/// Describes a sale, such as "sale 7 (12.34 USD through PayPal)".
 fn describe(sale: &Sale) -> String {
     let net = fiat_text(sale.net_minor, &sale.currency);
     let provider = provider_title(sale.provider());

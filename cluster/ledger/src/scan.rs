@@ -1,4 +1,4 @@
-//! A full scan of the books, in which each subject looks for what does not hold.
+//! Helpers for the full ledger scan, in which each module checks its invariants.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -13,12 +13,12 @@ use crate::record::{Record, each, each_key, load};
 use crate::state::Direction;
 use crate::{StateError, StateRead};
 
-/// An invariant that does not hold.
+/// A violated invariant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Violation {
-    /// Its id in [`INVARIANTS`].
+    /// The invariant's ID in [`INVARIANTS`].
     pub id: &'static str,
-    /// What was found.
+    /// Description of the inconsistency.
     pub detail: String,
 }
 
@@ -44,7 +44,6 @@ impl Scan<'_> {
         })
     }
 
-    /// The keys of a range.
     pub(crate) fn keys<R>(&self, range: Range<R>) -> Result<BTreeSet<Vec<u8>>, StateError> {
         let mut keys = BTreeSet::new();
         each_key(self.state, range, Direction::Ascending, |key| {
@@ -54,7 +53,7 @@ impl Scan<'_> {
         Ok(keys)
     }
 
-    /// Reports unless these indexes have exactly the wanted keys, each with its number.
+    /// Reports a violation unless the indexes contain exactly the expected keys and numbers.
     pub(crate) fn check_indexes(
         &mut self,
         indexes: impl IntoIterator<Item = Range<Reference>>,

@@ -1,10 +1,10 @@
-//! Work over time: what was accepted and what was refused, of the pool, of each miner and of each
-//! worker, in spans of ten minutes, hours and days.
+//! Time series of accepted and rejected work for the pool, each miner and each worker, in spans of
+//! ten minutes, an hour and a day.
 //!
-//! The running ten minutes are in the owner's own record, which a share changes anyway, so that a
-//! share costs no further write. With the owner's next work after they are over they are written
-//! once, added to their hour and their day, and what is too old is forgotten. Days stay until they
-//! are archived, so that an owner's pruned work, days and running minutes add up to all it ever did.
+//! The running ten-minute span is stored in the owner's record, which every share updates anyway,
+//! so it costs no extra write. On the owner's first work after the span ends, it is written out
+//! once and added to its hour and day, and expired spans are deleted. Days are kept until they are
+//! archived, so an owner's pruned work, days and running span sum to its lifetime total.
 
 pub(crate) mod step;
 pub(crate) mod verify;
@@ -23,7 +23,7 @@ use crate::{StateError, key};
 
 pub use step::Step;
 
-/// Accepted shares that are booked together.
+/// Accepted shares that are recorded together.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Work {
     pub(crate) shares: u64,
@@ -38,10 +38,11 @@ impl Work {
     }
 }
 
-/// How often shares were refused, by reason.
+/// Counts of rejected shares, by reason.
 pub(crate) type Rejects = BTreeMap<i32, u64>;
 
-/// Books what was accepted and refused now; closes the running span first if it is over.
+/// Adds accepted and rejected shares to the running span, closing the previous span first if it has
+/// ended.
 pub(crate) fn book(
     books: &mut Draft<'_>,
     owner: Owner<'_>,
@@ -75,7 +76,7 @@ fn close(books: &mut Draft<'_>, owner: Owner<'_>, running: &row::RunningSpan) ->
     Ok(())
 }
 
-/// Deletes the spans of an owner that are too old to be kept.
+/// Deletes an owner's spans that are past their retention period.
 fn forget(books: &mut Draft<'_>, owner: Owner<'_>, step: Step) -> Result<(), Stop> {
     let oldest = step.oldest_at(books.time_ms);
     if oldest == 0 {
@@ -85,23 +86,24 @@ fn forget(books: &mut Draft<'_>, owner: Owner<'_>, step: Step) -> Result<(), Sto
     Ok(())
 }
 
-/// When a running span began.
+/// Returns the start time of a running span.
 pub(crate) fn start_of(running: &row::RunningSpan) -> u64 {
     running.number.saturating_mul(FINEST.length_ms())
 }
 
 /// Adds one span to another.
 pub(crate) fn merge(into: &mut row::Span, span: &row::Span) -> Result<(), StateError> {
-    // What was booked once cannot overflow here: the owner's totals were checked.
+    // These sums cannot overflow, because the owner's totals were checked when the work was
+    // recorded.
     into.shares = into.shares.saturating_add(span.shares);
     into.work = wide_bytes(wide(&into.work)?.saturating_add(wide(&span.work)?));
     count(&mut into.rejects, &span.rejects);
     Ok(())
 }
 
-/// Adds counts by reason.
+/// Merges per-reason counts.
 pub(crate) fn count(into: &mut Rejects, counts: &Rejects) {
-    // Counts come from nodes and pay nothing: they may stay at their largest value.
+    // Saturating is safe: the counts are reported by nodes and do not affect payments.
     for (reason, count) in counts {
         let total = into.entry(*reason).or_default();
         *total = total.saturating_add(*count);

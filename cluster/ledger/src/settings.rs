@@ -1,4 +1,4 @@
-//! The pool's settings: what is allowed in them, and their change as a command with an author.
+//! Validation of the pool's settings, and the audited command that changes them.
 
 use raftpool_proto::ledger as row;
 
@@ -20,7 +20,7 @@ pub use crate::check::{ADDRESS_BYTES_MAX, REASON_BYTES_MAX, WORKER_BYTES_MAX};
 /// Largest PPLNS window, in thousandths of the expected work of a block.
 pub const WINDOW_MILLI_MAX: u32 = 100_000;
 
-/// Highest probability of ruin a reserve can be planned for, in millionths.
+/// Highest configurable ruin probability of the reserve, in millionths.
 pub const RUIN_PER_MILLION_MAX: u32 = 500_000;
 
 const NETWORKS: [&str; 4] = ["mainnet", "testnet", "stagenet", "devnet"];
@@ -48,10 +48,11 @@ pub(crate) fn change(books: &mut Draft<'_>, command: &ChangeSettings) -> Result<
     Ok(Outcome::Done)
 }
 
-/// Refuses settings with which the ledger could not do its work.
+/// Validates the settings for a coin.
 ///
 /// # Errors
-/// Names the first field that is out of bounds, and the bounds.
+///
+/// The rejection names the first invalid field and its allowed range.
 pub fn check_settings(settings: &Settings, coin: &CoinParams) -> Result<(), Rejection> {
     if !NETWORKS.contains(&settings.network.as_str()) {
         return Err(invalid("network", "must be mainnet, testnet, stagenet or devnet"));
@@ -96,7 +97,7 @@ pub fn check_settings(settings: &Settings, coin: &CoinParams) -> Result<(), Reje
     check_payout_rules(settings, coin)
 }
 
-/// Whether something is set that programs before version 3 of the commands would lose.
+/// Returns whether the settings use a field that nodes before command version 3 would drop.
 pub(crate) fn needs_version_3(settings: &Settings) -> bool {
     settings.registration != 0 || settings.payout_two_approvals || settings.incentives.is_some()
 }
@@ -137,7 +138,6 @@ fn check_payout_rules(settings: &Settings, coin: &CoinParams) -> Result<(), Reje
     }
 }
 
-/// Whether the pool bears the network fee of payouts.
 pub fn is_fee_borne_by_pool(settings: &Settings) -> bool {
     settings.network_fee_payer() == NetworkFeePayer::Pool
 }
@@ -156,16 +156,16 @@ fn check_reserve(settings: &Settings, coin: &CoinParams) -> Result<(), Rejection
     Ok(())
 }
 
-/// Every scheme there is.
+/// All payout schemes.
 pub const SCHEMES: [Scheme; 4] = [Scheme::Pplns, Scheme::Pps, Scheme::Fpps, Scheme::Solo];
 
-/// The scheme of this name ([`scheme_name`]), in any case of letters.
+/// Parses a scheme name (see [`scheme_name`]), ignoring case.
 pub fn scheme_of_name(name: &str) -> Option<Scheme> {
     let named = |scheme: &Scheme| scheme_name(*scheme).eq_ignore_ascii_case(name);
     SCHEMES.into_iter().find(named)
 }
 
-/// Offers these schemes and no others.
+/// Offers exactly the given schemes.
 pub fn offer(settings: &mut Settings, schemes: &[Scheme]) {
     settings.pplns_offered = schemes.contains(&Scheme::Pplns);
     settings.solo_offered = schemes.contains(&Scheme::Solo);
@@ -173,12 +173,12 @@ pub fn offer(settings: &mut Settings, schemes: &[Scheme]) {
     settings.fpps_offered = schemes.contains(&Scheme::Fpps);
 }
 
-/// What miners may choose for new work, in the order of [`SCHEMES`].
+/// Returns the schemes that miners may choose for new work, in the order of [`SCHEMES`].
 pub fn offered(settings: &Settings) -> impl Iterator<Item = Scheme> + '_ {
     SCHEMES.into_iter().filter(|scheme| is_offered(settings, *scheme))
 }
 
-/// Whether miners may choose `scheme` for new work.
+/// Returns whether miners may choose `scheme` for new work.
 pub fn is_offered(settings: &Settings, scheme: Scheme) -> bool {
     match scheme {
         Scheme::Unspecified => false,
@@ -189,7 +189,7 @@ pub fn is_offered(settings: &Settings, scheme: Scheme) -> bool {
     }
 }
 
-/// The pool's fee for blocks of `scheme`.
+/// Returns the pool's fee for `scheme`.
 pub fn fee_bps(settings: &Settings, scheme: Scheme) -> u32 {
     match scheme {
         Scheme::Unspecified | Scheme::Pplns => settings.pplns_fee_bps,

@@ -1,4 +1,4 @@
-//! Booking accepted work, and what nodes report of their workers.
+//! Credits accepted shares and records the nodes' worker reports.
 
 mod batches;
 pub(crate) mod meter;
@@ -30,7 +30,7 @@ use crate::shares::workers::{book_worker, close_worker, metered, open_worker, re
 use crate::stop::{ApplyError, Stop};
 use crate::{Outcome, key, window};
 
-/// Most shares and most reports of one batch.
+/// Maximum number of shares, and of worker reports, in one batch.
 pub const BATCH_ITEMS_MAX: usize = 65_536;
 
 pub(crate) fn credit(
@@ -69,28 +69,28 @@ pub(crate) fn has_referral_code(share: &Share) -> bool {
     !share.referral_code.is_empty()
 }
 
-/// One miner's part of a batch.
+/// One miner's totals within a batch.
 #[derive(Default)]
 struct MinerPart<'a> {
     sum: Work,
     window_score: u128,
     paid: PaidPart,
     workers: BTreeMap<&'a str, Work>,
-    /// That of the miner's first share in the batch.
+    /// Referral code of the miner's first share in the batch.
     referral_code: &'a str,
 }
 
-/// Work that is paid at once.
+/// Work that is paid immediately, under PPS or FPPS.
 #[derive(Debug, Clone, Copy, Default)]
 struct PaidPart {
     shares: u64,
     score: u128,
-    /// Both in 2^-64 of an atomic unit.
+    /// `payment` and `fee` are in units of 2^-64 of an atomic unit.
     payment: u128,
     fee: u128,
 }
 
-/// Credits work to miners, workers, the pool and the PPLNS window; each record is touched once.
+/// Credits work to miners, workers, the pool and the PPLNS window, writing each record once.
 pub(crate) fn book(
     books: &mut Draft<'_>,
     settings: &Settings,
@@ -138,7 +138,7 @@ fn book_pool(books: &mut Draft<'_>, work: Work, round_score: u128) -> Result<(),
     let mut totals = books.get_or_default(&key::totals())?;
     totals.shares = add(totals.shares, work.shares, "number of shares")?;
     totals.work = wide_bytes(add_wide(wide(&totals.work)?, work.work, "pool work")?);
-    // The effort of a round is shown, never paid by: it may stay at its largest value.
+    // Saturating is safe: the round effort is only displayed and does not affect payments.
     let round_score = wide(&totals.round_score)?.saturating_add(round_score);
     totals.round_score = wide_bytes(round_score);
     let meter = totals.meter.get_or_insert_default();
@@ -149,7 +149,7 @@ fn book_pool(books: &mut Draft<'_>, work: Work, round_score: u128) -> Result<(),
     Ok(())
 }
 
-/// Returns the miner's number.
+/// Credits a miner's work and returns the miner's number.
 fn book_miner(
     books: &mut Draft<'_>,
     address: &str,
@@ -183,7 +183,8 @@ fn book_miner(
     Ok(number)
 }
 
-/// Pays work from the reserve. Fractions of a unit stay in the reserve until they make a whole one.
+/// Pays for work from the reserve. Fractions of an atomic unit stay in the reserve until they add
+/// up to a whole unit.
 fn pay(
     books: &mut Draft<'_>,
     open: &mut OpenMiner,
@@ -203,10 +204,11 @@ fn pay(
     books.note_paid_work(open.miner.number, paid.shares, paid.score)
 }
 
-/// The atomic units in an amount and a fraction, both in 2^-64 of one; what is left is the new fraction.
+/// Adds `fraction` to `amount`, both in units of 2^-64 of an atomic unit. Returns the whole atomic
+/// units and stores the remainder in `fraction`.
 fn whole_units(amount: u128, fraction: &mut u64) -> Result<u64, ApplyError> {
     let sum = amount + u128::from(*fraction);
-    // The lower half.
+    // The low 64 bits.
     *fraction = (sum & u128::from(u64::MAX)) as u64;
     u64::try_from(sum >> 64).map_err(|_| ApplyError::Overflow { what: "batch payment" })
 }

@@ -1,4 +1,4 @@
-//! The ordered key-value state the ledger is folded into.
+//! The ordered key-value state that stores the ledger.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -7,27 +7,27 @@ use std::ops::ControlFlow;
 use crate::archive::{Archive, ArchiveError};
 use crate::coin::CoinId;
 
-/// Reading the state failed below the ledger; the process must stop rather than guess.
+/// An error in the storage below the ledger. The process must stop instead of guessing.
 #[derive(Debug, thiserror::Error)]
 pub enum StateError {
     /// The store could not be read.
     #[error("cannot read the ledger state")]
     Read(#[source] Box<dyn std::error::Error + Send + Sync>),
-    /// A stored record does not decode: the database is damaged or newer than this program.
+    /// A stored record cannot be decoded. The database is corrupt or was written by a newer
+    /// version.
     #[error("cannot decode ledger record `{record}`")]
     Decode {
-        /// Which kind of record.
+        /// The record type.
         record: &'static str,
-        /// What the decoder said.
         #[source]
         source: Box<dyn std::error::Error + Send + Sync>,
     },
-    /// Pruned history cannot be read. The ledger itself is intact, and commands never meet this.
+    /// Pruned history cannot be read. The ledger itself is intact, and commands never return this
+    /// error.
     #[error("cannot read archive file {file}")]
     Archive {
         /// The file's name in its segment.
         file: String,
-        /// What is wrong with it.
         #[source]
         source: ArchiveError,
     },
@@ -36,37 +36,31 @@ pub enum StateError {
 /// Direction of a [`StateRead::scan`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Direction {
-    /// From the smallest key up.
     Ascending,
-    /// From the largest key down.
     Descending,
 }
 
-/// What a scan calls with each key and value.
+/// Callback that a scan invokes with each key and value.
 pub type Visit<'v> = &'v mut (dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'v);
 
 /// A consistent view of the state.
 pub trait StateRead {
-    /// The coin whose records it presents. A stored state presents the default coin, and a wrapper that of
-    /// its base.
+    /// Returns the coin whose records this state exposes: the default coin for a stored state, and
+    /// the base's coin for a wrapper.
     fn coin(&self) -> CoinId;
 
-    /// Where views read pruned history. A wrapper for readers passes on that of its base; an [`Overlay`]
-    /// does not, so that no command depends on it.
+    /// Returns the archive from which views read pruned history.
+    ///
+    /// Read-only wrappers forward their base's archive. An [`Overlay`] does not, so that no command
+    /// can depend on it.
     fn archive(&self) -> Option<&dyn Archive> {
         None
     }
 
-    /// The value under `key`.
-    ///
-    /// # Errors
-    /// When the store below fails.
+    /// Returns the value stored under `key`.
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError>;
 
     /// Visits every pair with `start <= key < end` in order, until `visit` breaks.
-    ///
-    /// # Errors
-    /// When the store below fails.
     fn scan(
         &self,
         start: &[u8],
@@ -79,10 +73,10 @@ pub trait StateRead {
 /// Changes by key, in key order; `None` is a deletion.
 pub type Changes = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
-/// One of them, borrowed.
+/// A borrowed entry of [`Changes`].
 type Change<'a> = (&'a Vec<u8>, &'a Option<Vec<u8>>);
 
-/// Uncommitted changes on top of a base state: reads see them, the base does not.
+/// Uncommitted changes on top of a base state. Reads include them, and the base is not modified.
 ///
 /// The store applies a chunk of entries to one overlay and writes its changes as one batch.
 pub struct Overlay<'a> {
@@ -91,32 +85,28 @@ pub struct Overlay<'a> {
 }
 
 impl<'a> Overlay<'a> {
-    /// An overlay without changes.
     pub fn new(base: &'a dyn StateRead) -> Self {
         Self { base, changes: BTreeMap::new() }
     }
 
-    /// Sets `key` to `value`.
     pub fn put(&mut self, key: Vec<u8>, value: Vec<u8>) {
         self.changes.insert(key, Some(value));
     }
 
-    /// Removes `key`.
     pub fn delete(&mut self, key: Vec<u8>) {
         self.changes.insert(key, None);
     }
 
-    /// Adds the changes of another overlay on top of these.
+    /// Applies another overlay's changes on top of these.
     pub(crate) fn extend(&mut self, changes: impl IntoIterator<Item = (Vec<u8>, Option<Vec<u8>>)>) {
         self.changes.extend(changes);
     }
 
-    /// The changes in key order; `None` is a deletion.
     pub fn changes(&self) -> &Changes {
         &self.changes
     }
 
-    /// Takes the changes out, to be written in one atomic batch.
+    /// Returns the changes, to be written in one atomic batch.
     pub fn into_changes(self) -> Changes {
         self.changes
     }
@@ -158,7 +148,8 @@ impl StateRead for Overlay<'_> {
         let mut next = changes.next();
         let mut flow = ControlFlow::Continue(());
         self.base.scan(start, end, direction, &mut |key, value| {
-            // Changes that come before the base's key are new keys; one at the key replaces it.
+            // Changes that sort before the base key are insertions. A change at the key replaces
+            // it.
             while let Some((changed, new)) = next
                 && before(changed, key)
             {
@@ -193,7 +184,7 @@ impl StateRead for Overlay<'_> {
     }
 }
 
-/// A state held in memory: the base of tests and of offline replays.
+/// An in-memory state for tests and offline replays.
 #[derive(Debug, Clone, Default)]
 pub struct MemoryState {
     pairs: BTreeMap<Vec<u8>, Vec<u8>>,
@@ -210,7 +201,6 @@ impl MemoryState {
         }
     }
 
-    /// Every pair in key order.
     pub fn pairs(&self) -> &BTreeMap<Vec<u8>, Vec<u8>> {
         &self.pairs
     }

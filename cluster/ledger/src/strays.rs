@@ -1,9 +1,10 @@
-//! Stray blocks: blocks of the chain that pay the pool's address and that the books do not have.
+//! Stray blocks, which pay the pool's address but are not in the ledger.
 //!
-//! A node that dies between the daemon's acceptance and the record, or a ledger that was founded
-//! anew, leaves such blocks behind; so does a block that was given up and came back when it is
-//! forgotten who shares in it (`blocks/given_up.rs`). The money is in the wallet, and nobody knows whose it is: it is reported. A report goes
-//! when its block is recorded after all or adopted, and stands until somebody has looked otherwise.
+//! They arise when a node crashes between the daemon's acceptance and the ledger record, when a
+//! ledger is recreated, or when an orphaned block returns after its weights were deleted. The funds
+//! are in the wallet but their owners are unknown, so the block is reported. The report is removed
+//! when the block is recorded or adopted. Otherwise it stays open until an operator acknowledges
+//! it.
 
 pub(crate) mod adoption;
 pub(crate) mod verify;
@@ -24,8 +25,7 @@ use crate::state::Direction;
 use crate::stop::Stop;
 use crate::{Outcome, Rejection, key};
 
-/// Most stray blocks that are kept. When all places are taken, the oldest one that somebody has
-/// looked at makes room.
+/// Maximum number of stored stray blocks. At the limit, the oldest acknowledged one is evicted.
 pub const STRAY_BLOCKS_MAX: u64 = 1_000;
 
 pub(crate) fn report(books: &mut Draft<'_>, command: &ReportBlock) -> Result<Outcome, Stop> {
@@ -60,8 +60,8 @@ pub(crate) fn report(books: &mut Draft<'_>, command: &ReportBlock) -> Result<Out
     Ok(Outcome::Done)
 }
 
-/// Whether the books will do, or have done, with the block what is to be done. One that was given
-/// up and pays nevertheless is a stray block like an unknown one.
+/// Returns whether the block is recorded and not orphaned. An orphaned block that pays anyway
+/// counts as stray, like an unknown one.
 fn is_in_the_books(books: &Draft<'_>, hash: &[u8]) -> Result<bool, Stop> {
     let Some(reference) = books.get(&key::block_number(hash))? else {
         return Ok(false);
@@ -121,7 +121,7 @@ pub(crate) fn acknowledge(
     Ok(Outcome::Done)
 }
 
-/// The block is recorded after all.
+/// Removes the stray report, if any, of a block that has now been recorded.
 pub(crate) fn forget(books: &mut Draft<'_>, hash: &[u8]) -> Result<(), Stop> {
     match books.get(&key::stray_block(hash))? {
         Some(stray) => remove(books, &stray),

@@ -1,4 +1,4 @@
-//! The leader's housekeeping, in steps so small that no share waits for one.
+//! The leader's housekeeping, in steps that are small enough not to delay shares.
 
 use crate::command::Sweep;
 use crate::draft::Draft;
@@ -9,7 +9,7 @@ use crate::record::keys;
 use crate::stop::Stop;
 use crate::{Outcome, key, sales, users};
 
-/// Most old records of each kind that one step forgets.
+/// Maximum number of expired records of each kind that one step deletes.
 const FORGOTTEN_MAX: usize = 256;
 
 pub(crate) fn sweep(books: &mut Draft<'_>, _: &Sweep) -> Result<Outcome, Stop> {
@@ -25,9 +25,9 @@ pub(crate) fn sweep(books: &mut Draft<'_>, _: &Sweep) -> Result<Outcome, Stop> {
     Ok(Outcome::Done)
 }
 
-/// Every method fails only when the state cannot be read.
+/// Housekeeping queries.
 impl LedgerView<'_> {
-    /// Whether a `Sweep` that is proposed at this time has anything to do.
+    /// Returns whether a `Sweep` proposed at `now_ms` would have any work to do.
     pub fn is_sweep_due(&self, now_ms: u64) -> ViewResult<bool> {
         Ok(self.outbox()?.events > 0
             || self.load(key::destination_review())?.is_some()

@@ -1,7 +1,7 @@
-//! What one miner is paid by: its own preferences, and whether it is held.
+//! Per-miner payout settings: preferences and holds.
 //!
-//! A threshold of one's own is never below the pool's: a lower one is refused, and when the pool's
-//! is raised later the higher one counts. A held address goes on to earn and is no payee.
+//! A miner's threshold is never below the pool's. A lower value is rejected, and if the pool's is
+//! raised later, the higher of the two applies. A held address keeps earning but is not paid.
 
 pub(crate) mod verify;
 pub(crate) mod view;
@@ -20,7 +20,7 @@ use crate::settings::is_offered;
 use crate::stop::Stop;
 use crate::{Outcome, Rejection, key};
 
-/// Sets a miner's preferences, the whole set.
+/// Replaces all of a miner's preferences.
 pub(crate) fn prefer(
     books: &mut Draft<'_>,
     settings: &Settings,
@@ -42,7 +42,7 @@ pub(crate) fn prefer(
     Ok(Outcome::Done)
 }
 
-/// Changes a miner's threshold only if it is the expected one, and says whether it was.
+/// Replaces a miner's threshold if it equals `expected_atomic`. Returns whether it did.
 pub(crate) fn replace_threshold(
     ledger: &mut Draft<'_>,
     miner: &str,
@@ -78,8 +78,10 @@ fn store_preferences(
     list_anew(ledger, miner)
 }
 
-/// Keeps an address from being paid, or lets it be paid again. A payout that is reserved for it
-/// already is not signed any more, and released by the leader; one that is signed is paid.
+/// Places or lifts a payout hold on an address.
+///
+/// A reserved payout to a held address is not signed, and the leader releases it. A signed payout
+/// still completes.
 pub(crate) fn hold(books: &mut Draft<'_>, command: &HoldAddress) -> Result<Outcome, Stop> {
     let miner = &command.miner;
     check_reason(&command.reason)?;
@@ -104,7 +106,7 @@ pub(crate) fn hold(books: &mut Draft<'_>, command: &HoldAddress) -> Result<Outco
     Ok(Outcome::Done)
 }
 
-/// Refuses a payee that is held.
+/// Rejects a payee that is on hold.
 pub(crate) fn check_not_held(books: &Draft<'_>, miner: &str) -> Result<(), Stop> {
     match books.get(&key::hold(miner))? {
         None => Ok(()),
@@ -112,7 +114,7 @@ pub(crate) fn check_not_held(books: &Draft<'_>, miner: &str) -> Result<(), Stop>
     }
 }
 
-/// The scheme that is set for a miner, while it is offered.
+/// Returns the miner's preferred scheme if it is currently offered.
 pub(crate) fn preferred_scheme(
     books: &Draft<'_>,
     settings: &Settings,
@@ -127,12 +129,12 @@ fn offered_scheme(preferences: &row::MinerPreferences, settings: &Settings) -> O
     is_offered(settings, scheme).then_some(scheme)
 }
 
-/// The preferred scheme while it is offered, else the pool's default.
+/// Returns the preferred scheme if it is offered, and otherwise the pool's default.
 pub(crate) fn scheme_in_force(preferences: &row::MinerPreferences, settings: &Settings) -> Scheme {
     offered_scheme(preferences, settings).unwrap_or(settings.default_scheme())
 }
 
-/// Brings the miner's record, and with it the index, in line with its preferences and its hold.
+/// Updates the miner's record and the balance index to reflect its preferences and hold.
 fn list_anew(books: &mut Draft<'_>, miner: &str) -> Result<(), Stop> {
     let preferences = books.get_or_default(&key::preferences(miner))?;
     let is_held = books.get(&key::hold(miner))?.is_some();
@@ -141,7 +143,7 @@ fn list_anew(books: &mut Draft<'_>, miner: &str) -> Result<(), Stop> {
     books.close_miner(open)
 }
 
-/// Only miners with accepted work, so that a misspelt address is refused instead of remembered.
+/// Requires a miner with accepted work, so that a mistyped address is rejected instead of stored.
 pub(crate) fn check_known(books: &Draft<'_>, miner: &str) -> Result<(), Stop> {
     check_address(books, "miner", miner)?;
     match books.get(&key::miner(miner))? {

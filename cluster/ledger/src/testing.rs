@@ -1,8 +1,7 @@
-//! A cluster in memory, for the tests of whoever knows the cluster only as [`Cluster`], and
-//! sample commands.
+//! An in-memory [`Cluster`] and sample commands, for testing code that depends only on that trait.
 //!
-//! It applies real commands with the real ledger, at once and on one thread. Faults are switched
-//! on by the test. Running a proposal inside a query would wait for itself forever.
+//! Commands are applied synchronously by the real ledger, and tests can inject faults. Proposing
+//! from inside a query deadlocks.
 
 mod archive;
 mod coins;
@@ -37,20 +36,21 @@ pub use spoil::{spoil, spoil_miner};
 pub use users::*;
 use watch::Watchers;
 
-/// What shall happen to a proposal.
+/// A fault to inject into a proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
     /// [`ProposeError::NotAccepted`]; nothing is applied.
     NotAccepted,
-    /// [`ProposeError::Unknown`], though the command was applied: the answer was lost.
+    /// [`ProposeError::Unknown`], although the command was applied. Simulates a lost response.
     UnknownApplied,
-    /// The same, and what came of earlier batches is forgotten, as behind a snapshot.
+    /// Like `UnknownApplied`, but the outcomes of earlier batches are also dropped, as after a
+    /// snapshot.
     UnknownForgotten,
     /// [`ProposeError::Unknown`], and the command was lost.
     UnknownLost,
 }
 
-/// A [`Cluster`] of one node in memory.
+/// A single-node, in-memory [`Cluster`].
 pub struct MemoryCluster {
     inner: Mutex<Inner>,
     watchers: Arc<Watchers>,
@@ -64,7 +64,7 @@ struct Inner {
     linearize_fault: Option<String>,
     read_fault: Option<String>,
     proposals: Vec<Command>,
-    /// What came of batches when they were applied first.
+    /// The outcome of each batch when it was first applied.
     credited: Vec<((CoinId, BatchId), Outcome)>,
     stopped: Option<String>,
 }
@@ -76,12 +76,12 @@ impl Default for MemoryCluster {
 }
 
 impl MemoryCluster {
-    /// An empty cluster whose only node, number 1, leads in term 1.
+    /// Creates an empty cluster in which node 1 is the leader in term 1.
     pub fn new() -> Self {
         Self::with_state(MemoryState::default())
     }
 
-    /// A cluster that goes on with a state, as after a restart.
+    /// Creates a cluster from an existing state, as after a restart.
     pub fn with_state(state: MemoryState) -> Self {
         let index = crate::view::LedgerView::new(&state).index().unwrap_or_default();
         let leadership = Leadership { node_id: 1, term: 1, leader_id: Some(1) };
@@ -104,7 +104,7 @@ impl MemoryCluster {
         self.lock().faults.extend(std::iter::repeat_n(fault, count));
     }
 
-    /// Lets every proposal succeed again.
+    /// Clears all injected faults.
     pub fn heal(&self) {
         let mut inner = self.lock();
         inner.faults.clear();
@@ -117,36 +117,32 @@ impl MemoryCluster {
         self.lock().linearize_fault = Some(reason.into());
     }
 
-    /// Makes every read break off after its last answer until [`MemoryCluster::heal`].
+    /// Makes every read fail after running its query, until [`MemoryCluster::heal`].
     pub fn fail_reads(&self, reason: impl Into<String>) {
         self.lock().read_fault = Some(reason.into());
     }
 
-    /// Changes who leads, and in which term entries are written from now on.
+    /// Sets the leader and the term of subsequent entries.
     pub fn set_leadership(&self, leadership: Leadership) {
         self.lock().leadership = leadership;
         self.watchers.leadership(leadership);
     }
 
-    /// Every command that was proposed so far, also those that failed.
+    /// Returns all commands proposed so far, including failed ones.
     pub fn proposals(&self) -> Vec<Command> {
         self.lock().proposals.clone()
     }
 
-    /// How many commands were proposed so far.
     pub fn proposal_count(&self) -> usize {
         self.lock().proposals.len()
     }
 
-    /// A copy of the state.
+    /// Returns a copy of the state.
     pub fn state(&self) -> MemoryState {
         self.lock().state.clone()
     }
 
-    /// Proposes without a runtime.
-    ///
-    /// # Errors
-    /// Like [`Cluster::propose`].
+    /// Synchronous version of [`Cluster::propose`].
     pub fn propose_now(&self, command: Command) -> Result<Committed, ProposeError> {
         let mut inner = self.lock();
         inner.proposals.push(command.clone());
@@ -176,7 +172,8 @@ impl MemoryCluster {
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
-        // A test that failed inside a query must not hide its message behind a poisoned lock.
+        // Ignore poisoning, so that it does not hide the message of a test that panicked inside a
+        // query.
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -200,7 +197,7 @@ impl Inner {
         })
     }
 
-    /// What a node says of a batch that it has applied before.
+    /// Returns the original outcome for a batch that was already applied, as a real node does.
     fn first_outcome(&mut self, command: &Command, outcome: Outcome) -> Outcome {
         let Some(Body::CreditShares(CreditShares { batch: Some(batch), .. })) = &command.body
         else {

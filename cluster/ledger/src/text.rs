@@ -1,25 +1,25 @@
-//! What texts may hold that people and programs choose: labels, reasons, names.
+//! Validation and formatting of user-supplied text, such as labels, reasons and names.
 //!
-//! They are shown in pages, terminals, tables and logs, beside what others wrote. A line break or an
-//! escape character would make more of them than a line of text there, a character that turns the
-//! direction around changes what stands beside it, and one that nobody sees makes two names look the
-//! same. One rule says what is allowed, and it is here.
+//! Such text appears in pages, terminals, tables and logs, next to text from others. Line breaks
+//! and escape characters can inject content, bidirectional controls can reorder the surrounding
+//! text, and invisible characters can make two names look identical. This module defines the single
+//! rule for allowed text.
 //!
-//! Books may hold texts from before the rule. They stay as they are, because the same log gives the
-//! same books; whoever shows them uses [`shown`].
+//! The ledger may contain text that predates the rule. It stays unchanged, because replaying a log
+//! must produce the same ledger, so display code must call [`sanitize`].
 
 use std::borrow::Cow;
 use std::fmt::Display;
 
-/// Longest name of a worker; longer ones are shortened when it authorizes.
+/// Maximum length of a worker name. Longer names are truncated during authorization.
 pub const WORKER_CHARS_MAX: usize = 32;
 
-/// Since when the rule holds for what is written into the books.
+/// The command version from which the rule applies to text written to the ledger.
 pub(crate) const RULE_VERSION: u32 = 3;
 
-/// Characters beside the control characters that nobody sees where they stand, among them those that
-/// turn the direction of text around: Unicode's "default ignorable" ones, the separators of lines
-/// and paragraphs, annotations, and the blank of Braille.
+/// Invisible characters other than control characters: Unicode's default ignorable code points,
+/// including bidirectional controls, plus line and paragraph separators, annotation characters and
+/// the Braille blank.
 const HIDDEN: [(char, char); 19] = [
     ('\u{ad}', '\u{ad}'),
     ('\u{34f}', '\u{34f}'),
@@ -39,14 +39,14 @@ const HIDDEN: [(char, char); 19] = [
     ('\u{1bca0}', '\u{1bca3}'),
     ('\u{1d173}', '\u{1d17a}'),
     ('\u{e0000}', '\u{e0fff}'),
-    // Noncharacters, which mean nothing to anybody.
+    // Noncharacters.
     ('\u{fffe}', '\u{ffff}'),
 ];
 
-/// Units of a duration with their length in seconds, the largest first.
+/// Duration units with their length in seconds, largest first.
 const UNITS: [(u64, &str); 4] = [(86_400, "day"), (3_600, "hour"), (60, "minute"), (1, "second")];
 
-/// Whether nobody sees a character, or it changes how others are seen.
+/// Returns whether a character is invisible or affects how others are displayed.
 pub fn is_hidden(character: char) -> bool {
     if character.is_ascii() {
         return character.is_ascii_control();
@@ -55,19 +55,20 @@ pub fn is_hidden(character: char) -> bool {
     character.is_control() || HIDDEN.iter().any(is_among)
 }
 
-/// Whether a character may be in a worker's name, which is shown anywhere without escaping.
+/// Returns whether a character is allowed in a worker name. Worker names are displayed without
+/// escaping.
 pub fn is_of_worker(character: char) -> bool {
     character.is_ascii_alphanumeric() || "-_.:@".contains(character)
 }
 
-/// Whether a text is what one sees of it, on one line.
+/// Returns whether `text` is a single line without hidden characters.
 pub fn is_plain(text: &str) -> bool {
-    // Nearly all are, and answers are made of many.
+    // Fast path for printable ASCII, which covers nearly all of the many strings in a response.
     text.bytes().all(|byte| matches!(byte, b' '..=b'~')) || !text.chars().any(is_hidden)
 }
 
-/// A text as it can be shown anywhere: a blank for each control character and line break, and
-/// nothing for what nobody would see.
+/// Makes text safe to display, by replacing control characters and line breaks with spaces and
+/// removing invisible characters.
 pub fn shown(text: &str) -> Cow<'_, str> {
     if is_plain(text) {
         return Cow::Borrowed(text);
@@ -82,14 +83,15 @@ pub fn shown(text: &str) -> Cow<'_, str> {
     Cow::Owned(shown.collect())
 }
 
-/// A number with a noun whose plural ends in "s": "1 payee", "2 payees".
+/// Formats a count with a noun whose plural ends in "s": "1 payee", "2 payees".
 pub fn counted(count: impl Display, noun: &str) -> String {
     let count = count.to_string();
     let ending = if count == "1" { "" } else { "s" };
     format!("{count} {noun}{ending}")
 }
 
-/// A duration in its largest unit and the next one, rounded down: "7 days", "2 hours 5 minutes".
+/// Formats a duration in its largest unit and the next, rounded down: "7 days", "2 hours 5
+/// minutes".
 pub fn duration(duration_ms: u64) -> String {
     let mut left = duration_ms / 1_000;
     let parts = UNITS.map(|(length, unit)| {
@@ -106,8 +108,8 @@ pub fn duration(duration_ms: u64) -> String {
     }
 }
 
-/// PEM text as strict parsers want it: without a byte-order mark, and with a line break between two
-/// files that were joined without one.
+/// Normalizes PEM text for strict parsers. Removes byte-order marks, and inserts the missing line
+/// break between concatenated files.
 pub fn tidy_pem(pem: &[u8]) -> Vec<u8> {
     let text = String::from_utf8_lossy(pem).replace('\u{feff}', "");
     text.replace("----------BEGIN ", "-----\n-----BEGIN ").into()

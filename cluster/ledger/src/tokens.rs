@@ -1,11 +1,11 @@
-//! Tokens: what whoever mines to an address may be asked for as a password.
+//! Mining tokens, which an address can require as its workers' password.
 //!
-//! A token is 256 random bits as text. The books know only its hash, so that neither they, nor a
-//! snapshot, nor the log lets anybody in. The hash is a quick one: slow hashes protect what people
-//! can think of, and nobody can try all random tokens, however quick each try is. A slow one would
-//! only give strangers a way to keep the nodes busy.
+//! A token is 256 random bits encoded as text. The ledger stores only its hash, so neither the
+//! state, a snapshot nor the log grants access. The hash is fast: slow hashes protect human-chosen
+//! secrets, whereas random tokens cannot be brute-forced at any speed. A slow hash would only let
+//! unauthenticated clients load the nodes.
 //!
-//! Tokens cost and give nobody money: what was credited stays credited.
+//! Tokens never affect balances: credited work stays credited.
 
 pub(crate) mod verify;
 pub(crate) mod view;
@@ -21,26 +21,24 @@ use crate::stop::Stop;
 use crate::version::is_finalized;
 use crate::{Outcome, Rejection, key, text};
 
-/// What every token begins with, so that people and programs see what it is.
+/// Prefix that makes a token recognizable to people and tools.
 pub const TOKEN_PREFIX: &str = "rpt_";
-/// Most tokens of one address.
 pub const TOKENS_PER_MINER_MAX: u64 = 32;
-/// Most bytes of a label.
 pub const TOKEN_LABEL_BYTES_MAX: usize = 64;
-/// Characters of a token that are kept readable.
+/// Number of trailing characters of a token that are stored in plain text.
 pub const TOKEN_ENDING_BYTES_MAX: usize = 4;
-/// Bytes of a token's hash that are its id.
+/// Number of leading hash bytes that form a token's ID.
 pub const TOKEN_ID_BYTES: usize = 8;
 
-/// What the hash is for; another use of the same bytes has another hash.
+/// Domain separation context for token hashes.
 const HASH_CONTEXT: &str = "raftpool 2026-11 miner's token";
 
-/// The hash a token is known by.
+/// Returns the hash under which a token is stored.
 pub fn token_hash(token: &str) -> [u8; 32] {
     blake3::derive_key(HASH_CONTEXT, token.as_bytes())
 }
 
-/// The id of the token with this hash.
+/// Returns the ID of the token with this hash.
 pub fn token_id(hash: &[u8; 32]) -> [u8; TOKEN_ID_BYTES] {
     let mut id = [0; TOKEN_ID_BYTES];
     id.copy_from_slice(&hash[..TOKEN_ID_BYTES]);
@@ -52,8 +50,8 @@ pub(crate) fn make(books: &mut Draft<'_>, command: &MakeToken) -> Result<Outcome
     let id = &command.token_hash[..TOKEN_ID_BYTES];
     let token_key = key::token(&command.miner, id);
     if let Some(known) = books.get(&token_key)? {
-        // Proposed again after a lost answer. Two tokens never meet in 64 random bits, but if
-        // they did the second must not pass for the first.
+        // A retry after a lost response. A collision of 64-bit IDs is very unlikely, but a
+        // different token must not be mistaken for a retry.
         return if known.hash == command.token_hash {
             Ok(Outcome::Done)
         } else {
@@ -108,7 +106,8 @@ fn check_make(books: &Draft<'_>, command: &MakeToken) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Refuses what somebody calls something, when it is not what one sees of it; since the rule holds.
+/// Rejects a name or label that is not plain text, once the version that introduced the rule is
+/// finalized.
 pub(crate) fn check_plain(books: &Draft<'_>, field: &'static str, name: &str) -> Result<(), Stop> {
     if text::is_plain(name) || !is_finalized(books, text::RULE_VERSION)? {
         return Ok(());
@@ -152,7 +151,8 @@ pub(crate) fn require(books: &mut Draft<'_>, command: &RequireToken) -> Result<O
     Ok(Outcome::Done)
 }
 
-/// Changes what holds for an address, and notes for the nodes' connections that something did.
+/// Updates an address's token rule and records the change index, so that nodes recheck their
+/// connections.
 fn change_rule(
     books: &mut Draft<'_>,
     miner: &str,

@@ -1,8 +1,9 @@
-//! Users: the accounts of people, a layer above addresses on which no share and no payout depends.
+//! User accounts, a layer above addresses. Shares and payouts do not depend on it.
 //!
-//! A node checks passwords, codes and signatures, because the books cannot open what is sealed. The
-//! books judge what depends on order: whether a session is still open, a code still unused, a password
-//! still the same. Whatever passes on one node at one place of the log thus passes on all.
+//! Nodes verify passwords, codes and signatures, because the ledger cannot decrypt sealed values.
+//! The ledger makes the order-dependent checks: whether a session is still open, a code is still
+//! unused, or a password is unchanged. A command therefore has the same result on every node at a
+//! given log position.
 
 pub(crate) mod addresses;
 mod changes;

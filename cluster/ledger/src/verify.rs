@@ -1,6 +1,7 @@
-//! Recomputing every total from single records: for tests, and for an operator who wants to know.
+//! Full verification, which recomputes every total from the individual records. Used by tests and
+//! operators.
 //!
-//! Reads the whole state once; the memory it takes grows with the number of miners and users.
+//! It reads the whole state once. Memory use grows with the number of miners and users.
 
 use prost::Message;
 use raftpool_proto::ledger as row;
@@ -14,18 +15,20 @@ use crate::{
     network, notices, payouts, sales, series, strays, terms, tokens, users, version, window,
 };
 
-/// The sums of what a verification found correct, so that the next one does not read it again: the journal,
-/// and the blocks, payouts and summaries of pruned months. Damage to these is found only without it.
+/// Sums of already verified records, which the next verification can skip.
+///
+/// It covers the journal, and the blocks, payouts and summaries of pruned months. Only a
+/// verification without a checkpoint detects later corruption of those.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Checkpoint(row::Checkpoint);
 
 impl Checkpoint {
-    /// Its form for a file.
+    /// Serializes the checkpoint for storage in a file.
     pub fn to_bytes(&self) -> Vec<u8> {
         self.0.encode_to_vec()
     }
 
-    /// `None` if the bytes are no checkpoint.
+    /// Returns `None` if the bytes are not a valid checkpoint.
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         row::Checkpoint::decode(bytes).ok().map(Self)
     }
@@ -36,29 +39,25 @@ impl Checkpoint {
 pub struct Verified {
     /// Empty if every invariant holds.
     pub violations: Vec<Violation>,
-    /// Where the next verification can start; `None` if there are violations.
+    /// Starting point for the next verification, or `None` if there are violations.
     pub checkpoint: Option<Checkpoint>,
-    /// How many journal entries were read with their lines.
+    /// Number of journal entries that were read, including their lines.
     pub entries_read: u64,
 }
 
-/// Checks every invariant over the whole state, whichever coin it presents; an empty list means that all
-/// hold. A violation in a coin other than the default one begins with that coin's name.
+/// Checks every invariant over the whole state, regardless of which coin `state` exposes, and
+/// returns the violations.
 ///
-/// # Errors
-/// When the state cannot be read.
+/// Violations in a coin other than the default are prefixed with the coin's name.
 pub fn verify(state: &dyn StateRead) -> Result<Vec<Violation>, StateError> {
     Ok(verify_from(state, None, &mut |_, _| ())?.violations)
 }
 
-/// The same, without the records that a checkpoint covers. `progress` receives how much of a coin's
-/// journal is done, and the total.
+/// Like [`verify`], but skips the records that a checkpoint covers. `progress` receives the
+/// processed and total size of a coin's journal.
 ///
-/// A checkpoint can be of another ledger, or of this one before a restore, so violations are reported only
-/// after a pass without it.
-///
-/// # Errors
-/// When the state cannot be read.
+/// The checkpoint may belong to another ledger or predate a restore, so violations are reported
+/// only after a second pass without it.
 pub fn verify_from(
     state: &dyn StateRead,
     checkpoint: Option<&Checkpoint>,
@@ -160,18 +159,12 @@ fn verify_coin(
 }
 
 impl LedgerView<'_> {
-    /// Every invariant that does not hold over the whole state, as [`crate::verify()`] finds them.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Checks every invariant over the whole state. See [`crate::verify()`].
     pub fn verify(&self) -> ViewResult<Vec<Violation>> {
         verify(self.state)
     }
 
-    /// The same from a checkpoint, as [`verify_from`] does it.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Verifies the state from a checkpoint. See [`verify_from`].
     pub fn verify_from(
         &self,
         checkpoint: Option<&Checkpoint>,

@@ -1,10 +1,10 @@
-//! Versions of the commands: what each needs, and how far the cluster may go.
+//! Command versions and their finalization.
 //!
-//! During an upgrade programs of two versions apply the same log, and one that meets a command it does
-//! not know stops. So a new kind of command has a version, and is proposed only when the cluster
-//! has finalized this version; that happens by a command of its own, once every member has said
-//! that it knows it. What is finalized is part of the books: it is never lowered, and new nodes
-//! learn it with the log.
+//! During an upgrade, two software versions apply the same log, and a node stops at a command that
+//! it does not know. Each new kind of command therefore has a version, and is proposed only after
+//! the cluster has finalized that version. Finalization is itself a command, proposed once every
+//! member has announced support. The finalized version is stored in the ledger, so new nodes learn
+//! it from the log. It is never lowered.
 
 pub(crate) mod known;
 pub(crate) mod verify;
@@ -23,23 +23,21 @@ use crate::reader::{LedgerView, Result as ViewResult};
 use crate::stop::{ApplyError, Stop};
 use crate::{Outcome, Rejection, StateError, key, sales};
 
-/// What is finalized, by whom and why.
+/// The finalized command version and its audit details.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FinalizedVersion {
     /// Commands up to this version may be used.
     pub version: u32,
-    /// Log index of the command that raised it; 0 when none has.
+    /// Log index of the command that last raised the version, or 0 if none has.
     pub index: u64,
-    /// When that was, by the ledger's time.
+    /// Ledger time of that command.
     pub time_ms: u64,
-    /// By whom.
     pub author: String,
-    /// Why.
     pub reason: String,
 }
 
 impl FinalizedVersion {
-    /// As the books have it, or the first one when they have none.
+    /// Converts the stored record, defaulting to the first version if there is none.
     pub(crate) fn of(record: Option<row::FinalizedVersion>) -> Self {
         let record = record.unwrap_or_else(|| row::FinalizedVersion {
             version: FIRST_COMMAND_VERSION,
@@ -55,9 +53,9 @@ impl FinalizedVersion {
     }
 }
 
-/// Every method fails only when the state cannot be read.
+/// Version queries.
 impl LedgerView<'_> {
-    /// Up to which version commands may be used.
+    /// Returns the highest command version that may be used.
     pub fn finalized_version(&self) -> ViewResult<FinalizedVersion> {
         Ok(FinalizedVersion::of(self.load(key::finalized_version())?))
     }
@@ -67,7 +65,8 @@ impl LedgerView<'_> {
 pub(crate) fn finalize(books: &mut Draft<'_>, command: &FinalizeVersion) -> Result<Outcome, Stop> {
     let given = command.version;
     if given > COMMAND_VERSION {
-        // Programs that know it raise it; one that does not must not go on without them.
+        // Nodes that support this version will apply it, so this node must stop instead of
+        // diverging.
         return Err(Stop::Fatal(ApplyError::UnknownVersion { version: given }));
     }
     if given == 0 {
@@ -87,7 +86,7 @@ pub(crate) fn finalize(books: &mut Draft<'_>, command: &FinalizeVersion) -> Resu
     Ok(Outcome::Done)
 }
 
-/// Raises the finalized version, when it is below the given one.
+/// Raises the finalized version to `version` if it is lower.
 pub(crate) fn raise(books: &mut Draft<'_>, version: u32, reason: &str) -> Result<(), Stop> {
     if is_finalized(books, version)? {
         return Ok(());
@@ -111,18 +110,20 @@ pub(crate) fn raise(books: &mut Draft<'_>, version: u32, reason: &str) -> Result
     Ok(())
 }
 
-/// Whether the cluster has finalized a version. Rules that came with one hold from the finalizing on:
-/// what was written before keeps its meaning, and a program that does not know them is no member.
+/// Returns whether the cluster has finalized `version`.
+///
+/// A version's rules apply only from its finalization, so earlier entries keep their meaning, and
+/// every member supports the rules by then.
 pub(crate) fn is_finalized(books: &Draft<'_>, version: u32) -> Result<bool, StateError> {
     Ok(FinalizedVersion::of(books.get(&key::finalized_version())?).version >= version)
 }
 
-/// Whether the rules of [`CORRECTIONS_VERSION`] apply.
+/// Returns whether the rules of [`CORRECTIONS_VERSION`] apply.
 pub(crate) fn has_corrections(books: &Draft<'_>) -> Result<bool, StateError> {
     is_finalized(books, CORRECTIONS_VERSION)
 }
 
-/// Whether the rules of [`SECURITY_VERSION`] apply.
+/// Returns whether the rules of [`SECURITY_VERSION`] apply.
 pub(crate) fn has_security(books: &Draft<'_>) -> Result<bool, StateError> {
     is_finalized(books, SECURITY_VERSION)
 }

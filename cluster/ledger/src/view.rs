@@ -1,6 +1,7 @@
-//! The read model: what the API, the miners' side and the payouts ask of the ledger.
+//! The read model used by the API, the mining frontend and payouts.
 //!
-//! The questions are methods of [`LedgerView`]; each subject has its own, and what they answer with.
+//! Queries are methods of [`LedgerView`]. Each module defines its own, along with their result
+//! types.
 
 pub use crate::accounts::pool_fees::PoolFees;
 pub use crate::accounts::{Accounts, MINERS_ACCOUNTS, account_name, account_of_name, accounts};

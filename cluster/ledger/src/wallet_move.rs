@@ -1,7 +1,8 @@
-//! Moving a coin to another wallet, and correcting the network of a coin that is not in use.
+//! Moves a coin to another wallet, or corrects the network of an unused coin.
 //!
-//! Balances, accounts and history stay as they are; no funds move in the ledger. Nothing follows the former
-//! wallet afterwards, so the move requires that none of its transactions can still pay a miner (promise P3).
+//! Balances, accounts and history are unchanged, and no funds move in the ledger. The old wallet is
+//! no longer monitored afterwards, so a move is allowed only if none of its transactions can still
+//! pay a miner (guarantee P3).
 
 use raftpool_proto::ledger as row;
 use row::payout::End;
@@ -17,10 +18,10 @@ use crate::stop::Stop;
 use crate::{Outcome, key, payouts};
 
 const MOVES_MAX: usize = 100;
-/// The reason for a pause is public, unlike that of the move.
+/// A fixed text, because the pause reason is public whereas the reason for the move is not.
 const PAUSE_REASON: &str = "the pool has moved to another wallet";
 
-/// Replaces the coin's address and network. Repeating the command changes nothing.
+/// Replaces the coin's address and network. Idempotent.
 pub(crate) fn apply(
     draft: &mut Draft<'_>,
     current: &Settings,
@@ -41,7 +42,7 @@ pub(crate) fn apply(
             let problem = "cannot be changed, because the coin has miners, blocks or funds";
             return Err(invalid("network", problem).into());
         }
-        // These describe the other chain.
+        // These belong to the previous network.
         settings.fee_recipients_bps.clear();
         draft.delete(key::network_fees());
         draft.delete_all(key::network_samples())?;
@@ -111,7 +112,7 @@ fn check_former_wallet(draft: &Draft<'_>, command: &MoveWallet) -> Result<(), St
     Err(invalid("pool_address", problem).into())
 }
 
-/// Forgets the former wallet's nonces and outputs.
+/// Resets the nonce and output state of the old wallet.
 fn restart_payouts(draft: &mut Draft<'_>, is_in_use: bool) -> Result<(), Stop> {
     if let Some(mut head) = draft.get(&key::payout_head())? {
         head.nonce_floor = 0;
@@ -119,8 +120,8 @@ fn restart_payouts(draft: &mut Draft<'_>, is_in_use: bool) -> Result<(), Stop> {
         head.executable_abandoned_ids.clear();
         draft.put(key::payout_head(), &head);
     }
-    // A restore may have lost this very move, and the payouts that followed it. Those must not count as
-    // the new wallet's own past.
+    // A restore may have lost this same move and the payouts after it. Those must not be treated as
+    // earlier activity of the new wallet.
     let is_restored = draft.view().beginning()?.is_some();
     wallet_history::restart(draft, is_restored.then(WalletStart::default))?;
     if is_in_use || is_restored {
@@ -129,15 +130,15 @@ fn restart_payouts(draft: &mut Draft<'_>, is_in_use: bool) -> Result<(), Stop> {
     Ok(())
 }
 
-/// The coin's wallets. Every method fails only when the state cannot be read.
+/// Wallet queries.
 impl LedgerView<'_> {
-    /// The pool's addresses before the current one, oldest first.
+    /// Returns the pool's previous addresses, oldest first.
     pub fn former_addresses(&self) -> ViewResult<Vec<String>> {
         let former = self.load(key::former_wallets())?;
         Ok(former.unwrap_or_default().addresses)
     }
 
-    /// The abandoned payouts whose nonce or anchor the ledger does not know to be used, oldest first.
+    /// Returns the abandoned payouts whose nonce or anchor is not known to be spent, oldest first.
     pub fn executable_abandoned_ids(&self) -> ViewResult<Vec<u64>> {
         let head = self.load(key::payout_head())?.unwrap_or_default();
         let mut ids = Vec::new();

@@ -1,9 +1,9 @@
-//! The PPLNS window: a queue of scores that holds the newest work up to a bound.
+//! The PPLNS window: a queue of the most recent scores, up to a limit.
 //!
-//! Each command appends one entry per miner. When the total exceeds the bound, the oldest
-//! entries are removed and the last of them is shortened, so that the total is exactly the
-//! bound. While there is less work than that, the window holds all there is, and a block's
-//! reward is shared over what it holds. Sums per miner are kept along the way.
+//! Each command appends one entry per miner. When the total exceeds the limit, the oldest entries
+//! are removed and the last of them is shortened, so that the total equals the limit. Until then
+//! the window holds all work, and a block's reward is shared over that work. Per-miner sums are
+//! maintained incrementally.
 
 pub(crate) mod verify;
 pub(crate) mod view;
@@ -23,17 +23,18 @@ use crate::state::Direction;
 use crate::stop::{ApplyError, Stop};
 use crate::{StateError, key};
 
-/// Entries one command removes beyond as many as it appended. A window that was made much
-/// smaller by new settings shrinks over the next commands instead of all at once, so that the
-/// work of one command is bounded.
+/// Maximum number of entries that one command removes in addition to the number it appended.
+///
+/// If the settings make the window much smaller, it shrinks over several commands, which bounds the
+/// work per command.
 pub const ENTRIES_CUT_MAX: usize = 10_000;
 
-/// The bound of the window, in scores.
+/// Returns the window's limit as a score.
 pub fn window_score(settings: &Settings) -> u128 {
     u128::from(settings.pplns_window_milli) * SCORE_OF_A_BLOCK / 1_000
 }
 
-/// Appends `scores` by miner's number, one per miner, in their order, and cuts what exceeds the bound.
+/// Appends `scores`, one per miner number and in order, then trims the window to its limit.
 pub(crate) fn append(
     books: &mut Draft<'_>,
     settings: &Settings,
@@ -63,15 +64,15 @@ pub(crate) fn append(
     Ok(())
 }
 
-/// What happens to one miner's sum.
+/// The change in one miner's sum.
 #[derive(Default)]
 struct Change {
     gained: u128,
     lost: u128,
 }
 
-/// Removes `excess` of the oldest work, looking at no more than `entries_max` entries; returns
-/// how much it removed.
+/// Removes up to `excess` of the oldest work from at most `entries_max` entries. Returns the amount
+/// removed.
 fn cut(
     books: &mut Draft<'_>,
     window: &mut row::Window,
@@ -94,13 +95,13 @@ fn cut(
             entry.score = wide_bytes(score - removed);
             books.put(key::window_entry(number), &entry);
         }
-        // Entries hold no more than the total, which fits.
+        // Cannot overflow, because the entries sum to the total.
         changes.entry(entry.miner).or_default().lost += removed;
     }
     Ok(excess - left)
 }
 
-/// Brings the sums per miner up to date, each in one step.
+/// Updates the per-miner sums, with one write each.
 fn change_sums(books: &mut Draft<'_>, changes: BTreeMap<u64, Change>) -> Result<(), Stop> {
     for (miner, Change { gained, lost }) in changes {
         let key = key::window_sum(miner);
@@ -115,7 +116,7 @@ fn change_sums(books: &mut Draft<'_>, changes: BTreeMap<u64, Change>) -> Result<
     Ok(())
 }
 
-/// The oldest entries that together hold `wanted`, or the first `entries_max` of them.
+/// Returns the oldest entries whose scores add up to `target`, limited to `entries_max` entries.
 fn oldest(
     books: &Draft<'_>,
     first: u64,

@@ -1,5 +1,7 @@
-//! The state of a worker: online, low, offline or banned. The API and the notifier both take it from
-//! here, so a page never contradicts a notification. It is derived on reading and never stored.
+//! A worker's state: online, low, offline or banned.
+//!
+//! The state is derived on read and never stored. The API and the notifier both use this module, so
+//! a page never contradicts a notification.
 
 mod patience;
 
@@ -8,57 +10,59 @@ pub use patience::patience_ms;
 use crate::series::Step;
 use crate::view::{Ban, LedgerView, Result, Span, Worker};
 
-/// No worker is offline sooner after its last share; a restart takes less.
+/// Minimum time without a share before a worker is offline. A restart takes less.
 pub const SILENCE_MIN_MS: u64 = 300_000;
 /// A worker is low below this percentage of its usual hashrate.
 pub const LOW_PERCENT: u32 = 50;
 
-/// Every worker is offline this long after its last share, however slow it is.
+/// Time without a share after which even a slow worker is offline.
 const SILENCE_MAX_MS: u64 = 900_000;
-/// Share intervals without a share that chance produces once in 500 million shares.
+/// Number of share intervals without a share that occurs by chance once in 500 million shares.
 const SILENT_INTERVALS: u64 = 20;
-/// Ten-minute spans with work that are needed to know the usual hashrate.
+/// Minimum number of non-empty ten-minute spans needed to determine the usual hashrate.
 const USUAL_SPANS_MIN: usize = 6;
 
-/// The limits of the time after which a worker without a share is offline.
+/// Lower and upper limits on the time without a share after which a worker is offline.
 #[derive(Debug, Clone, Copy)]
 pub struct OfflineAfter {
     min_ms: u64,
 }
 
 impl OfflineAfter {
-    /// The limits at the pool's longest recent share interval. A worker's history says nothing
-    /// about an interval that has just grown.
+    /// Returns the limits for the pool's longest recent share interval. A worker's history does not
+    /// yet reflect an interval that has just grown.
     pub fn at_interval(share_interval_ms: u64) -> Self {
         let intervals_ms = share_interval_ms.saturating_mul(SILENT_INTERVALS);
         Self { min_ms: intervals_ms.max(SILENCE_MIN_MS) }
     }
 
-    /// The lower limit.
+    /// Returns the lower limit.
     pub fn min_ms(self) -> u64 {
         self.min_ms
     }
 
-    /// Whether a share is within the upper limit. An online worker always has such a share.
+    /// Returns whether the last share is within the upper limit, which is always true for an online
+    /// worker.
     pub fn is_active(self, last_share_ms: u64, now_ms: u64) -> bool {
         last_share_ms > 0 && now_ms.saturating_sub(last_share_ms) < self.min_ms.max(SILENCE_MAX_MS)
     }
 }
 
-/// Whether a worker is mining. [`low_hashrate`] tells whether an online one is low.
+/// Whether a worker is mining. Use [`low_hashrate`] to check whether an online worker is low.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Presence {
-    /// Its shares arrive as often as expected.
+    /// Shares arrive as often as expected.
     Online,
-    /// It has stopped submitting shares, or has never had one accepted.
+    /// The worker has stopped submitting shares, or has never had one accepted.
     Offline,
-    /// The pool rejects its shares.
+    /// The pool rejects the worker's shares.
     Banned(Ban),
 }
 
-/// Worker states. Every method fails only when the state cannot be read.
+/// Worker state queries.
 impl LedgerView<'_> {
-    /// Whether a worker is mining at `now_ms`. Its history is read only between the two limits.
+    /// Returns whether a worker is mining at `now_ms`. Reads its history only if its idle time is
+    /// between the two limits.
     pub fn presence(
         &self,
         address: &str,
@@ -79,8 +83,10 @@ impl LedgerView<'_> {
         })
     }
 
-    /// The time without a share that bad luck cannot explain. For a slow worker it exceeds the upper
-    /// limit, so the worker is shown as offline before its owner is notified.
+    /// Returns the time without a share that bad luck cannot explain.
+    ///
+    /// For a slow worker this exceeds the upper limit, so it is displayed as offline before its
+    /// owner is notified.
     pub fn stop_certain_after_ms(
         &self,
         address: &str,
@@ -91,8 +97,9 @@ impl LedgerView<'_> {
     }
 }
 
-/// The usual hashrate of a worker that is low; none if it is not low. The usual hashrate is the
-/// median of the completed ten-minute `spans` of the last day that have work.
+/// Returns a worker's usual hashrate if its current one is low, and otherwise `None`.
+///
+/// The usual hashrate is the median of the last day's completed, non-empty ten-minute `spans`.
 pub fn low_hashrate(worker: &Worker, spans: &[Span], now_ms: u64) -> Option<u128> {
     let step_ms = Step::TenMinutes.length_ms();
     let completed = spans

@@ -1,6 +1,8 @@
-//! Promise P13 as a property over the table of paths: for 90 days, a party with one stolen credential or
-//! one operator account tries everything against a working pool, and receives nobody else's funds beyond
-//! an operator's approval limit.
+//! Property test for guarantee P13, based on the table of access paths.
+//!
+//! For 90 simulated days, an attacker with one stolen credential or one operator account tries
+//! every path against a working pool. The attacker must receive none of other users' funds or, as
+//! an operator, no more than the approval limit.
 
 mod commands;
 mod party;
@@ -42,7 +44,7 @@ fn simulate(version: u32, holding: Holding, seeds: u64) -> Vec<Party> {
     (first_seed()..first_seed() + seeds).map(run).collect()
 }
 
-/// Asserts the property, and that the runs were able to break it.
+/// Asserts the property, and that the runs had enough coverage to detect a violation.
 fn check(holding: Holding, seeds: u64) -> Vec<Party> {
     let parties = simulate(COMMAND_VERSION, holding, seeds);
     for party in &parties {
@@ -66,7 +68,7 @@ fn check(holding: Holding, seeds: u64) -> Vec<Party> {
     parties
 }
 
-/// Whether the party must have used a path successfully at least once.
+/// Returns whether the attacker must have used a path successfully at least once.
 fn must_succeed(holding: Holding, path: &Path) -> bool {
     let least = match holding {
         Holding::Password | Holding::Operator(_) => Effect::Control,
@@ -78,7 +80,7 @@ fn must_succeed(holding: Holding, path: &Path) -> bool {
 fn check_intruder(holding: Holding) {
     let parties = check(holding, 3);
     let exposed = parties.iter().map(|it| it.pool.counts.exposed_rounds);
-    // Each is a round in which only the missing signature kept the holder's balance from the party.
+    // In each of these rounds, only the missing signature protected the holder's balance.
     assert!(exposed.sum::<u64>() >= 30);
 }
 

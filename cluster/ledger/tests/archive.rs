@@ -1,4 +1,4 @@
-//! Archiving and pruning lose no history and no money (promise P8), wherever they are interrupted.
+//! Archiving and pruning lose no history or funds, wherever they are interrupted (guarantee P8).
 
 mod checkpoints;
 pub mod pool;
@@ -26,7 +26,7 @@ fn history_and_balances_are_the_same_after_every_step_in_either_coin() {
         let (history, records) = (pool.history(), pool.books.state.pairs().len());
         let mut steps = 0;
         while let Some(body) = pool.next() {
-            // The response is lost, and the command is proposed again.
+            // Simulate a retry after a lost response.
             for _ in 0..2 {
                 pool.books.done(body.clone());
                 assert_eq!(verify(&pool.books.state).unwrap(), vec![], "step {steps}");
@@ -136,7 +136,8 @@ fn nothing_is_pruned_before_it_is_stored_and_due() {
     pool.catch_up();
     assert!(is_rejected(&mut pool, discard));
 
-    // A clock that is years ahead ages nothing, and can be set back, but not into the archive.
+    // A clock that is years ahead makes nothing due. The time can be rewound, but not into an
+    // archived period.
     let now_ms = pool.books.now_ms;
     pool.books.now_ms += 3_000 * DAY_MS;
     pool.books.mine("a", 1);
@@ -161,7 +162,7 @@ fn verification_resumes_from_a_checkpoint_and_finds_missing_summaries() {
     pool.catch_up();
     let resumed = verify_from(&pool.books.state, checkpoint.as_ref(), &mut |_, _| ()).unwrap();
     assert_eq!((resumed.violations, resumed.entries_read), (vec![], 1));
-    // The head, a segment, and the summaries of a miner, of a day's credits and of work.
+    // The archive head, a segment, and the miner, daily credit and work summaries.
     for kind in 0x90..=0x94_u8 {
         let mut damaged = pool.books.state.clone();
         let key = damaged.pairs().keys().find(|key| key[4] == kind).cloned();
@@ -197,9 +198,10 @@ fn old_weights_wait_for_the_archive() {
     assert_eq!(verify(&books.state).unwrap(), vec![]);
 }
 
-/// The kinds of command and record that need more days than the golden story has.
+/// Runs the archive commands, which need more days than the golden scenario covers. Returns the
+/// resulting record kinds and digest.
 pub fn recorded() -> (BTreeSet<u8>, String) {
-    // The digest covers the finalized version, and was recorded with this one.
+    // The digest covers the finalized version, and was recorded with version 11.
     let mut pool = Pool::finalized(CoinId::DEFAULT, 11);
     pool.books.done(pool.next().unwrap());
     let (number, hash) = (1, pool.segments().remove(0).hash);

@@ -1,4 +1,4 @@
-//! What must stop a node, what full scans must find, and what keeps the state bounded.
+//! Tests for fatal errors, corruption detection by full scans, and bounds on the size of the state.
 
 use raftpool_ledger::bans::{BANS_MAX, BANS_OF_KNOWN_WORKERS};
 use raftpool_ledger::command::command::Body;
@@ -25,7 +25,7 @@ struct Ledger {
 }
 
 impl Ledger {
-    /// With sample settings, some work, a settled and a maturing block.
+    /// Creates a ledger with sample settings, some work, a settled block and a maturing block.
     fn with_some_of_everything() -> Self {
         let mut ledger = Self::default();
         ledger.apply(change_settings(sample_settings()));
@@ -108,12 +108,12 @@ fn time_never_goes_back_and_a_refusal_still_counts_as_an_entry() {
     assert_eq!(ledger.view().time_ms().unwrap(), 5_000);
 }
 
-/// Every record that means money or work: damage to it is found by a full scan.
+/// A full scan detects the loss of any record that represents funds or work.
 #[test]
 fn full_scan_finds_every_missing_record() {
     let ledger = Ledger::with_some_of_everything();
     assert_eq!(verify(&ledger.state).unwrap(), vec![]);
-    // Head, settings and the windows of batches are not derived from anything else.
+    // The head, the settings and the batch windows are not derived from other records.
     let is_derived = |key: &[u8]| !matches!(key[4], 0x01 | 0x02 | 0x08 | 0x09 | 0x69..=0x6b);
     let mut tried = 0;
     for key in ledger.state.pairs().keys().filter(|key| is_derived(key)) {
@@ -128,10 +128,10 @@ fn full_scan_finds_every_missing_record() {
 #[test]
 fn money_that_appears_from_nowhere_stops_the_node() {
     let mut ledger = Ledger::with_some_of_everything();
-    // One unit more, or less, in the lowest bit but the sign of the first account.
+    // Change the first account's amount by one unit, by flipping the lowest bit above the sign bit.
     let accounts = [0, 0, 0, 1, 0x04];
     let mut damaged = ledger.state.pairs()[accounts.as_slice()].clone();
-    // A map's entry of some length: its account and its amount.
+    // A length-delimited map entry, containing the account and its amount.
     assert_eq!((damaged[0], damaged[2], damaged[4]), (0x52, 0x08, 0x10));
     damaged[5] ^= 2;
     ledger.state.commit([(accounts.to_vec(), Some(damaged))].into());
@@ -146,7 +146,7 @@ fn window_that_shrinks_is_cut_over_several_commands() {
     let mut ledger = Ledger::default();
     let wide = Settings { pplns_window_milli: 100_000, ..sample_settings() };
     ledger.apply(change_settings(wide));
-    // Each batch leaves one entry per miner; each is worth a thousandth of a block.
+    // Each batch adds one entry per miner, worth a thousandth of a block.
     let miners: Vec<String> = (0..5_000).map(|number| format!("miner{number:05}")).collect();
     for sequence in 1..=5 {
         let shares = miners.iter().map(|miner| sample_share(miner, 1, 1_000)).collect();
@@ -176,7 +176,7 @@ fn weights_are_kept_for_a_number_of_blocks() {
     };
     for number in 1..=BLOCKS_KEPT + 2 {
         ledger.apply(record_block(hash(number), number, sample_share("a", 10, 100)));
-        // The second block stays open for long.
+        // The second block stays unsettled.
         if number != 2 {
             ledger.apply(settle_block(hash(number), 1_000, number));
         }
@@ -232,7 +232,7 @@ fn an_address_has_a_bounded_number_of_tokens() {
     assert_eq!(ledger.apply(make_token("a", "rpt_more")), refused);
     assert_eq!(ledger.view().gate("a").unwrap().tokens.len() as u64, most);
     assert_eq!(verify(&ledger.state).unwrap(), vec![]);
-    // One that is known already needs no place, and another address has its own.
+    // An existing token needs no new slot, and each address has its own limit.
     assert_eq!(ledger.apply(make_token("a", "rpt_1")), Outcome::Done);
     assert_eq!(ledger.apply(make_token("b", "rpt_1")), Outcome::Done);
     ledger.apply(revoke_token("a", "rpt_1"));
@@ -244,7 +244,7 @@ fn a_hash_names_its_token_and_no_other() {
     let hash = tokens::token_hash("rpt_a");
     assert_ne!(hash, tokens::token_hash("rpt_b"));
     assert_eq!(tokens::token_id(&hash), hash[..8]);
-    // Recorded, because another hash would lock everybody out.
+    // Pinned, because changing the hash would invalidate every token.
     assert_eq!(hash[..4], [184, 26, 178, 119]);
 }
 
@@ -309,13 +309,13 @@ fn bans_are_bounded_and_made_up_names_leave_places_for_those_who_worked() {
     }
     let full = Outcome::Rejected(Rejection::BansFull { places });
     assert_eq!(ledger.apply(ban("one more", 90_000)), full);
-    // A present ban may become longer, and a worker with work of its own has a place.
+    // An existing ban can be extended, and a worker with accepted work has a reserved slot.
     assert_eq!(ledger.apply(ban("made up 7", 90_000)), Outcome::Done);
     assert_eq!(ledger.apply(ban("w", 90_000)), Outcome::Done);
     assert_eq!(ledger.view().bans_in_force(0).unwrap(), places + 1);
     assert_eq!(verify(&ledger.state).unwrap(), vec![]);
 
-    // What is over makes room, a few records with each command.
+    // Expired bans free their slots, and each command deletes a few of them.
     let later = compose("test", 5_100, ban("one more", 90_000));
     assert_eq!(ledger.try_apply(&later).unwrap(), Outcome::Done);
     assert_eq!(ledger.view().bans(None, 20_000, 0).unwrap().len() as u64, places + 2 - 100);
@@ -332,7 +332,7 @@ fn bans_are_bounded_and_made_up_names_leave_places_for_those_who_worked() {
 fn a_ban_without_its_end_in_the_index_is_found() {
     let mut ledger = Ledger::with_some_of_everything();
     ledger.apply(ban("w", 5_000));
-    // Of the keys of bans the index comes last.
+    // The expiry index sorts last among the ban keys.
     let bans = [0, 0, 0, 1, 0x50];
     let mut keys = ledger.state.pairs().keys();
     let end = keys.rfind(|key| key.starts_with(&bans)).unwrap();
@@ -342,8 +342,8 @@ fn a_ban_without_its_end_in_the_index_is_found() {
     assert!(violations.iter().any(|found| found.id == "L10"), "{violations:?}");
 }
 
-/// A block of more miners than one command hands out to: nobody's part is lost or given twice, and
-/// other commands come between.
+/// With more miners than one command can credit, no share is lost or credited twice, even when
+/// other commands are interleaved.
 #[test]
 fn a_block_of_very_many_miners_is_handed_out_in_steps() {
     let mut ledger = Ledger::default();
@@ -386,8 +386,7 @@ fn a_block_of_very_many_miners_is_handed_out_in_steps() {
     assert_eq!(verify(&ledger.state).unwrap(), vec![]);
 }
 
-/// What each miner may expect of blocks that are not final is its part of what they are expected
-/// to pay.
+/// A miner's immature balance is its share of the expected rewards of blocks that are not final.
 #[test]
 fn immature_parts_are_those_of_the_expected_amount() {
     let mut ledger = Ledger::default();
@@ -402,7 +401,7 @@ fn immature_parts_are_those_of_the_expected_amount() {
     ledger.apply(record_block([1; 32], 1, expecting("b", Scheme::Pplns)));
     ledger.apply(record_block([2; 32], 1, expecting("a", Scheme::Solo)));
     let immature = |miner| ledger.view().immature_atomic(miner).unwrap();
-    // 30 and 50 of 80, less 1 %; the solo block less 0.5 %.
+    // 30 and 50 out of 80, minus 1%, plus the solo block minus 0.5%.
     assert_eq!(immature("a"), 9_900 * 30 / 80 + 9_950);
     assert_eq!(immature("b"), 9_900 * 50 / 80);
     assert_eq!(immature("nobody"), 0);
@@ -410,7 +409,7 @@ fn immature_parts_are_those_of_the_expected_amount() {
     assert_eq!(accounts.immature_atomic, 20_000);
 }
 
-/// Work is paid for whether its block reaches the chain or not.
+/// Work is paid whether or not its block reaches the chain.
 #[test]
 fn a_dropped_block_takes_from_the_fee_the_reserve_lives_on() {
     let mut ledger = Ledger::default();

@@ -1,4 +1,5 @@
-//! What the chain says: samples against an independent reckoning, and the bounds of both tables.
+//! Tests network samples against a reference implementation, and the size limits of the sample and
+//! stray block tables.
 
 use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::command::command::Body;
@@ -66,7 +67,7 @@ fn hash(number: u64) -> Vec<u8> {
     hash.to_vec()
 }
 
-/// A small generator (splitmix64), so that a seed alone repeats a test.
+/// SplitMix64, so that the seed alone reproduces a test.
 fn next(seed: &mut u64) -> u64 {
     *seed = seed.wrapping_add(0x9e37_79b9_7f4a_7c15);
     let mut z = *seed;
@@ -75,8 +76,8 @@ fn next(seed: &mut u64) -> u64 {
     z ^ (z >> 31)
 }
 
-/// The rule as an operator would follow it with a list on paper: keep the newest, strike out the
-/// lowest and the highest tenth one by one, divide.
+/// Naive reference implementation: keeps the newest samples, removes the lowest and highest tenth
+/// one by one, and averages the rest.
 fn reckoned(published: &[(u64, u64)]) -> (u64, u64) {
     let mut kept: Vec<(u64, u64)> = published.to_vec();
     while kept.iter().map(|(blocks, _)| blocks).sum::<u64>()
@@ -123,7 +124,7 @@ fn the_average_is_what_an_independent_reckoning_says_after_every_sample() {
             0 => 1 + next(&mut random) % SAMPLE_BLOCKS_MAX,
             _ => 120,
         };
-        // Few different means, so that equal ones meet, and now and then an absurd one.
+        // Use few distinct means to produce ties, with an occasional outlier.
         let fees = match next(&mut random) % 20 {
             0 => next(&mut random) % 1_000_000_000_000_000,
             _ => blocks * (next(&mut random) % 4),

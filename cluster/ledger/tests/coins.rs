@@ -15,7 +15,7 @@ use crate::users::books::*;
 const FIRST: CoinId = CoinId::DEFAULT;
 const SECOND: CoinId = SAMPLE_COIN;
 
-/// Adds the second coin, with work of the miner `x`. Further commands name that coin.
+/// Adds the second coin, with work by miner `x`. Subsequent commands target that coin.
 fn with_second(mut books: Books, settings: Settings) -> Books {
     books.done(add_coin(sample_coin(), settings));
     books.coin = SECOND;
@@ -27,7 +27,7 @@ fn two_coins() -> Books {
     with_second(Books::new(), sample_coin_settings())
 }
 
-/// The result of a query in the first and in the second coin.
+/// Runs a query in both coins.
 fn both<T>(books: &Books, query: impl Fn(&LedgerView<'_>) -> Result<T, StateError>) -> [T; 2] {
     [FIRST, SECOND].map(|coin| books.view().in_coin(coin, &query).unwrap())
 }
@@ -38,7 +38,8 @@ fn solo_block(books: &mut Books, number: u8, share: Share, amount_atomic: u64) {
     books.done(settle_block([number; 32], amount_atomic, number.into()));
 }
 
-/// A coin's records without their prefix, except the head, the list of coins and the first audit entries.
+/// Returns a coin's records without their key prefix, excluding the head, the coin list and the
+/// first audit entries.
 fn records(state: &MemoryState, coin: CoinId) -> BTreeMap<Vec<u8>, Vec<u8>> {
     let mut records = BTreeMap::new();
     for (key, value) in state.pairs() {

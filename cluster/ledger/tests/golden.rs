@@ -1,8 +1,9 @@
-//! A recorded log of every kind of command, and the records it leaves: what is stored and
-//! replicated keeps its form, and the same log gives the same digest for ever.
+//! Golden tests: a recorded log with every kind of command, and the records that it produces. They
+//! pin the stored and replicated formats, and ensure that a log always yields the same digest.
 //!
-//! `UPDATE_EXPECT=1` records anew. A difference that is not meant is a ledger that cannot read what
-//! an older program wrote, or two versions of it that diverge; one that is meant takes a new format.
+//! `UPDATE_EXPECT=1` regenerates the files. An unintended difference means that the ledger cannot
+//! read data from an older version, or that two versions diverge. An intended difference requires a
+//! new format.
 
 mod approvals;
 mod branding;
@@ -53,7 +54,7 @@ fn unhex(text: &str) -> Vec<u8> {
     digits.map(byte).collect()
 }
 
-/// The recorded commands, a line each.
+/// Reads the recorded commands, which are stored one per line.
 pub fn recorded() -> Vec<Command> {
     let text = std::fs::read_to_string(path("log.txt")).unwrap();
     let command = |line| Command::decode(unhex(line).as_slice()).unwrap();
@@ -80,7 +81,7 @@ fn a_recorded_log_gives_the_recorded_state_for_ever() {
         let commands = story().into_iter().zip(1_u64..);
         let (mut day, mut was_step) = (0, false);
         let lines = commands.map(|(body, position)| {
-            // Four days pass before each daily run: the first Monday is day 4.
+            // Four days pass before each daily run, because the first Monday is day 4.
             let is_step = body == incentives::STEP;
             day += 4 * u64::from(is_step && !was_step);
             was_step = is_step;
@@ -109,7 +110,7 @@ fn a_recorded_log_gives_the_recorded_state_for_ever() {
     assert_eq!(text.lines().count(), wanted.lines().count());
 }
 
-/// What released programs have written means what it meant then.
+/// Logs written by released versions must keep their meaning.
 #[test]
 fn the_logs_of_earlier_releases_give_the_state_that_they_gave() {
     check_recording("version-2");
@@ -132,7 +133,8 @@ fn check_recording(directory: &str) {
     assert!(text == wanted, "the books of {directory} differ");
 }
 
-/// Recording anew must not hide that users have changed what other commands mean.
+/// The digest is hard-coded, so regenerating the files cannot hide that user support changed the
+/// effect of other commands.
 #[test]
 fn books_without_users_have_the_digest_of_a_program_that_knows_none() {
     let (state, _) = replay(&recorded()[..61]);
@@ -142,7 +144,7 @@ fn books_without_users_have_the_digest_of_a_program_that_knows_none() {
     );
 }
 
-/// Nor that incentives have, while they are off.
+/// The same check for incentives, while they are disabled.
 #[test]
 fn books_without_incentives_have_the_digest_of_a_program_that_knows_none() {
     let (state, _) = replay(&recorded()[..88]);
@@ -152,7 +154,7 @@ fn books_without_incentives_have_the_digest_of_a_program_that_knows_none() {
     );
 }
 
-/// What is recorded is what the program writes today, and nothing of it is left out.
+/// The recorded log matches the current scenario and omits no kind of command or record.
 #[test]
 fn the_recorded_log_has_every_kind_of_command_and_record() {
     let commands = recorded();
@@ -163,18 +165,18 @@ fn the_recorded_log_has_every_kind_of_command_and_record() {
         _ => None,
     });
     let kinds: BTreeSet<&str> = bodies.iter().chain(carried).map(command_name).collect();
-    // The archive needs months of work, and has a recording of its own.
+    // The archive needs months of work, so it has a separate recording.
     let of_archive = ["seal_segment", "store_segment", "prune_segment", "discard_segment"];
     let names = COMMAND_NAMES.iter().copied();
     assert_eq!(kinds, names.filter(|name| !of_archive.contains(name)).collect());
     let (state, outcomes) = replay(&commands);
     let refused: Vec<_> = outcomes.iter().filter(|each| each.contains("Rejected(")).collect();
     assert!(refused.is_empty(), "{refused:?}");
-    // The kind of a record is the fifth byte of its key.
+    // A record's kind is the fifth byte of its key.
     let found: BTreeSet<u8> = state.pairs().keys().map(|key| key[4]).collect();
-    // Paused payouts, maturing blocks, blocks being handed out and due commissions are over by then.
-    // Only a pool that was created with version 6 has 0x0e.
-    // The review of destinations (0x58) ends in the command that starts it.
+    // Paused payouts, maturing blocks, blocks being distributed and due commissions no longer exist
+    // at the end of the log. Only a pool that was created with version 6 has 0x0e. The destination
+    // review (0x58) finishes in the command that starts it.
     let over = [0x03, 0x32, 0x58, 0x68, 0x85, 0x0e];
     let kinds = RECORD_KINDS.iter().map(|(kind, _)| *kind);
     let kinds = kinds.filter(|kind| !over.contains(kind) && !ARCHIVE_KINDS.contains(kind));
@@ -193,7 +195,7 @@ fn archiving_gives_the_recorded_digest_for_ever() {
     assert_eq!(digest, std::fs::read_to_string(path("archive.txt")).unwrap());
 }
 
-/// The table of versions reaches as far as the program says, and no further.
+/// The versions in the command table span exactly the range that the binary declares.
 #[test]
 fn the_newest_version_of_the_commands_is_that_of_the_newest_command() {
     let needed = story().iter().map(version_needed).max();
@@ -202,8 +204,8 @@ fn the_newest_version_of_the_commands_is_that_of_the_newest_command() {
     assert_eq!(first, Some(FIRST_COMMAND_VERSION));
 }
 
-/// Damage to what means money or work is found by a full scan: a record that is missing, and an
-/// index key of no record.
+/// A full scan detects corruption of funds or work data, both missing records and index keys
+/// without a record.
 #[test]
 fn a_full_scan_finds_every_missing_record_and_every_false_key() {
     // Spans from before a rewind cannot be checked against each other.
@@ -225,7 +227,8 @@ fn a_full_scan_finds_every_missing_record_and_every_false_key() {
         if indexes.contains(&key[4]) {
             let (mut wrong, mut damaged) = (key.clone(), state.clone());
             wrong[12.min(key.len() - 1)] ^= 1;
-            // Neighbours with lines in one entry have each other's key, which is no damage.
+            // Adjacent miners with lines in the same entry produce each other's key, which is not
+            // corruption.
             if state.pairs().get(&wrong) == Some(value) {
                 continue;
             }

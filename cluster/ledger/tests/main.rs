@@ -1,4 +1,4 @@
-//! The ledger through its public interface.
+//! Integration tests of the ledger's public interface.
 
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]

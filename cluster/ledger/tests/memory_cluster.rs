@@ -1,4 +1,4 @@
-//! The cluster in memory, as other crates' tests use it.
+//! Tests of the in-memory cluster that other crates' tests use.
 
 use std::pin::pin;
 use std::sync::Arc;

@@ -1,5 +1,5 @@
-//! Random commands, among them repeated and stale ones, against a naive model, and the same
-//! commands on several replicas.
+//! Property tests that apply random commands, including duplicate and stale ones, and compare the
+//! ledger with a naive model and with other replicas.
 //!
 //! A failing case is printed, and its seed is written to `properties/regressions.txt`.
 
@@ -26,7 +26,7 @@ use raftpool_ledger::{EntryContext, Outcome, apply, command_name, compose, verif
 use model::Model;
 use steps::{Step, steps};
 
-/// Log entries: the settings first, then every step as a command; some are proposed again.
+/// A generated log: the prologue followed by one command per step. Some commands are duplicates.
 struct Log {
     entries: Vec<(EntryContext, Command)>,
 }
@@ -40,7 +40,7 @@ impl Log {
             log.append(&mut state, term, compose("operator", 1_000, body));
         }
         for (step, position) in steps.iter().zip(1..) {
-            // Times that sometimes go back: the proposers' clocks differ.
+            // Timestamps sometimes go backwards, because proposers' clocks differ.
             let day_ms = (position / 25) * 86_400_000;
             let now_ms = 1_000 + day_ms + (position * 7_919) % 50_000;
             let command = match step {
@@ -69,7 +69,7 @@ impl Log {
         outcome
     }
 
-    /// Applies all entries, committing after every `chunk` of them.
+    /// Applies all entries, committing every `chunk` entries.
     fn replay(&self, chunk: usize) -> (MemoryState, Vec<Outcome>) {
         let mut state = MemoryState::default();
         let mut outcomes = Vec::new();
@@ -85,7 +85,7 @@ impl Log {
     }
 }
 
-/// What is rare has tests of its own.
+/// Commands that the random scenarios rarely or never reach. They have their own tests.
 const RARE: &[&str] = &[
     "report_block",
     "acknowledge_block",
@@ -104,7 +104,7 @@ const RARE: &[&str] = &[
     "record_wallet_history",
     "impose_ban",
     "lift_broad_ban",
-    // They have a model of their own: `properties/sales.rs`.
+    // These have their own model in `properties/sales.rs`.
     "reserve_sale",
     "approve_sale",
     "attempt_sale",
@@ -117,16 +117,16 @@ const RARE: &[&str] = &[
     "waive_reconciliation",
     "confirm_destination",
     "sign_destination",
-    // It needs days to pass: `properties/seasons.rs`.
+    // Needs days to pass; covered by the long-running incentive scenarios.
     "credit_miners",
-    // They need months: `archive`.
+    // These need months to pass; covered by the `archive` tests.
     "seal_segment",
     "store_segment",
     "prune_segment",
     "discard_segment",
 ];
 
-/// The commands of users move no money, and have random stories of their own in `users/random.rs`.
+/// User commands move no funds and have their own random scenarios in `users/random.rs`.
 const OF_USERS: &[&str] = &[
     "register_user",
     "log_in",
@@ -149,7 +149,7 @@ const OF_USERS: &[&str] = &[
     "note_notices",
 ];
 
-/// The stories must reach everything, or the properties below would say little.
+/// The properties below are only meaningful if the scenarios cover every command and outcome.
 #[test]
 fn random_stories_reach_every_outcome() {
     let mut runner = TestRunner::deterministic();
@@ -183,7 +183,7 @@ fn config() -> ProptestConfig {
     let regressions = FileFailurePersistence::Direct("tests/properties/regressions.txt");
     ProptestConfig {
         cases: 3_600,
-        // `PROPTEST_RNG_SEED` overrides it.
+        // `PROPTEST_RNG_SEED` overrides this.
         rng_seed: RngSeed::Fixed(7),
         failure_persistence: Some(Box::new(regressions)),
         ..ProptestConfig::default()

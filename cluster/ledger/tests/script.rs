@@ -1,8 +1,8 @@
-//! The language of the stories.
+//! Interpreter for the ledger's test scripts.
 //!
-//! Words `key=value` are fields, other words are names. Hashes are names of up to 32 letters.
-//! Shares have a network difficulty of 100 unless they say otherwise (`net=`), so that a share
-//! of 50 is half a block.
+//! Arguments of the form `key=value` are fields, and all others are positional names. A hash is
+//! written as a name of up to 32 characters. Shares have a network difficulty of 100 unless `net=`
+//! overrides it, so a share of 50 is half a block.
 
 mod import;
 mod incentives;
@@ -31,7 +31,7 @@ use raftpool_ledger::{EntryContext, Outcome, apply, compose, verify};
 
 type Result<T> = std::result::Result<T, String>;
 
-/// A ledger, and the story's place in log and time.
+/// A ledger, with the script's current log position and time.
 pub struct World {
     state: MemoryState,
     entry: EntryContext,
@@ -52,7 +52,7 @@ impl Default for World {
     }
 }
 
-/// A line's words.
+/// The arguments of a script line.
 struct Words<'a> {
     names: Vec<&'a str>,
     fields: BTreeMap<&'a str, &'a str>,
@@ -119,7 +119,7 @@ fn hash(name: &str) -> Vec<u8> {
 }
 
 impl World {
-    /// Runs one line.
+    /// Runs one script line.
     pub fn run(&mut self, line: &str) -> Result<()> {
         let mut words = line.split_whitespace();
         let verb = words.next().ok_or("an empty line")?;
@@ -137,7 +137,7 @@ impl World {
         Ok(())
     }
 
-    /// What was printed since the last call.
+    /// Returns the output since the last call.
     pub fn take_output(&mut self) -> String {
         std::mem::take(&mut self.output)
     }
@@ -154,7 +154,7 @@ impl World {
         match apply(&mut overlay, self.entry, &command) {
             Ok(outcome) => {
                 let changes = overlay.into_changes();
-                // The head changes always.
+                // The head record changes on every entry.
                 let is_changed = changes.len() > 1;
                 self.state.commit(changes);
                 self.print(match outcome {
@@ -290,7 +290,7 @@ impl World {
         })
     }
 
-    /// A batch of node 1 with the next sequence, unless the line names another.
+    /// Builds a batch from node 1 with the next sequence number, unless the line overrides them.
     fn batch(
         &mut self,
         words: &Words<'_>,
@@ -309,7 +309,8 @@ impl World {
     }
 }
 
-/// `reopen HASH`, `reverse INDEX`, and `adopt HASH` with `weights=`, the number of a block.
+/// Parses `reopen HASH`, `reverse INDEX` and `adopt HASH`. For `adopt`, `weights=` is a block
+/// number.
 fn correction(verb: &str, words: &Words<'_>) -> Result<Body> {
     let reason = words.text("reason", "mistake").into();
     Ok(match verb {
@@ -330,7 +331,7 @@ fn correction(verb: &str, words: &Words<'_>) -> Result<Body> {
     })
 }
 
-/// Tokens are called by what is their hash here; its first eight letters are their id.
+/// Parses token commands. A token's name serves as its hash, and the first eight bytes as its ID.
 fn token_command(verb: &str, words: &Words<'_>) -> Result<Body> {
     let miner = words.text("miner", "a").into();
     let reason = words.text("reason", "none").into();
@@ -356,7 +357,7 @@ fn token_command(verb: &str, words: &Words<'_>) -> Result<Body> {
     })
 }
 
-/// What the chain says: samples of the network's blocks, and blocks that the books do not have.
+/// Parses commands for network samples, stray blocks and version finalization.
 fn chain_command(verb: &str, words: &Words<'_>) -> Result<Body> {
     let reason = words.text("reason", "").into();
     Ok(match verb {
@@ -392,7 +393,7 @@ fn chain_command(verb: &str, words: &Words<'_>) -> Result<Body> {
     })
 }
 
-/// What owners do with their sessions, and what ends all of them.
+/// Parses owner session commands, and `begin`, which ends all sessions.
 fn owner_command(verb: &str, words: &Words<'_>) -> Result<Body> {
     let miner = words.text("miner", "a").into();
     Ok(match verb {
@@ -476,7 +477,7 @@ fn report(words: &Words<'_>) -> Result<WorkerReport> {
     })
 }
 
-/// `address:debit:transfer`
+/// Parses `address:debit:transfer`.
 fn payee(text: &str) -> Result<Payee> {
     let mut parts = text.split(':');
     let mut part = || parts.next().ok_or("want address:debit:transfer");

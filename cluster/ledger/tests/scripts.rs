@@ -1,8 +1,9 @@
-//! Runs the stories in `testdata/`: commands, and what is shown after them.
+//! Runs the scripts in `testdata/` and compares their output with the recorded output.
 //!
-//! A story is a sequence of paragraphs: lines of commands, a line `----`, and the recorded
-//! output up to the next empty line. `UPDATE_EXPECT=1` records what comes out now. After each
-//! command the whole state is verified, so that every story also tests the books.
+//! A script is a sequence of paragraphs. Each consists of command lines, a `----` line, and the
+//! recorded output up to the next empty line. `UPDATE_EXPECT=1` records the current output. The
+//! entire state is verified after each command, so every script also checks the ledger's
+//! invariants.
 
 use std::path::{Path, PathBuf};
 
@@ -29,7 +30,7 @@ fn scripts_show_what_was_recorded() {
     assert!(differences.is_empty(), "{}", differences.join("\n"));
 }
 
-/// The examples a miner can check a payment by: each fence is a story of its own.
+/// Runs the examples that miners use to check a payment. Each code fence is a separate script.
 #[test]
 fn examples_of_the_documentation_come_out_as_they_say() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/mining/payment-examples.md");
@@ -56,7 +57,7 @@ fn examples_of_the_documentation_come_out_as_they_say() {
     }
 }
 
-/// What an example begins with.
+/// The opening fence of an example.
 const FENCE: &str = "```ledger\n";
 
 fn scripts() -> Vec<PathBuf> {
@@ -70,7 +71,7 @@ fn scripts() -> Vec<PathBuf> {
     scripts
 }
 
-/// The script with the output it has now.
+/// Returns `script` with its recorded output replaced by the current output.
 fn replay(path: &Path, script: &str) -> String {
     let mut world = World::default();
     let mut present = String::new();
@@ -89,7 +90,7 @@ fn replay(path: &Path, script: &str) -> String {
         present.push_str(&world.take_output());
         present.push('\n');
     }
-    // The last paragraph has no empty line behind it.
+    // The last paragraph has no trailing empty line.
     if present.ends_with("\n\n") {
         present.pop();
     }

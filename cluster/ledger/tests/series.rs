@@ -1,4 +1,4 @@
-//! Work over time against a plain list of everything that was booked.
+//! Checks the time series of work against a plain list of everything that was recorded.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ const MINERS: [&str; 2] = ["a", "b"];
 const WORKERS: [&str; 3] = ["", "w", "x"];
 const DAY_MS: u64 = 86_400_000;
 
-/// What was booked at once to one worker.
+/// The work or rejects that one command recorded for one worker.
 struct Booked {
     time_ms: u64,
     miner: &'static str,
@@ -82,7 +82,7 @@ impl Pool {
         self.booked.push(Booked { time_ms, miner, worker, span });
     }
 
-    /// What the list says of those that `is_of` picks.
+    /// Computes the expected spans from the records that match `filter`.
     fn wanted(&self, query: SeriesQuery, is_of: impl Fn(&Booked) -> bool) -> Vec<Span> {
         let length_ms = query.step.length_ms();
         let kept_ms = match query.step {
@@ -129,7 +129,7 @@ impl Pool {
     }
 }
 
-/// Mostly seconds or minutes, at times hours, seldom weeks.
+/// Returns a random gap: usually seconds or minutes, sometimes hours, and rarely weeks.
 fn pause_ms(random: &mut StdRng) -> u64 {
     let longest_ms = match random.random_range(0..100) {
         0..60 => 60_000,

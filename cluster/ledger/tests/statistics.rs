@@ -1,10 +1,10 @@
-//! Simulated mining through the real books: every scheme pays what it must in the mean, nobody
-//! gains by coming and going, and the reserve of PPS is used up as often as its formula says.
+//! Statistical tests that simulate mining against the real ledger: every scheme pays the expected
+//! value on average, pool hopping gains nothing, and the PPS reserve is exhausted as often as its
+//! formula predicts.
 //!
-//! `RAFTPOOL_TEST_SEED` repeats a run; the seed is printed. Bounds are four standard errors of what
-//! was seen, so that a right ledger fails about once in ten thousand runs.
+//! `RAFTPOOL_TEST_SEED` reproduces a run; the seed is printed. Bounds are four observed standard
+//! errors, so a correct ledger fails about once in ten thousand runs.
 
-// What tests are made of may stop a test like the tests themselves.
 #![allow(clippy::float_arithmetic)]
 
 use std::collections::BTreeMap;
@@ -22,21 +22,22 @@ use raftpool_ledger::{EntryContext, apply, compose, verify};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
-/// What a block pays besides fees.
+/// Block reward, excluding transaction fees.
 const BLOCK: u64 = 1_000_000_000;
-/// The fees of a block, where there are any.
+/// Transaction fees per block, in tests that have them.
 const FEES: u64 = BLOCK / 8;
 
 struct Pool {
     state: MemoryState,
     index: u64,
     random: StdRng,
-    /// Fees of each found block.
+    /// Transaction fees of each found block.
     fees_atomic: u64,
     blocks: u64,
-    /// What each miner's work was worth, in blocks.
+    /// Expected value of each miner's work, in blocks.
     worth: BTreeMap<String, f64>,
-    /// What each would have got if every block were shared by the work since the one before.
+    /// Each miner's earnings under a proportional scheme, which splits a block by the work since
+    /// the previous one.
     proportional: BTreeMap<String, f64>,
     round: BTreeMap<String, f64>,
 }
@@ -66,7 +67,8 @@ impl Pool {
         self.state.commit(changes);
     }
 
-    /// One share, which solves a block as often as its difficulty says, and what comes of that.
+    /// Submits one share, which solves a block with probability `difficulty / network`. A found
+    /// block is settled immediately. Returns whether a block was found.
     fn mine(&mut self, miner: &str, scheme: Scheme, difficulty: u64, network: u64) -> bool {
         let share = Share {
             scheme: scheme.into(),
@@ -99,7 +101,7 @@ impl Pool {
     }
 }
 
-/// Mean and standard error.
+/// Returns the mean and its standard error.
 fn mean(samples: &[f64]) -> (f64, f64) {
     let count = samples.len() as f64;
     let mean = samples.iter().sum::<f64>() / count;
@@ -113,7 +115,7 @@ fn seed() -> u64 {
     seed
 }
 
-/// A thousand blocks of the network, each with the usual fees.
+/// Returns a network sample of 1,000 blocks, each with fees of `FEES`.
 fn sample_of_fees() -> Body {
     Body::PublishNetworkSample(PublishNetworkSample {
         first_topoheight: 1,
@@ -130,8 +132,9 @@ fn all_schemes() -> Settings {
     Settings { pps_offered: true, fpps_offered: true, ..sample_settings() }
 }
 
-/// Four miners of as many schemes side by side: after many blocks each has what its work was worth
-/// less its fee, within what chance allows; with the fees of blocks, of which PPS pays nothing.
+/// Four miners use four schemes side by side. After many blocks, each has earned the expected value
+/// of its work minus its fee, within statistical error. Blocks include transaction fees, which PPS
+/// does not pay out.
 #[test]
 fn every_scheme_pays_what_work_is_worth_less_its_fee() {
     let seed = seed();
@@ -161,30 +164,32 @@ fn every_scheme_pays_what_work_is_worth_less_its_fee() {
     for (miner, ratios) in paid {
         let (mean, error) = mean(&ratios);
         println!("{miner}: {mean:.4} of what it must be, standard error {error:.4}");
-        // A window of two blocks at the end was not paid in full yet, and one was paid by less
-        // work at the beginning.
+        // The extra margin covers edge effects: the last two-block window is not yet fully paid,
+        // and the first was shared among less work.
         let allowed = 4.0 * error + 0.002;
         assert!((mean - 1.0).abs() < allowed, "{miner}: {mean}");
         assert!(error < 0.05, "too few runs to say anything: {error}");
     }
 }
 
-/// A hopper mines only while the round is young and while the network is easy; the others stay.
-/// The network's difficulty and the pool's speed move all the time.
+/// The hopper mines only early in a round and while the network difficulty is low; the others do
+/// not hop. The network difficulty and the pool's hashrate vary throughout.
 #[test]
 fn nobody_gains_by_hopping_under_pplns_and_would_if_rounds_were_shared() {
     let seed = seed();
     let (mut gain, mut gain_by_rounds) = (Vec::new(), Vec::new());
     for run in 0..30 {
         let mut pool = Pool::new(Settings { pplns_fee_bps: 0, ..sample_settings() }, seed + run);
-        // A window that is not full shares the same among less work, whoever is there.
+        // Fill the window first, because a partial window pays more per unit of work to any miner
+        // in it.
         for _ in 0..75 {
             pool.mine("early", Scheme::Pplns, 2, 50);
         }
         pool.round.clear();
         let mut age = 0.0;
         for step in 0_u64..6_000 {
-            // Up and down by four within a few blocks, and a crowd that comes and goes.
+            // The difficulty changes fourfold every few blocks, and a crowd of miners joins and
+            // leaves.
             let network = if step / 150 % 2 == 0 { 50 } else { 200 };
             let is_crowded = step / 210 % 2 == 0;
             let mut miners = vec!["steady"];
@@ -198,7 +203,8 @@ fn nobody_gains_by_hopping_under_pplns_and_would_if_rounds_were_shared() {
                 }
             }
         }
-        // Of what work is worth; the difference has no bias, unlike a ratio of two that vary.
+        // Earnings relative to expected value. Their difference is unbiased, unlike a ratio of two
+        // random variables.
         let rate = |paid: f64, miner: &str| paid / pool.worth[miner];
         let earned = |miner: &str| rate(pool.earned(miner), miner);
         gain.push(earned("hopper") - earned("steady"));
@@ -215,12 +221,12 @@ fn nobody_gains_by_hopping_under_pplns_and_would_if_rounds_were_shared() {
     assert!(rounds > 4.0 * rounds_error, "the control does not hop: {rounds}");
 }
 
-/// The reserve that is required for a ruin in five pools is used up no more often than that, and
-/// as often as the exact theory says for shares of this size.
+/// A reserve sized for a ruin probability of one in five is exhausted no more often than that, and
+/// as often as the exact theory predicts for shares of this size.
 #[test]
 fn the_reserve_is_used_up_as_often_as_its_formula_says() {
     const RUNS: u64 = 400;
-    /// A share's part of a block, and what is paid for it.
+    /// A share's fraction of a block. `PAID` is the payment for it.
     const PART: f64 = 0.25;
     const PAID: f64 = PART * 0.9;
     let seed = seed();
@@ -249,14 +255,16 @@ fn the_reserve_is_used_up_as_often_as_its_formula_says() {
             }
         }
     }
-    // The exponent of which a step of the reserve keeps the mean: -PAID, and +1 in PART of all.
+    // Solve for the adjustment coefficient r with `E[exp(-r * step)] = 1`, where each step changes
+    // the reserve by `-PAID`, plus 1 with probability `PART`.
     let step = |exponent: f64| (PAID * exponent).exp() * (1.0 - PART + PART * (-exponent).exp());
     let (mut low, mut high) = (1e-3, 10.0);
     for _ in 0..60 {
         let middle = (low + high) / 2.0;
         *(if step(middle) < 1.0 { &mut low } else { &mut high }) = middle;
     }
-    // Used up is what cannot pay the next share, which lies between nothing and one payment.
+    // The reserve is exhausted when it cannot pay the next share, so its final value is between
+    // zero and one payment.
     let exact = (-low * blocks).exp()..(-low * (blocks - PAID)).exp();
     let found = f64::from(ruined) / RUNS as f64;
     let error = (exact.end / RUNS as f64).sqrt();

@@ -1,4 +1,5 @@
-//! The rules of users, groups, roles and notices. The whole state is verified when a test ends.
+//! Tests of users, groups, roles and notifications. The entire state is verified at the end of each
+//! test.
 
 mod accounts;
 mod approvals;

@@ -1,10 +1,10 @@
-//! How long a new node takes to catch up with a large ledger, beside how long a plain copy of as
-//! many bytes takes on the same disk.
+//! Measures how long a new node takes to catch up with a large ledger, compared with a plain write
+//! of the same size to the same disk.
 //!
-//! One node fills its ledger with workers, a record each, until its database has
-//! `RAFTPOOL_BENCH_STATE_MIB` (1024). Two nodes are then added while nothing else happens, and a
-//! fourth one while batches of new workers are proposed without a pause. All of them run in one
-//! process, over mutual TLS on loopback, with the usual limits but for a short log.
+//! One node fills its ledger with workers, one record each, until its database reaches
+//! `RAFTPOOL_BENCH_STATE_MIB` (default 1024). Two nodes are then added while the cluster is idle,
+//! and a fourth while batches of new workers are proposed continuously. All nodes run in one
+//! process, over mutual TLS on loopback, with the default limits except for a short log.
 
 #![allow(clippy::unwrap_used)]
 
@@ -23,13 +23,12 @@ use common::command;
 use raftpool_ledger::testing::{credit_shares, sample_share};
 use raftpool_raft::RaftNode;
 
-/// Shares of one batch, each of another worker.
+/// Shares per batch, each from a different worker.
 const SHARES: u64 = 1_000;
-/// Batches on their way at the same time.
+/// Number of batches in flight.
 const PROPOSERS: usize = 8;
-/// Length of a worker's name.
 const NAME_BYTES: usize = 120;
-/// The ledger keeps so many workers of one miner apart.
+/// The number of workers that the ledger tracks separately per miner.
 const WORKERS_PER_MINER: u64 = 10_000;
 
 fn main() {
@@ -42,7 +41,7 @@ async fn measure() {
         Ok(text) => text.parse().expect("RAFTPOOL_BENCH_STATE_MIB is a number"),
         Err(_) => 1_024,
     };
-    // A short log, so that a new node must get the ledger as a snapshot.
+    // Keep the log short, so that a new node must receive the ledger as a snapshot.
     let mut nodes = Nodes::form_with(&[1], |config| {
         default_timing(config);
         config.log_policy.snapshot_entries = 400;
@@ -83,13 +82,13 @@ async fn measure() {
         "a batch of {SHARES} new workers meanwhile: p50 {} ms, p99 {} ms; before: p50 {} ms, p99 {} ms",
         busy.0, busy.1, quiet.0, quiet.1
     );
-    // Before their directories go.
+    // Stop the nodes before their directories are deleted.
     for id in 1..=4 {
         nodes.stop(id).await;
     }
 }
 
-/// Adds a node and waits until it has applied what was in the log by then.
+/// Adds a node, and returns the time until it has applied the log up to that point.
 async fn catch_up(nodes: &Nodes, leader: &RaftNode, new: &RaftNode, id: u64) -> Duration {
     let begin = Instant::now();
     nodes.add(leader, id).await;
@@ -114,7 +113,7 @@ fn report_catch_up(when: &str, nodes: &Nodes, new: &RaftNode, took: Duration) {
     );
 }
 
-/// Adds workers until the database has so many bytes.
+/// Adds workers until the database reaches `bytes`.
 async fn fill(leader: &Arc<RaftNode>, next: &Arc<AtomicU64>, bytes: u64) {
     let proposers = (0..PROPOSERS).map(|_| {
         let (leader, next) = (leader.clone(), next.clone());
@@ -144,7 +143,7 @@ async fn propose(leader: &RaftNode, next: &AtomicU64) {
     insist(leader, &command(batch)).await;
 }
 
-/// A long name of its own for every worker, which the database cannot compress away.
+/// Returns a long, unique worker name that the database cannot compress.
 fn incompressible_name(worker: u64) -> String {
     let mut hash = blake3::Hasher::new().update(&worker.to_be_bytes()).finalize_xof();
     let mut bytes = [0; NAME_BYTES];
@@ -152,8 +151,8 @@ fn incompressible_name(worker: u64) -> String {
     bytes.iter().map(|byte| char::from(b'0' + byte % 64)).collect()
 }
 
-/// Proposes one batch after the other while `work` runs, and for `at_least` so long; returns p50
-/// and p99 in milliseconds.
+/// Proposes batches back to back while `work` runs, and for no less than `at_least`. Returns the
+/// p50 and p99 latencies in milliseconds.
 async fn latency_under_load(
     leader: &Arc<RaftNode>,
     next: &Arc<AtomicU64>,
@@ -183,7 +182,7 @@ async fn latency_under_load(
     (at(50), at(99))
 }
 
-/// Writes as many bytes into one file and syncs it.
+/// Returns the seconds that it takes to write `bytes` to one file and sync it.
 fn copy_seconds(directory: &Path, bytes: u64) -> f64 {
     let begin = Instant::now();
     let mut file = File::create(directory.join("copy")).unwrap();

@@ -1,6 +1,6 @@
-//! How fast a node that runs alone commits, beside how fast its disk syncs.
+//! Measures the commit rate of a standalone node, compared with the sync rate of its disk.
 //!
-//! Every committed command is on the disk: nothing is switched off.
+//! Durability is fully enabled: every committed command is on disk.
 
 #![allow(clippy::unwrap_used)]
 
@@ -30,7 +30,7 @@ fn main() {
     println!(
         "proposers  shares  miners  commands/s   shares/s  per bare sync   p50 us   p99 us  syncs/s"
     );
-    // Of the crowd, no miner comes again while the store has its records at hand.
+    // With `MANY_MINERS`, no miner recurs while the store still has its records cached.
     for (shares, miners) in [(1, 50), (100, 50), (100, CROWD)] {
         for proposers in [1, 8, 64] {
             let result = runtime.block_on(measure(proposers, shares, miners));
@@ -49,8 +49,8 @@ fn main() {
     }
 }
 
-/// Writes and syncs into a file that has its blocks already, as RocksDB's write-ahead log does,
-/// without anything around it.
+/// Measures raw writes and syncs to a preallocated file, as RocksDB's write-ahead log does them.
+/// Returns the syncs per second and the p50 latency in microseconds.
 fn bare_syncs(directory: &Path) -> (u64, u64) {
     let mut file = File::create(directory.join("bare")).unwrap();
     file.write_all(&vec![0; 64 << 20]).unwrap();
@@ -111,7 +111,8 @@ async fn measure(proposers: u64, shares: u64, miners: u64) -> Measured {
     }
 }
 
-/// Shares of miners in turn, as a node of a busy pool collects them.
+/// Returns a batch of shares from miners in round-robin order, as a node of a busy pool collects
+/// them.
 fn batch(sequence: u64, shares: u64, miners: u64) -> Body {
     let share = |number: u64| {
         let miner = (sequence * shares + number) % miners;

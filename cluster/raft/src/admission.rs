@@ -1,4 +1,4 @@
-//! How much may be in flight, and what became of it.
+//! Admission control and outcome counters for proposals.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,10 +12,11 @@ use crate::config::RaftNodeConfig;
 use crate::leader::ChangeError;
 use crate::status::ProposalCounts;
 
-/// Bytes are counted in units of this size, which covers the overhead of a small proposal.
+/// Sizes are rounded up to this unit, which covers the overhead of a small proposal.
 const BYTES_UNIT: usize = 1 << 10;
 
-/// Bounds what is in flight: openraft's own queues are bounded in messages, not in bytes.
+/// Limits the proposals in flight. openraft's own queues are bounded only in messages, not in
+/// bytes.
 ///
 /// The limits apply to each coin separately, so that one coin's load cannot lock another out.
 pub(crate) struct Admission {
@@ -28,14 +29,14 @@ pub(crate) struct Admission {
     stopped: AtomicU64,
 }
 
-/// Room for one proposal, given back when dropped.
+/// Capacity reserved for one proposal, released on drop.
 pub(crate) struct Permit {
     loads: Loads,
     coin: CoinId,
     units: usize,
 }
 
-/// The coins that have proposals in flight.
+/// The load of each coin that has proposals in flight.
 type Loads = Arc<Mutex<BTreeMap<CoinId, Load>>>;
 
 #[derive(Default)]
@@ -69,7 +70,7 @@ impl Admission {
     }
 
     pub(crate) fn admit(&self, coin: CoinId, bytes: usize) -> Result<Permit, ChangeError> {
-        // A command larger than everything may go alone.
+        // A command that exceeds the whole limit is admitted if nothing else is in flight.
         let units = units_of(bytes).min(self.units_max);
         let mut loads = self.loads.lock();
         let load = loads.entry(coin).or_default();

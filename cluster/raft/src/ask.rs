@@ -1,4 +1,4 @@
-//! Questions between nodes that are not about consensus: the rest of the program has its own.
+//! Node-to-node requests outside consensus: status queries, and opaque requests from other crates.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,53 +13,47 @@ use crate::network::{AskError, Channels, Method, PeerClient, Purpose, checkpoint
 use crate::node::RaftNode;
 use crate::version::announced;
 
-/// For a question about a node's state.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// What the rest of the program answers to other nodes.
+/// Handles application requests from other nodes.
 pub trait PeerService: Send + Sync + 'static {
-    /// Answers a request of a member. What the bytes mean is between the programs at both ends.
+    /// Handles a member's request. The payloads are opaque to this crate.
     ///
-    /// # Errors
-    /// Why the request is refused, in words.
+    /// The error is the reason for a rejection, and is sent to the caller.
     fn answer(&self, from_node: u64, request: Bytes) -> BoxFuture<'_, Result<Bytes, String>>;
 }
 
-/// What a node says of itself.
+/// The status that a node reports about itself.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeStatus {
     /// "leader", "follower", "candidate", "learner" or "stopped".
     pub role: String,
-    /// Its term.
     pub term: u64,
-    /// The leader it knows.
+    /// The leader, if the node knows one.
     pub leader_id: Option<u64>,
-    /// Newest index of its log; 0 when it is empty.
+    /// Last log index, or 0 if the log is empty.
     pub last_log_index: u64,
-    /// Newest index it has applied; 0 when there is none.
+    /// Last applied index, or 0 if nothing is applied.
     pub applied_index: u64,
-    /// Newest format of commands it can apply.
+    /// Newest command format that the node can apply.
     pub command_format: u32,
-    /// Newest version of commands it knows.
+    /// Newest command version that the node supports.
     pub command_version: u32,
-    /// Up to which version commands may be used, as far as it has applied the log.
+    /// The finalized command version, as of the node's applied index.
     pub finalized_version: u32,
-    /// The newest digests of its ledger, oldest first.
+    /// The latest ledger digests, oldest first.
     pub checkpoints: Vec<Checkpoint>,
 }
 
 impl RaftNode {
-    /// Has `service` answer the other nodes from now on; only the first call counts.
+    /// Registers the handler for requests from other nodes. Only the first call has an effect.
     pub fn serve_peers(&self, service: Arc<dyn PeerService>) {
         if self.service.set(service).is_err() {
             tracing::error!("peer service is already registered");
         }
     }
 
-    /// Asks another member.
-    ///
-    /// # Errors
-    /// See [`AskError`].
+    /// Sends `request` to another member's [`PeerService`] and returns its response.
     pub async fn ask(
         &self,
         node_id: u64,
@@ -76,7 +70,7 @@ impl RaftNode {
         Ok(call.await?.response)
     }
 
-    /// Ids of all other members, in order.
+    /// Returns the IDs of all other members in ascending order.
     pub fn other_members(&self) -> Vec<u64> {
         let own_id = self.config.identity.node_id;
         let stored = self.stored_membership();
@@ -84,8 +78,9 @@ impl RaftNode {
         ids.filter(|node_id| *node_id != own_id).collect()
     }
 
-    /// Every member, as the leader sees it if it can be reached, with what it says of itself.
-    /// Whoever does not answer says why not.
+    /// Returns each member with its self-reported status, or the reason why the query failed.
+    ///
+    /// The member list is the leader's, if the leader is reachable.
     pub async fn survey(&self) -> Vec<(Member, Result<NodeStatus, String>)> {
         let members = self.members().await;
         let asked = members.iter().map(|member| self.ask_member(member));
@@ -115,7 +110,7 @@ impl RaftNode {
         })
     }
 
-    /// Asks a node how it is.
+    /// Requests a node's status.
     pub(crate) async fn ask_node(
         &self,
         peer: (u64, &str),
@@ -124,7 +119,7 @@ impl RaftNode {
         self.forward(peer, STATUS_TIMEOUT, message, PeerClient::status).await
     }
 
-    /// Calls another node over the channel for [`Purpose::Forward`], for `timeout` at most.
+    /// Calls another node over the [`Purpose::Forward`] channel.
     pub(crate) async fn forward<Q, A>(
         &self,
         peer: (u64, &str),

@@ -1,15 +1,17 @@
-//! Backups of this node's books.
+//! Backups of this node's ledger.
 
 use raftpool_store::{BackupRequest, FoundBackup, StoreError};
 
 use crate::node::RaftNode;
 
 impl RaftNode {
-    /// Makes a backup of the books as this node has applied them. It need not lead, nor have a
-    /// quorum.
+    /// Creates a backup of the ledger as this node has applied it. Requires neither leadership nor
+    /// a quorum.
     ///
     /// # Errors
-    /// When nothing was applied yet, or a file cannot be written; then there is no new backup.
+    ///
+    /// Fails if nothing has been applied yet or a file cannot be written. No backup is created in
+    /// that case.
     pub async fn back_up(&self, request: BackupRequest) -> Result<FoundBackup, StoreError> {
         let state = self.state.clone();
         let made = tokio::task::spawn_blocking(move || state.back_up(&request));

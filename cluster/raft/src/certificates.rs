@@ -1,9 +1,9 @@
-//! The cluster's own certificates: who may speak to its nodes, and as whom.
+//! The cluster's private PKI, which authenticates nodes to each other.
 //!
-//! [`CertificateAuthority`] makes them; [`CertificateStore`] is what a node uses, and follows the
-//! files when they are replaced. A node's certificate names the node and the cluster
-//! (`node-2.<cluster id>.raftpool.internal`), so that having a certificate is not enough to speak
-//! for another node.
+//! [`CertificateAuthority`] issues certificates. A node loads them through [`CertificateStore`],
+//! which reloads the files when they are replaced. A node certificate names both the node and the
+//! cluster (`node-2.<cluster id>.raftpool.internal`), so its holder cannot impersonate another
+//! node.
 
 mod authority;
 
@@ -20,13 +20,13 @@ pub use name::PeerName;
 pub(crate) use name::{Shown, further_names};
 pub use store::{CertificateStore, certified_name};
 
-/// The node's certificate, followed by intermediate ones if there are any.
+/// The node's certificate, followed by any intermediates.
 const NODE_CERTIFICATE: &str = "node.pem";
-/// The node's private key.
 const NODE_KEY: &str = "node.key";
-/// The certificates of the authorities that are trusted; several while one replaces another.
+/// The trusted CA certificates. There are several during a CA rotation.
 const AUTHORITY_CERTIFICATE: &str = "ca.pem";
-/// The authority's private key; in its own directory, and beside the certificate of a node that renews.
+/// The CA's private key. It is stored in the CA directory, and next to the certificate of any node
+/// that signs renewals.
 pub(crate) const AUTHORITY_KEY: &str = "ca.key";
-/// In the data directory: the certificate that the node got last by itself, and its key.
+/// The latest automatically renewed certificate and its key, stored in the data directory.
 const RENEWED: &str = "certificate.pem";

@@ -1,4 +1,4 @@
-//! Changing the membership: who does it, and what is refused.
+//! Validates and executes membership changes.
 
 mod checks;
 
@@ -20,22 +20,22 @@ use crate::membership::{Change, Member};
 use crate::network::{PeerAddress, PeerClient, peer};
 use crate::node::RaftNode;
 
-/// For a whole change, tries included.
+/// Timeout for a whole change, including retries.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
-/// For a question to the node that is to be added.
+/// Timeout for the admission request to a node that is being added.
 const ASK_TIMEOUT: Duration = Duration::from_secs(3);
 
 type Result = std::result::Result<(), ChangeError>;
 
 impl RaftNode {
-    /// Has a change made, here or by the leader elsewhere.
+    /// Executes a change locally if this node is the leader, or else forwards it to the leader.
     pub(crate) async fn change(&self, change: Change) -> Result {
         let deadline = Instant::now() + CHANGE_TIMEOUT;
         let route = Route::begin(self.config.identity.node_id);
         self.until_led(deadline, || self.change_for_peer(change.clone(), route)).await
     }
 
-    /// As `change`, but tried once.
+    /// Like `change`, but without retries.
     pub(crate) async fn change_for_peer(&self, change: Change, route: Route) -> Result {
         if let Some(reason) = self.stopped() {
             return refused(format!("the node has stopped: {reason}"));
@@ -54,7 +54,7 @@ impl RaftNode {
         }
     }
 
-    /// Has another node, which leads or knows who does, make a change.
+    /// Forwards a change to a node that is the leader or knows the leader.
     pub(crate) async fn pass_change_on(
         &self,
         change: &Change,
@@ -93,9 +93,11 @@ impl RaftNode {
         }
     }
 
-    /// Makes sure that this node leads, and that the members it knows are committed. One that was
-    /// cut off would otherwise take for done what it only began and the next leader discards. All that
-    /// is committed is applied then, so that the finalized version is known as well.
+    /// Confirms that this node is the leader and that its membership is committed.
+    ///
+    /// Otherwise, a partitioned leader could treat a change as complete that it only started and
+    /// that the next leader discards. Afterwards all committed entries are applied, so the
+    /// finalized version is current too.
     async fn confirm_members(&self) -> Result {
         let confirmed = self.read_index_here().await?;
         let index = confirmed.max(self.members_index());
@@ -108,7 +110,7 @@ impl RaftNode {
         }
     }
 
-    /// Completes a change whose leader died in the middle of it.
+    /// Completes a joint-consensus change that a failed leader left unfinished.
     async fn finish_joint(&self) -> Result {
         let stored = self.stored_membership();
         let configs = stored.membership().get_joint_config();
@@ -160,7 +162,8 @@ impl RaftNode {
         self.write_membership(&stored, change, true).await
     }
 
-    /// The node is a member; perhaps the one who added it died before it was told.
+    /// Handles adding a node that is already a member. The leader that added it may have failed
+    /// before admitting it.
     async fn add_again(&self, known: &Member, address: &str) -> Result {
         let node_id = known.node_id;
         if known.address != address {
@@ -170,7 +173,7 @@ impl RaftNode {
         let status = self.ask_status((node_id, address)).await?;
         match (status.is_initialized, known.is_voter, known.matched_index) {
             (true, _, _) => Ok(()),
-            // It never had a vote, and nobody knows of anything it stored.
+            // The node has never been a voter and is not known to have stored anything.
             (false, false, None) => self.ask_admit((node_id, address)).await,
             (false, _, _) => refused(format!(
                 "node {node_id} is a member that has lost its data, including its vote and log: \
@@ -228,7 +231,7 @@ impl RaftNode {
         self.write_membership(&stored, change, false).await
     }
 
-    /// Gives the place of `old` to `new`, which has caught up.
+    /// Replaces the voter `old` with `new`, which must have caught up.
     async fn swap_here(&self, old: u64, new: u64) -> Result {
         let members = self.members_here();
         let find = |node_id| members.iter().find(|member| member.node_id == node_id);
@@ -255,7 +258,7 @@ impl RaftNode {
         self.write_membership(&stored, ChangeMembers::ReplaceAllVoters(voters), false).await
     }
 
-    /// Makes sure that the largest id ever seen is still known when a node is gone.
+    /// Ensures that the highest node ID ever used is still recorded after `leaving` is removed.
     async fn keep_ids(&self, leaving: u64) -> Result {
         let stored = self.stored_membership();
         let all = ids_up_to(stored.membership().nodes());
@@ -279,7 +282,7 @@ impl RaftNode {
         metrics.membership_config.as_ref().clone()
     }
 
-    /// Writes a change that was decided upon `seen`, unless that has changed meanwhile.
+    /// Writes a change, unless the membership is no longer `seen`, on which the change was based.
     pub(crate) async fn write_membership(
         &self,
         seen: &StoredMembership,
@@ -292,7 +295,7 @@ impl RaftNode {
         written.map(drop).map_err(ChangeError::of_write)
     }
 
-    /// The status of the node that is to be added.
+    /// Fetches the status of a node that is being added, and checks that it is compatible.
     async fn ask_status(
         &self,
         peer: (u64, &str),
@@ -315,13 +318,13 @@ impl RaftNode {
         call.await.map(drop).or_else(|error| refused(error.to_string()))
     }
 
-    /// The largest node id the cluster has ever seen, as far as this node knows.
+    /// Returns the highest node ID that the cluster has ever used, as far as this node knows.
     pub fn ids_up_to(&self) -> u64 {
         ids_up_to(self.stored_membership().membership().nodes())
     }
 }
 
-/// The largest node id ever seen, as far as these members know.
+/// Returns the highest node ID ever used, according to these members' records.
 pub(crate) fn ids_up_to<'a>(nodes: impl Iterator<Item = (&'a u64, &'a PoolNode)>) -> u64 {
     nodes.map(|(node_id, node)| node.ids_up_to.max(*node_id)).max().unwrap_or(0)
 }

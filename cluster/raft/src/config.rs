@@ -1,4 +1,4 @@
-//! How a node is run. Values that change money are not here: they are ledger commands.
+//! Node configuration. Settings that affect funds are ledger commands instead.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
@@ -11,60 +11,59 @@ use raftpool_store::{Fault, Identity, OnFatal};
 
 use crate::error::RaftNodeError;
 
-/// Everything a node needs to start.
+/// Configuration for starting a node.
 #[derive(Clone)]
 pub struct RaftNodeConfig {
-    /// The data directory; made when it does not exist.
+    /// Created if it does not exist.
     pub data_directory: PathBuf,
-    /// The cluster and the node; a new directory is claimed for them, any other must be theirs.
+    /// The cluster and node IDs. A new data directory is claimed for them, and an existing one must
+    /// match.
     pub identity: Identity,
-    /// Tells this process from every other one that may have the same identity by mistake: a number
-    /// chosen at random. 0 is for tests that do not care.
+    /// A random number that distinguishes this process from any other that has the same identity by
+    /// mistake. Tests may use 0.
     pub instance: u64,
-    /// Called once, with the reason, when storage or consensus has stopped for good. The process
-    /// must end then.
+    /// Called once, with the reason, when storage or consensus stops permanently. The process must
+    /// then exit.
     pub on_fatal: OnFatal,
-    /// How this node and others reach each other; `None` in a node that runs alone.
+    /// Peer networking, or `None` for a standalone node.
     pub peers: Option<PeerSettings>,
-    /// Bytes of snapshots sent to one node per second at most, so that replication is not starved.
+    /// Rate limit for sending snapshots to one node, so that replication is not starved.
     pub snapshot_bytes_per_second: u64,
     /// How long [`RaftNode::start`](crate::RaftNode::start) waits for a leader.
     pub start_timeout: Duration,
-    /// How long a proposal is waited for; then its outcome is unknown.
+    /// How long to wait for a proposal before its outcome is reported as unknown.
     pub propose_timeout: Duration,
-    /// How long a linearizable read waits.
+    /// Timeout for a linearizable read.
     pub linearize_timeout: Duration,
-    /// Proposals in flight at most, per coin.
+    /// Maximum number of proposals in flight, per coin.
     pub in_flight_max: usize,
-    /// Bytes of proposals in flight at most, per coin.
+    /// Maximum bytes of proposals in flight, per coin.
     pub in_flight_bytes_max: usize,
-    /// Bytes of one command at most.
+    /// Maximum size of one command.
     pub command_bytes_max: usize,
-    /// When snapshots are made and how much log is kept.
     pub log_policy: LogPolicy,
-    /// How soon a lost leader is noticed.
     pub timing: Timing,
-    /// A running `fsync` this old is treated as a failed disk. A leader whose disk hangs would
-    /// otherwise go on leading without committing anything.
+    /// An `fsync` that runs this long is treated as a disk failure. Otherwise, a leader with a hung
+    /// disk would keep leading without committing anything.
     pub sync_stall_limit: Duration,
     /// How often this node compares its ledger's digests with those of its peers.
     pub digest_interval: Duration,
-    /// The newest version of commands that this node says it knows; tests say less, as an older program
-    /// would.
+    /// The newest command version that this node advertises. Tests lower it to simulate an older
+    /// binary.
     pub command_version: u32,
-    /// How long every member must have known a newer version of the commands until the leader finalizes
-    /// it by itself; `None` leaves it to operators.
+    /// How long all members must have supported a newer command version before the leader finalizes
+    /// it automatically. `None` leaves finalization to operators.
     pub finalize_after: Option<Duration>,
-    /// Tells a leader whether the clock of whoever proposes is right; without one nobody's is doubted.
+    /// The clock against which the leader checks proposers' timestamps. `None` disables the check.
     pub clock: Option<Arc<dyn Clock>>,
-    /// The time at which peers' certificates must be valid; the host's when not given.
+    /// The clock for validating peers' certificates. Defaults to the host's clock.
     pub certificate_clock: Option<Arc<dyn Clock>>,
-    /// Makes the disk fail, for tests of what happens then.
+    /// Injects disk faults in tests.
     pub fault: Option<Arc<dyn Fault>>,
 }
 
 impl RaftNodeConfig {
-    /// A node with the usual limits.
+    /// Creates a configuration with the default limits.
     pub fn new(data_directory: impl Into<PathBuf>, identity: Identity, on_fatal: OnFatal) -> Self {
         Self {
             data_directory: data_directory.into(),
@@ -91,12 +90,12 @@ impl RaftNodeConfig {
         }
     }
 
-    /// None in a node that runs alone.
+    /// Returns the seed addresses. A standalone node has none.
     pub(crate) fn seeds(&self) -> &[String] {
         self.peers.as_ref().map_or(&[], |peers| &peers.seeds)
     }
 
-    /// The settings of openraft.
+    /// Builds and validates the openraft configuration.
     pub(crate) fn openraft(&self) -> Result<Arc<Config>, RaftNodeError> {
         let config = Config {
             cluster_name: "raftpool".to_owned(),
@@ -104,13 +103,13 @@ impl RaftNodeConfig {
             election_timeout_min: self.timing.election_timeout_ms,
             election_timeout_max: self.timing.election_timeout_max_ms(),
             enable_pre_vote: Some(true),
-            // A restarted leader may have lost applied state; it learns what is committed by
-            // winning an election, never by assuming that it still leads.
+            // A restarted leader may have lost applied state. It must learn the commit index by
+            // winning an election, and never assume that it is still the leader.
             enable_leader_restore: Some(false),
             quorum_loss_probe_interval: Some(1_000.max(2 * self.timing.election_timeout_max_ms())),
             allow_log_reversion: Some(false),
             removed_leader_step_down: StepDownPolicy::After(300),
-            // Entries are batches of shares already.
+            // Each entry is already a batch of shares.
             max_payload_entries: 64,
             max_append_entries: Some(1_024),
             api_batch_capacity: 1_024,
@@ -126,43 +125,45 @@ impl RaftNodeConfig {
     }
 }
 
-/// How a node is a member of a cluster of several. With an empty data directory it waits until it
-/// is added to a cluster, or is told to found one.
+/// Settings for a member of a multi-node cluster.
+///
+/// With an empty data directory, the node waits until it is added to a cluster or instructed to
+/// bootstrap one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PeerSettings {
-    /// Where peers connect; port 0 takes any free one.
+    /// The peer listener's address. Port 0 selects any free port.
     pub listen: SocketAddr,
-    /// Host and port by which the others reach this node, best by a name that stays when the
-    /// address changes. Port 0 stands for the port that `listen` got.
+    /// The advertised host and port, preferably a name that survives IP address changes. Port 0 is
+    /// replaced by the port that `listen` was bound to.
     pub address: String,
     /// Directory with `node.pem`, `node.key` and `ca.pem`.
     pub certificates: PathBuf,
-    /// Addresses of nodes that a node with an empty data directory asks whether the cluster knows
-    /// its id already.
+    /// Addresses that a node with an empty data directory queries to check whether its ID is
+    /// already in use.
     pub seeds: Vec<String>,
-    /// Directory of the cluster's authority, if this node keeps it: it renews the certificates of all
-    /// members then.
+    /// Directory of the cluster's CA, if this node holds it. The node then renews all members'
+    /// certificates.
     pub authority: Option<PathBuf>,
-    /// Where connections to peers come from; any address of the machine when not given.
+    /// Source address for connections to peers. Defaults to any local address.
     pub connect_from: Option<IpAddr>,
 }
 
-/// How often a leader shows that it lives, and how long the others wait for it.
+/// Heartbeat and election timing.
 ///
-/// A silent leader is followed by another one after 2.2 to 3.4 election timeouts and a few round
-/// trips: the followers first let its lease run out, which is the longest election timeout. One whose
-/// process has ended is replaced sooner (module `succession`).
+/// An unresponsive leader is replaced after 2.2 to 3.4 election timeouts plus a few round trips,
+/// because followers first wait for its lease, which lasts the maximum election timeout. A leader
+/// whose process has exited is replaced sooner; see the `succession` module.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timing {
-    /// Time between two heartbeats.
+    /// Interval between heartbeats.
     pub heartbeat_ms: u64,
-    /// Shortest time without a heartbeat after which a node stands for election; the longest is
-    /// 1.6 times as much. Must exceed the heartbeat, and what a slow `fsync` takes.
+    /// Minimum time without a heartbeat before a node starts an election. The maximum is 1.6 times
+    /// this. Must exceed both the heartbeat interval and the duration of a slow `fsync`.
     pub election_timeout_ms: u64,
 }
 
 impl Default for Timing {
-    /// For a local network: a silent leader is replaced in 0.55 to 0.85 s.
+    /// Suits a local network: an unresponsive leader is replaced in 0.55 to 0.85 s.
     fn default() -> Self {
         Self { heartbeat_ms: 100, election_timeout_ms: 250 }
     }
@@ -173,37 +174,40 @@ impl Timing {
         self.election_timeout_ms.saturating_mul(8) / 5
     }
 
-    /// How long an answer to a heartbeat may take. openraft has one value for this and for the time
-    /// between two heartbeats; it gets this one, and heartbeats are triggered more often by ourselves.
-    /// A leader whose heartbeats are never answered in time loses its lease and is replaced, again and
-    /// again.
+    /// Returns the timeout for a heartbeat response.
+    ///
+    /// openraft uses one setting for both this timeout and the heartbeat interval. It is given the
+    /// timeout, and this crate triggers the more frequent heartbeats itself. If responses never
+    /// arrive in time, each leader in turn loses its lease and is replaced.
     pub(crate) fn answer_limit_ms(self) -> u64 {
         self.heartbeat_ms.max(self.election_timeout_ms * 4 / 5)
     }
 
-    /// The longest round trip between two nodes with which leaders last: the next heartbeat leaves when
-    /// the last one was answered, and two of them must fit into an election timeout.
+    /// Returns the longest round-trip time between nodes at which leadership is stable. A heartbeat
+    /// is sent only after the previous response, and two must fit into an election timeout.
     pub fn round_trip_max(self) -> Duration {
         Duration::from_millis(self.election_timeout_ms / 2)
     }
 
-    /// Silence after which another leader is to be expected.
+    /// Returns the time without leader contact after which a new leader is expected.
     pub(crate) fn patience(self) -> Duration {
         Duration::from_millis(2 * self.election_timeout_max_ms())
     }
 }
 
-/// When snapshots are made and how much log is kept behind them. The log holds at most about
-/// `entries_kept` plus `snapshot_entries` entries, and about `snapshot_bytes` after a snapshot.
+/// Snapshot and log retention policy.
+///
+/// The log holds at most about `entries_kept` plus `snapshot_entries` entries, and about
+/// `snapshot_bytes` after a snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LogPolicy {
-    /// A snapshot is made after so many entries since the last one.
+    /// Number of entries since the last snapshot that triggers a new one.
     pub snapshot_entries: u64,
-    /// A snapshot is made after so many bytes of entries since the last one.
+    /// Bytes of entries since the last snapshot that trigger a new one.
     pub snapshot_bytes: u64,
-    /// Entries kept although a snapshot covers them, for followers that were away shortly.
+    /// Number of entries retained behind a snapshot, for followers that were briefly offline.
     pub entries_kept: u64,
-    /// How often is looked whether a snapshot is due.
+    /// How often to check whether a snapshot is due.
     pub check_interval: Duration,
 }
 
@@ -219,13 +223,14 @@ impl Default for LogPolicy {
 }
 
 impl LogPolicy {
-    /// A follower further behind gets a snapshot; it must lie beyond what the log may hold.
+    /// Returns the lag beyond which a follower gets a snapshot. It must exceed the maximum log
+    /// length.
     fn lag_threshold(&self) -> u64 {
         (self.entries_kept + self.snapshot_entries).saturating_mul(2)
     }
 
-    /// Purging leaves a tombstone each time, so it is done in batches, but not coarser than
-    /// snapshots are.
+    /// Returns the purge batch size. Each purge leaves a tombstone, so purges are batched, but
+    /// never more coarsely than snapshots.
     fn purge_batch(&self) -> u64 {
         self.snapshot_entries.clamp(1, 4_096)
     }

@@ -1,13 +1,14 @@
-//! Comparing ledgers: nodes tell each other their digests, and one that differs stops.
+//! Detects ledger divergence. Nodes exchange digests, and a node that differs from the majority
+//! stops.
 //!
-//! A digest runs over everything that was ever applied, so nodes that differ once differ for
-//! ever: a comparison that is missed is made at a later index. A node stops when more than half of
-//! the voters agree on another digest than its own; its ledger cannot be trusted, and it would
-//! hand the damage on with snapshots. Without such a majority nobody can say who is right, and
-//! all go on and say so.
+//! A digest covers everything ever applied, so a difference is permanent, and a missed comparison
+//! is made up for at a later index. A node stops when a majority of voters agree on a digest other
+//! than its own, because its ledger cannot be trusted and its snapshots would spread the
+//! corruption. Without such a majority the correct ledger is unknown, so all nodes keep running and
+//! report the difference.
 //!
-//! In the same answers a node sees that it is no member any more: the leader may have stopped
-//! talking to it before it could hear of its removal.
+//! The same responses let a node detect that it was removed from the cluster, since the leader may
+//! stop replicating to it before it receives the removal.
 
 mod comparison;
 mod removal;
@@ -35,19 +36,18 @@ use crate::status::Role;
 
 pub(crate) use self::removal::MembersKnown;
 
-/// How long a peer has to answer.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What comparing has shown so far.
+/// The results of the comparisons so far.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Compared {
-    /// How this node differs from others.
+    /// A description of how this node differs from others, if it does.
     pub(crate) divergence: Option<String>,
-    /// Newest index at which all nodes that answered agreed.
+    /// Highest index at which all responding nodes agreed.
     pub(crate) index: Option<u64>,
 }
 
-/// The task that compares this node with its peers.
+/// The task that compares this node's ledger with those of its peers.
 pub(crate) struct Watcher {
     pub(crate) node_id: u64,
     pub(crate) interval: Duration,
@@ -61,7 +61,7 @@ pub(crate) struct Watcher {
 }
 
 impl Watcher {
-    /// Ends when this node has stopped.
+    /// Runs until the node fail-stops.
     pub(crate) async fn run(self) {
         let mut interval = every(self.interval);
         let mut comparison = Comparison::default();
@@ -78,7 +78,8 @@ impl Watcher {
                 (node_id, answer.map(|status| checkpoints_of(&status)))
             });
             let answers = answers.collect();
-            // Read after the others have answered, so that it reaches as far as theirs.
+            // Read the local checkpoints after the responses arrive, so that they reach as far as
+            // the peers'.
             let own = self.reader.checkpoints();
             let judgement = comparison.judge(self.node_id, &voters, &own, answers);
             for finding in &judgement.findings {
@@ -87,7 +88,7 @@ impl Watcher {
                 }
                 self.report(finding, voters.len());
             }
-            // Those who were missing are back, and agree with this node.
+            // Previously missing voters are back and agree with this node.
             if undecided_since.is_some_and(|index| judgement.confirmed_index >= Some(index)) {
                 tracing::info!("a majority of voters has the same ledger as this node");
                 undecided_since = None;
@@ -98,7 +99,7 @@ impl Watcher {
         }
     }
 
-    /// The voters, and the addresses of all other members.
+    /// Returns the voters, and the addresses of all other members.
     fn members(&self) -> (BTreeSet<u64>, BTreeMap<u64, String>) {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
@@ -110,7 +111,7 @@ impl Watcher {
         )
     }
 
-    /// The entry that removed this node, if it or a peer knows one.
+    /// Returns the index of the entry that removed this node, if this node or a peer knows of one.
     fn removed_at(&self, answers: &BTreeMap<u64, Option<peer::StatusResponse>>) -> Option<u64> {
         let own = {
             let metrics = self.raft.metrics();
@@ -130,7 +131,7 @@ impl Watcher {
         ));
     }
 
-    /// What all peers say of themselves; `None` of one that does not answer.
+    /// Queries the status of all peers. A peer that does not respond maps to `None`.
     async fn ask(
         &self,
         peers: BTreeMap<u64, String>,
@@ -168,8 +169,8 @@ impl Watcher {
                 );
                 self.compared.lock().divergence = Some(reason.clone());
                 self.fail_stop.trip(&reason);
-                // It must not lead or send snapshots any longer, also while the process still
-                // ends. In a task of its own, because this one is aborted with the node.
+                // Stop leading and sending snapshots now, without waiting for the process to exit.
+                // This needs its own task, because the current one is aborted with the node.
                 let raft = self.raft.clone();
                 tokio::spawn(async move { raft.shutdown().await });
             }
@@ -207,7 +208,7 @@ impl Watcher {
     }
 }
 
-/// "node 2", "nodes 2 and 3", "nodes 2, 3 and 5".
+/// Formats IDs as "node 2", "nodes 2 and 3" or "nodes 2, 3 and 5".
 fn list(nodes: &[u64]) -> String {
     let names: Vec<_> = nodes.iter().map(u64::to_string).collect();
     match names.split_last() {

@@ -1,5 +1,6 @@
-//! The leader applies a command to a scratch copy of its ledger before it writes it to the log, where a
-//! command that cannot be applied would stop every node at every start.
+//! Dry runs of commands. The leader applies a command to a scratch copy of its ledger before
+//! logging it, because a logged command that cannot be applied would stop every node on every
+//! start.
 
 use std::time::Duration;
 
@@ -13,10 +14,11 @@ use tokio::time::Instant;
 use crate::leader::{ChangeError, refused};
 use crate::node::RaftNode;
 
-/// How long a failed dry run is reported. The leader's own loops repeat theirs much sooner.
+/// How long a failed dry run stays in the status. The leader's periodic tasks retry their commands
+/// much sooner.
 const REPORTED_FOR: Duration = Duration::from_secs(600);
 
-/// The newest dry run that failed.
+/// The most recent dry run failure.
 #[derive(Default)]
 pub(crate) struct FailedDryRun(Mutex<Option<(Instant, String)>>);
 
@@ -28,7 +30,8 @@ impl FailedDryRun {
 }
 
 impl RaftNode {
-    /// Batches of shares are left out: they are most of the load, and it would double.
+    /// Rejects the proposal if applying it fails. Share batches are skipped, because they are most
+    /// of the load and a dry run would double it.
     pub(crate) async fn dry_run(&self, proposal: &Proposal) -> Result<(), ChangeError> {
         let leadership = *self.leadership.borrow();
         let name = match &proposal.command().body {
@@ -39,7 +42,7 @@ impl RaftNode {
         let (reader, proposal) = (self.reader.clone(), proposal.clone());
         let trial = self.runtime.spawn_blocking(move || {
             let mut failure = None;
-            // A state that cannot be opened fails the write as well.
+            // Ignore read errors: if the state cannot be opened, the write fails too.
             let _ = reader.read(&mut |state| {
                 let tried = LedgerView::new(state).dry_run(proposal.command(), leadership.term);
                 failure = tried.err().map(|error| crate::error::chain(&error));

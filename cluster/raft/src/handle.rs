@@ -1,4 +1,4 @@
-//! The node as the ledger's cluster handle.
+//! Implements the ledger's [`Cluster`] trait for [`RaftNode`].
 
 use futures_util::stream;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
@@ -35,7 +35,7 @@ impl Cluster for RaftNode {
 
     fn watch(&self) -> BoxStream<ClusterEvent> {
         let (mut applied, mut leadership) = (self.reader.applied(), self.leadership.clone());
-        // So that the first look at each counts as a change.
+        // Emit the current values as the first events.
         applied.mark_changed();
         leadership.mark_changed();
         Box::pin(stream::unfold((applied, leadership), |(mut applied, mut leadership)| async {
@@ -45,14 +45,15 @@ impl Cluster for RaftNode {
     }
 }
 
-/// The next change of either; `None` when the node was shut down. However many changes there
-/// were since the last call, only the present state is told.
+/// Waits for either value to change, and returns `None` once the node is shut down. Multiple
+/// changes are coalesced into the latest state.
 async fn next_event(
     applied: &mut watch::Receiver<Option<u64>>,
     leadership: &mut watch::Receiver<Leadership>,
 ) -> Option<ClusterEvent> {
     tokio::select! {
-        // Leadership first: it is rare, and under load there is always something applied.
+        // Check leadership first. It changes rarely, and under load the applied index would starve
+        // it.
         biased;
         changed = leadership.changed() => {
             changed.ok()?;

@@ -1,4 +1,5 @@
-//! A node takes its place: it founds a cluster, goes on in the one it knows, or waits to be added.
+//! Joining a cluster at startup: a node bootstraps a new cluster, rejoins its existing one, or
+//! waits to be added.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -15,7 +16,8 @@ use crate::network::{ANYBODY, Listener, Service, peer};
 use crate::node::RaftNode;
 
 impl RaftNode {
-    /// Takes the place in the cluster that the data directory and the settings say.
+    /// Bootstraps, rejoins or waits for a cluster, depending on the data directory and the
+    /// configuration.
     pub(crate) async fn join_in(
         self: &Arc<Self>,
         listener: Option<(TcpListener, SocketAddr)>,
@@ -26,7 +28,8 @@ impl RaftNode {
         if is_founded || !has_peers {
             self.admit();
         }
-        // Before anybody is let in: consensus publishes its figures only a little later.
+        // Load the membership before accepting peers, because openraft publishes its metrics
+        // slightly later.
         let members = self.raft.with_raft_state(|state| {
             let members = &state.membership_state;
             (members.effective().clone(), members.committed().clone())
@@ -46,7 +49,7 @@ impl RaftNode {
             return Ok(());
         }
         match is_founded {
-            // Nobody else could lead a node that is alone: no reason to wait for the timer.
+            // A sole voter is the only possible leader, so skip the election timeout.
             true => self.raft.trigger().elect(false).await,
             false => self.initialize().await,
         }
@@ -55,14 +58,14 @@ impl RaftNode {
         self.tell_address().await
     }
 
-    /// Refuses to wait for being added under an id that the cluster knows already: what the owner
-    /// of that id voted and stored is gone with its disk.
+    /// Fails if the cluster has already used this node's ID. With an empty data directory, that
+    /// ID's vote and log are lost.
     async fn refuse_known_id(&self) -> Result<(), RaftNodeError> {
         let node_id = self.config.identity.node_id;
         for status in self.ask_seeds().await {
             let known = status.members.iter().find(|member| member.node_id == node_id);
             let is_used = match known {
-                // A learner of which nobody has seen anything may only have been restarted.
+                // A learner with no known replicated entries may merely have restarted.
                 Some(member) => member.is_voter || member.matched_index.is_some(),
                 None => status.ids_up_to >= node_id,
             };
@@ -78,8 +81,8 @@ impl RaftNode {
         Ok(())
     }
 
-    /// What the seeds, and the leaders they name, say of the cluster. Seeds that do not answer, or
-    /// are in no cluster, are left out.
+    /// Returns the status of the seeds and of the leaders that they name. Seeds that are
+    /// unresponsive or not in a cluster are omitted.
     async fn ask_seeds(&self) -> Vec<peer::StatusResponse> {
         let seeds = self.config.seeds();
         let asked = seeds.iter().map(|seed| self.ask_node((ANYBODY, seed)));
@@ -105,11 +108,12 @@ impl RaftNode {
         answers
     }
 
-    /// Founds a cluster of one, when this node waits in an empty data directory. Does nothing in a
-    /// node that is a member of a cluster already.
+    /// Bootstraps a single-node cluster if this node is waiting with an empty data directory. Does
+    /// nothing if it is already a member of a cluster.
     ///
     /// # Errors
-    /// When a seed is a member of a cluster with this id already, or the node has stopped.
+    ///
+    /// Fails if a seed reports that the cluster already exists, or the node has stopped.
     pub async fn found_cluster(&self) -> Result<(), ChangeError> {
         let stopped = |fatal: Fatal<TypeConfig>| ChangeError::Unknown(fatal.to_string());
         if self.raft.is_initialized().await.map_err(stopped)? {
@@ -132,10 +136,10 @@ impl RaftNode {
         let node = PoolNode { peer_address: self.address.clone(), ..PoolNode::default() };
         let members = BTreeMap::from([(self.config.identity.node_id, node)]);
         match self.raft.initialize(members).await {
-            // Somebody was faster, which is as good.
+            // `NotAllowed` means that a concurrent call initialized the node first.
             Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => Ok(()),
             Err(RaftError::Fatal(fatal)) => Err(fatal),
-            // It is its own only member.
+            // Cannot happen, because this node is the only member.
             Err(RaftError::APIError(InitializeError::NotInMembers(_))) => Err(Fatal::Stopped),
         }
     }
@@ -152,8 +156,8 @@ impl RaftNode {
         })
     }
 
-    /// Writes this node's address into the membership, when it is the only member: it may have
-    /// been alone until now, or have moved. Others learn addresses by being added.
+    /// Writes this node's address into the membership if it is the only member, since it may have
+    /// been standalone or may have moved. Other nodes' addresses are recorded when they are added.
     async fn tell_address(&self) -> Result<(), RaftNodeError> {
         let stored = self.stored_membership();
         let node_id = self.config.identity.node_id;

@@ -1,8 +1,9 @@
-//! Having the leader do something, here or elsewhere: who that is, what its answers mean, and when it is
-//! asked again.
+//! Runs an operation on the local or remote leader, classifies the result, and retries when that is
+//! safe.
 //!
-//! What certainly has not happened, because nobody led it, is asked for again until the time is up.
-//! What may have happened is not: only whoever wants it can say that it is the same thing.
+//! An operation that no leader accepted has certainly not happened, and is retried until the
+//! deadline. One that may have happened is not retried, because only the caller knows whether
+//! repeating it is safe.
 
 use std::time::Duration;
 
@@ -15,34 +16,33 @@ use tokio::time::Instant;
 use crate::network::AskError;
 use crate::node::RaftNode;
 
-/// How often something is passed on at most: to the leader, and from a former leader to the next.
+/// Maximum number of times that a request is forwarded: once to the leader, and once from a former
+/// leader to its successor.
 pub(crate) const HOPS_MAX: u32 = 2;
-/// Between two tries, unless leadership changes sooner.
+/// Delay between attempts, unless leadership changes sooner.
 const RETRY_PAUSE: Duration = Duration::from_millis(30);
 
-/// What the leader was asked for did not happen, or may not have.
+/// An operation on the leader failed, or its outcome is unknown.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ChangeError {
-    /// Nobody led it; it may be tried again.
+    /// No leader accepted the operation. It is safe to retry.
     #[error("no leader accepted the change: {0}")]
     NotLed(String),
-    /// It was refused, and why.
     #[error("rejected: {0}")]
     Refused(String),
-    /// It may still happen: look what is there, then ask again.
+    /// The operation may still take effect. Check the state before retrying.
     #[error("outcome unknown: {0}")]
     Unknown(String),
 }
 
 impl ChangeError {
-    /// The reason alone.
     pub(crate) fn into_reason(self) -> String {
         match self {
             Self::NotLed(reason) | Self::Refused(reason) | Self::Unknown(reason) => reason,
         }
     }
 
-    /// What openraft's answer to a write means.
+    /// Classifies the error of an openraft write.
     pub(crate) fn of_write(error: RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> Self {
         match error {
             RaftError::APIError(ClientWriteError::ForwardToLeader(forward)) => {
@@ -77,22 +77,23 @@ impl From<AskError> for ChangeError {
     }
 }
 
-/// The way a command or a change has come.
+/// The forwarding history of a proposal or membership change.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Route {
-    /// The node that wants it.
+    /// The node where the request originated.
     pub(crate) origin: u64,
-    /// How often it was passed on.
+    /// Number of times that the request was forwarded.
     pub(crate) hops: u32,
 }
 
 impl Route {
-    /// It begins here.
+    /// Returns the route of a request that originates on this node.
     pub(crate) fn begin(own_id: u64) -> Self {
         Self { origin: own_id, hops: 0 }
     }
 
-    /// It was passed on by a caller, which may have got it from `origin`.
+    /// Returns the route of a request that `caller` forwarded. An `origin` of 0 means the caller
+    /// itself.
     pub(crate) fn of_peer(hops: u32, origin: u64, caller: u64) -> Self {
         let origin = match origin {
             0 => caller,
@@ -101,19 +102,19 @@ impl Route {
         Self { origin, hops }
     }
 
-    /// It is passed on once more.
+    /// Returns the route after one more hop.
     pub(crate) fn next(self) -> Self {
         Self { hops: self.hops + 1, ..self }
     }
 }
 
 impl RaftNode {
-    /// Whether this node leads, as far as it knows.
+    /// Returns whether this node believes that it is the leader.
     pub(crate) fn leads(&self) -> bool {
         self.leadership().is_leader()
     }
 
-    /// Leader and address, when another node leads.
+    /// Returns the leader's ID and address, if another node is the leader.
     pub(crate) fn leader_elsewhere(&self) -> Option<(u64, String)> {
         let leader = self.leadership().leader_id?;
         if leader == self.config.identity.node_id {
@@ -125,7 +126,7 @@ impl RaftNode {
         Some((leader, self.roster.way_to(leader, &node.peer_address)))
     }
 
-    /// Asks again and again until somebody leads it, or the time is up.
+    /// Retries an operation while no leader accepts it, until `deadline`.
     pub(crate) async fn until_led<T, F>(
         &self,
         deadline: Instant,
@@ -144,15 +145,15 @@ impl RaftNode {
         }
     }
 
-    /// Waits a little, or until leadership changes.
+    /// Waits for `RETRY_DELAY` or a leadership change, whichever comes first.
     async fn pause(&self) {
         let mut leadership = self.leadership.clone();
         leadership.mark_unchanged();
         let _ = tokio::time::timeout(RETRY_PAUSE, leadership.changed()).await;
     }
 
-    /// Waits for a leader's answer no longer than it leads: it may be dead without a sign, and the next
-    /// one knows whether it wrote anything.
+    /// Waits for a response from `leader`, but only until another node becomes the leader. The
+    /// former leader may have died silently, and its successor knows whether it wrote anything.
     pub(crate) async fn while_it_leads<T>(
         &self,
         leader: u64,

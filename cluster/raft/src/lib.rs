@@ -1,9 +1,9 @@
 //! Consensus: openraft on top of the store, behind the ledger's cluster handle.
 //!
-//! [`RaftNode::start`] opens the data directory, and recovers it or bootstraps a single-node cluster.
-//! With [`PeerSettings`], the node is or becomes a member of a larger cluster, in which any node accepts
-//! proposals and members are added and removed at run time.
-//! The node implements [`raftpool_ledger::Cluster`], so other crates do not depend on Raft.
+//! [`RaftNode::start`] opens the data directory, and recovers it or bootstraps a single-node
+//! cluster. With [`PeerSettings`], the node is or becomes a member of a larger cluster, in which
+//! any node accepts proposals and members are added and removed at run time. The node implements
+//! [`raftpool_ledger::Cluster`], so other crates do not depend on Raft.
 //!
 //! | Module | Contents |
 //! |---|---|
@@ -11,23 +11,23 @@
 //! | `joining` | Joining a cluster |
 //! | `leader` | Runs an operation on the leader, whether local or remote |
 //! | `propose`, `read`, `change` | Those operations: proposals, linearizable reads and membership changes |
-//! | `ask` | Carries other crates' requests as opaque bytes |
+//! | `peer_rpc` | Carries other crates' requests as opaque bytes |
 //! | `succession` | Replaces a leader whose port refuses connections, before its lease expires |
 //! | `divergence` | Compares the nodes' ledger digests at every 64th entry |
 //!
-//! The response to a proposal is its position in the log, and the proposing node reads the outcome from
-//! its own ledger.
+//! The response to a proposal is its position in the log, and the proposing node reads the outcome
+//! from its own ledger.
 //!
 //! # Invariants
 //!
 //! - A proposal error states whether the command may be in the log: "not accepted", "unknown" or
-//!   "stopped".
-//!   [`ProposeError::Stopped`](raftpool_ledger::cluster::ProposeError::Stopped) means only that the
-//!   process must exit; the command may still be applied, so it can be repeated only with the same IDs.
-//! - A peer's identity comes from its certificate, and a call that claims another identity is rejected
-//!   before it is processed.
-//! - An empty node does not participate or vote until it bootstraps a cluster or is admitted under an
-//!   unused ID, because it could be a member that lost its disk.
+//!   "stopped". [`ProposeError::Stopped`](raftpool_ledger::cluster::ProposeError::Stopped) means
+//!   only that the process must exit; the command may still be applied, so it can be repeated only
+//!   with the same IDs.
+//! - A peer's identity comes from its certificate, and a call that claims another identity is
+//!   rejected before it is processed.
+//! - An empty node does not participate or vote until it bootstraps a cluster or is admitted under
+//!   an unused ID, because it could be a member that lost its disk.
 //! - Data from a peer is fully validated before it changes this node's state.
 //! - Every call has a deadline.
 //! - openraft's types are not exposed outside the crate.

@@ -1,4 +1,4 @@
-//! Who is in the cluster, and what may be asked of it.
+//! The public API for listing and changing cluster members.
 
 use openraft::Instant;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
@@ -7,95 +7,99 @@ use crate::leader::ChangeError;
 use crate::network::{PeerClient, member_of, peer};
 use crate::node::RaftNode;
 
-/// What can be asked, as it is passed on to the leader; `peer.proto` says what each means.
+/// A membership change as it is forwarded to the leader. `peer.proto` documents the variants.
 pub(crate) type Change = peer::change_members_request::Change;
 
-/// A member of the cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Member {
-    /// The node.
     pub node_id: u64,
-    /// Host and port of its peer listener.
+    /// Host and port of the member's peer listener.
     pub address: String,
-    /// Whether it votes; otherwise it is a learner.
+    /// `false` for a learner.
     pub is_voter: bool,
-    /// Whether it leads.
     pub is_leader: bool,
-    /// Newest index known to be on its disk; only the leader knows.
+    /// Highest index known to be on the member's disk. Only the leader knows this.
     pub matched_index: Option<u64>,
-    /// Entries of the leader's log that are not known to be on its disk; only the leader knows.
+    /// Number of the leader's entries not known to be on the member's disk. Only the leader knows
+    /// this.
     pub lag: Option<u64>,
-    /// Milliseconds since it last answered; only the leader knows.
+    /// Milliseconds since the member last responded. Only the leader knows this.
     pub silent_ms: Option<u64>,
 }
 
-/// A learner further behind gets no vote: the cluster would have to wait for it.
+/// A learner with more lag is not promoted, because the cluster would have to wait for it.
 const PROMOTE_LAG_MAX: u64 = 1_000;
-/// A member that was not heard for so long is counted as gone.
+/// A member that has not responded for this long is considered unresponsive.
 const SILENT_MAX_MS: u64 = 1_000;
 
 impl Member {
-    /// Whether it answered lately, as far as the leader knows.
+    /// Returns whether the member has recently responded to the leader.
     pub fn is_heard(&self) -> bool {
         self.silent_ms.is_some_and(|silent_ms| silent_ms <= SILENT_MAX_MS)
     }
 
-    /// Whether it has nearly all of the leader's log, so that it may vote.
+    /// Returns whether the member's lag is small enough for promotion.
     pub fn has_caught_up(&self) -> bool {
         self.lag.is_some_and(|lag| lag <= PROMOTE_LAG_MAX)
     }
 }
 
-/// Changes of the membership. Any node takes them and passes them on to the leader. Each may be
-/// asked for again: what is done already is done. Each fails with [`ChangeError::Refused`] rather
-/// than do what would cost the cluster its majority.
+/// Membership changes. Any node accepts them and forwards them to the leader.
+///
+/// Each is idempotent, and fails with [`ChangeError::Rejected`] if it would cost the cluster its
+/// majority.
 #[allow(clippy::missing_errors_doc)]
 impl RaftNode {
-    /// Adds a node, which then receives the log but has no vote. It must be running, and waiting in
-    /// an empty directory. Ids are never used
-    /// again: the id must be larger than every id the cluster has ever seen.
+    /// Adds a learner, which receives the log but does not vote.
+    ///
+    /// The node must be running with an empty data directory. IDs are never reused, so `node_id`
+    /// must exceed every ID that the cluster has used.
     pub async fn add_learner(&self, node_id: u64, address: &str) -> Result<(), ChangeError> {
         let address = address.to_owned();
         let add = peer::AddLearner { node_id, address };
         self.change(Change::AddLearner(add)).await
     }
 
-    /// Gives learners that have caught up a vote, all in one change. Two voters are refused
-    /// unless forced: with two, the loss of either one stops the cluster.
+    /// Promotes caught-up learners to voters in a single change.
+    ///
+    /// A result of exactly two voters is rejected unless forced, because losing either would stop
+    /// the cluster.
     pub async fn promote(&self, node_ids: &[u64], is_forced: bool) -> Result<(), ChangeError> {
         let promote = peer::Promote { node_ids: node_ids.to_vec(), is_forced };
         self.change(Change::Promote(promote)).await
     }
 
-    /// Removes a node for ever; a leader hands over first. Two remaining voters are refused
-    /// unless forced.
+    /// Removes a node permanently. A leader transfers leadership first. Leaving exactly two voters
+    /// is rejected unless forced.
     pub async fn remove(&self, node_id: u64, is_forced: bool) -> Result<(), ChangeError> {
         let remove = peer::Remove { node_id, is_forced };
         self.change(Change::Remove(remove)).await
     }
 
-    /// Gives the vote of `old` to `new`, which was added before and has caught up, and removes `old`
-    /// for ever, all in one change: the number of voters stays as it is. This is how a node that
-    /// lost its disk is replaced.
+    /// Promotes the caught-up learner `new` and permanently removes the voter `old` in a single
+    /// change, so the number of voters stays the same. This is how a node that lost its disk is
+    /// replaced.
     pub async fn swap(&self, old: u64, new: u64) -> Result<(), ChangeError> {
         let swap = peer::Swap { old_node_id: old, new_node_id: new };
         self.change(Change::Swap(swap)).await
     }
 
-    /// Makes a voter the leader.
+    /// Transfers leadership to a voter.
     pub async fn transfer(&self, node_id: u64) -> Result<(), ChangeError> {
         let transfer = peer::Transfer { node_id };
         self.change(Change::Transfer(transfer)).await
     }
 
-    /// Has every node refuse all certificates of a member that are older than the one it uses now, on the
-    /// calls it makes and on those it answers. Those of nodes that were removed are refused anyway.
+    /// Revokes all of a member's certificates that are older than its current one. Every node then
+    /// rejects them, on both incoming and outgoing calls.
+    ///
+    /// Certificates of removed nodes are rejected without revocation.
     pub async fn revoke(&self, node_id: u64) -> Result<(), ChangeError> {
         self.change(Change::Revoke(peer::Revoke { node_id })).await
     }
 
-    /// The members, as the leader sees them if it can be reached, otherwise as this node knows
-    /// them.
+    /// Returns the members as the leader sees them, or this node's view if the leader is
+    /// unreachable.
     pub async fn members(&self) -> Vec<Member> {
         let Some((leader, address)) = self.leader_elsewhere() else {
             return self.members_here();

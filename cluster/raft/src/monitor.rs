@@ -1,5 +1,5 @@
-//! What a node does beside answering: publish who leads, notice that consensus has died or that
-//! the disk hangs, and keep the log short.
+//! A node's background tasks: triggering heartbeats, publishing leadership, detecting a consensus
+//! failure or a stalled disk, and compacting the log.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use tokio::time::{Interval, MissedTickBehavior};
 use crate::config::{LogPolicy, RaftNodeConfig};
 use crate::node::Raft;
 
-/// Starts the tasks; they must be ended before the store is closed.
+/// Spawns the tasks. They must be stopped before the store is closed.
 pub(crate) fn spawn(
     config: &RaftNodeConfig,
     raft: &Raft,
@@ -33,14 +33,15 @@ pub(crate) fn spawn(
     ]
 }
 
-/// Ticks at once and then once a period, without catching up on those that were missed.
+/// Returns an interval that ticks immediately and then once per `period`, without catching up on
+/// missed ticks.
 pub(crate) fn every(period: Duration) -> Interval {
     let mut interval = tokio::time::interval(period);
     interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
     interval
 }
 
-/// Who leads, as openraft sees it.
+/// Returns the leadership according to openraft's metrics.
 pub(crate) fn leadership_of(metrics: &RaftMetrics<TypeConfig>) -> Leadership {
     let leader_id = match metrics.running_state {
         Ok(()) => metrics.current_leader,
@@ -76,8 +77,8 @@ async fn publish(raft: Raft, fail_stop: Arc<FailStop>, leadership: watch::Sender
     }
 }
 
-/// Triggers heartbeats in their time; see `Timing::answer_limit_ms`. A node that does not lead sends
-/// none, whoever triggers them.
+/// Triggers a heartbeat every `interval`; see `Timing::response_timeout_ms`. Only a leader sends
+/// heartbeats, even if they are triggered on another node.
 async fn beat(raft: Raft, interval: Duration) {
     let mut interval = every(interval);
     let metrics = raft.metrics();
@@ -103,7 +104,7 @@ async fn watch_disk(log: LogStore, fail_stop: Arc<FailStop>, limit: Duration) {
     }
 }
 
-/// Makes snapshots, after each of which openraft purges what is older than the policy keeps.
+/// Triggers snapshots. After each one, openraft purges the entries that the policy does not retain.
 async fn shorten(raft: Raft, log: LogStore, policy: LogPolicy) {
     let mut interval = every(policy.check_interval);
     let mut bytes_before = log.appended_bytes();
@@ -118,7 +119,8 @@ async fn shorten(raft: Raft, log: LogStore, policy: LogPolicy) {
             };
             (next(metrics.last_applied), next(metrics.snapshot))
         };
-        // One that was asked for is being made until it covers what was applied then.
+        // A requested snapshot is in progress until it covers the entries that were applied at the
+        // time.
         if asked_at.is_some_and(|asked_at| covered < asked_at) {
             continue;
         }

@@ -1,8 +1,8 @@
-//! How nodes reach each other: gRPC over mutual TLS.
+//! The peer transport: gRPC over mutual TLS.
 //!
-//! `client` is what openraft sends through, `service` what answers. Every call has a deadline of
-//! its own, goes over the channel of its peer and purpose, and carries an envelope that says who
-//! calls whom.
+//! openraft sends requests through `client`, and `service` handles incoming ones. Every call has
+//! its own deadline, uses the channel for its peer and purpose, and carries an envelope that
+//! identifies the caller and the target.
 
 mod dial;
 
@@ -45,6 +45,6 @@ pub(crate) mod peer {
     tonic::include_proto!("raftpool.peer.v1");
 }
 
-/// Larger messages are not read: entries are sent in pieces of about 1 MiB, and one command may
-/// have 8 MiB.
+/// Maximum message size. Entries are sent in batches of about 1 MiB, but a single command can be 8
+/// MiB.
 pub(crate) const MESSAGE_BYTES_MAX: usize = 16 << 20;

@@ -1,4 +1,4 @@
-//! Starting and stopping a node.
+//! Node startup and shutdown.
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -37,7 +37,7 @@ use crate::twin::Twin;
 use crate::version::finalize_in_time;
 use crate::whereabouts::{Told, keep_in_touch};
 
-/// openraft as this pool uses it.
+/// openraft with this crate's type configuration.
 pub(crate) type Raft = openraft::Raft<TypeConfig, StateStore>;
 
 /// A running node. It implements [`raftpool_ledger::Cluster`].
@@ -45,47 +45,46 @@ pub struct RaftNode {
     pub(crate) config: RaftNodeConfig,
     pub(crate) raft: Raft,
     pub(crate) reader: StateReader,
-    /// For snapshots that come from peers.
+    /// Receives snapshots from peers.
     pub(crate) state: StateStore,
-    /// Held while a snapshot is received.
+    /// Held while a snapshot is being received.
     pub(crate) receiving: tokio::sync::Mutex<()>,
-    /// Held while the membership is changed.
+    /// Held while the membership is being changed.
     pub(crate) changing: tokio::sync::Mutex<()>,
-    /// The way to peers; `None` in a node that runs alone.
+    /// Channels to peers, or `None` on a standalone node.
     pub(crate) channels: Option<Arc<Channels>>,
     pub(crate) certificates: Option<Arc<CertificateStore>>,
-    /// Who the members are, and where.
+    /// The known members and their addresses.
     pub(crate) roster: Arc<Roster>,
-    /// When a leader was heard last.
     pub(crate) hearing: Hearing,
-    /// Another process with this identity, if there is one.
+    /// Tracks whether another process has this node's identity.
     pub(crate) twin: Twin,
-    /// What became of telling the others where this node is.
+    /// The result of reporting this node's address to the cluster.
     pub(crate) told: Told,
-    /// Why its certificate was not renewed.
+    /// The latest certificate renewal error, if any.
     pub(crate) renewal: Renewal,
     pub(crate) failed_dry_run: FailedDryRun,
     pub(crate) started_at: Instant,
-    /// Host and port by which peers reach this node; empty in a node that runs alone.
+    /// The advertised host and port. Empty on a standalone node.
     pub(crate) address: String,
-    /// Whether it may take part in consensus: an empty node that waits to be added may not.
+    /// Whether the node may take part in consensus. An empty node that is waiting to be added may
+    /// not.
     admitted: AtomicBool,
     pub(crate) fail_stop: Arc<FailStop>,
-    /// What comparing its ledger with others has shown.
     pub(crate) compared: Arc<Mutex<Compared>>,
     pub(crate) admission: Arc<Admission>,
     pub(crate) leadership: watch::Receiver<Leadership>,
-    /// Where proposals run on, even when whoever proposed stops waiting.
+    /// Runs proposals, so that they continue even if the proposer stops waiting.
     pub(crate) runtime: tokio::runtime::Handle,
-    /// `None` once the node was shut down.
+    /// `None` after shutdown.
     store: Mutex<Option<Store>>,
     monitors: Mutex<Vec<JoinHandle<()>>>,
     pub(crate) listener: Mutex<Option<Listener>>,
-    /// What answers other nodes' questions that are not about consensus.
+    /// Handles application requests from other nodes.
     pub(crate) service: OnceLock<Arc<dyn PeerService>>,
 }
 
-/// What a node needs to have peers, before it has them.
+/// The networking resources of a node with peers, prepared before Raft starts.
 struct PeerSide {
     certificates: Arc<CertificateStore>,
     channels: Arc<Channels>,
@@ -95,17 +94,18 @@ struct PeerSide {
 }
 
 impl RaftNode {
-    /// Opens the data directory and recovers what is in it. A node without peers founds a cluster
-    /// of one in a new directory, and returns as soon as it leads and its state is up to date. A
-    /// node with peers returns as soon as it can be reached: who leads then is told by
-    /// [`status`](Self::status), and in a new directory it waits for
-    /// [`found_cluster`](Self::found_cluster) or for being added. Must be called within a tokio
-    /// runtime, on which the node then runs.
+    /// Opens and recovers the data directory, and starts the node on the current tokio runtime.
+    ///
+    /// A standalone node bootstraps a single-node cluster in a new directory, and returns once it
+    /// is the leader and its state is up to date. A node with peers returns once it is reachable,
+    /// and [`status`](Self::status) reports the leader. In a new directory, it then waits to be
+    /// added or for [`bootstrap_cluster`](Self::bootstrap_cluster).
     ///
     /// # Errors
-    /// When the directory or the certificates cannot be used, the listener's address is taken,
-    /// what was recovered does not fit together, nobody leads in time, or the directory is empty
-    /// although the cluster knows the node's id. The directory is free again then.
+    ///
+    /// Fails if the directory or the certificates are unusable, the listen address is taken, the
+    /// recovered state is inconsistent, no leader is elected in time, or the directory is empty
+    /// although the cluster has already used the node's ID. The directory is released on failure.
     pub async fn start(config: RaftNodeConfig) -> Result<Arc<Self>, RaftNodeError> {
         let openraft = config.openraft()?;
         let side = match &config.peers {
@@ -210,9 +210,10 @@ impl RaftNode {
         (node, listener)
     }
 
-    /// Stops consensus, writes what is queued and lets go of the data directory: it can be
-    /// opened again when this returns. Later calls of anything fail; calling this again does
-    /// nothing.
+    /// Stops consensus, flushes queued writes and releases the data directory, which can be
+    /// reopened once this returns.
+    ///
+    /// All later operations fail. Calling this again does nothing.
     pub async fn shutdown(&self) {
         let Some(store) = self.store.lock().take() else {
             return;
@@ -224,7 +225,7 @@ impl RaftNode {
         let monitors: Vec<_> = self.monitors.lock().drain(..).collect();
         for monitor in monitors {
             monitor.abort();
-            // Ended either way; only now its handles are gone.
+            // Await the task so that its handles are dropped. The result is irrelevant.
             let _ = monitor.await;
         }
         if let Err(error) = self.raft.shutdown().await {
@@ -233,23 +234,23 @@ impl RaftNode {
         close(store).await;
     }
 
-    /// Figures of the log; `None` once the node was shut down.
+    /// Returns the log's metrics, or `None` after shutdown.
     pub(crate) fn log_status(&self) -> Option<LogStatus> {
         self.store.lock().as_ref().map(|store| store.log().status())
     }
 
-    /// Waits until every entry that this node has taken is on its disk.
+    /// Waits until every entry that this node has accepted is on disk.
     pub(crate) async fn flush_log(&self) -> std::io::Result<()> {
         let log = self.store.lock().as_ref().map(Store::log);
         log.ok_or(StoreError::Closed)?.flush().await
     }
 
-    /// The reason, when this node does nothing any more.
+    /// Returns the reason why this node has stopped, or `None` if it is running.
     pub(crate) fn stopped(&self) -> Option<String> {
         if let Some(reason) = self.fail_stop.reason() {
             return Some(reason.to_owned());
         }
-        // A statement of its own, so that the metrics are given back at its end.
+        // A separate statement, so that the metrics borrow is released before the store is locked.
         let running_state = self.raft.metrics().borrow_watched().running_state.clone();
         match running_state {
             Ok(()) => self.store.lock().is_none().then(|| "the node was shut down".to_owned()),
@@ -258,18 +259,17 @@ impl RaftNode {
         }
     }
 
-    /// The cluster and the node.
     pub fn identity(&self) -> raftpool_store::Identity {
         self.config.identity
     }
 
-    /// Where peers connect; `None` in a node that runs alone, or was shut down.
+    /// Returns the peer listener's address, or `None` on a standalone node or after shutdown.
     pub fn peer_address(&self) -> Option<SocketAddr> {
         self.listener.lock().as_ref().map(|listener| listener.address)
     }
 
-    /// Waits until somebody leads and everything that was committed before this node started is
-    /// applied here; returns whether that is so.
+    /// Waits until there is a leader and this node has applied everything that was committed before
+    /// it started. Returns `false` on timeout or if the node has stopped.
     pub async fn wait_until_current(&self, timeout: Duration) -> bool {
         self.recovered(timeout).await.is_ok() && self.stopped().is_none()
     }
@@ -299,7 +299,7 @@ impl RaftNode {
         RaftNodeError::Consensus { reason: self.fail_stop.reason().map_or(reason, str::to_owned) }
     }
 
-    /// Waits until somebody leads and everything committed before is applied here.
+    /// Waits until there is a leader and all previously committed entries are applied locally.
     pub(crate) async fn recovered(&self, timeout: Duration) -> Result<(), WaitError> {
         let wait = self.raft.wait(Some(timeout));
         let is_led = |metrics: &RaftMetrics<TypeConfig>| {
@@ -340,7 +340,8 @@ impl PeerSide {
 }
 
 impl Drop for RaftNode {
-    /// A node that was not shut down stops with the process; until then nobody watches it.
+    /// Aborts the monitors. A node that was not shut down keeps running unmonitored until the
+    /// process exits.
     fn drop(&mut self) {
         self.monitors.get_mut().drain(..).for_each(|monitor| monitor.abort());
     }

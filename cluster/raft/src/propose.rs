@@ -1,12 +1,12 @@
-//! Proposing: what is let in, who takes it, and what an answer means for whoever proposed.
+//! Proposal admission, forwarding and outcomes.
 //!
-//! The leader writes a proposal; any other node passes it on to the leader, byte for byte. The answer is
-//! a place in the log, and what came of the proposal there, the node that proposed it finds in its own
-//! books.
+//! The leader writes proposals to the log; other nodes forward them to the leader byte for byte.
+//! The leader responds with a log position, and the proposing node looks up the outcome at that
+//! position in its own state.
 //!
-//! Promise P1: nothing is a success before this node has applied it, and only what this node has applied
-//! itself at that place. Promise P2: whoever is told "unknown" proposes the same command again, with the
-//! same ids. Both are tried by `tests/outcomes.rs`.
+//! Guarantee P1: a proposal succeeds only after this node has applied it, and only with the outcome
+//! that this node computed at that position. Guarantee P2: after an unknown outcome, the caller
+//! proposes the same command again with the same IDs. `tests/outcomes.rs` tests both.
 
 #[cfg(test)]
 mod tests;
@@ -27,12 +27,13 @@ use crate::leader::{ChangeError, HOPS_MAX, Route, refused};
 use crate::network::{PeerClient, outcome_message, peer};
 use crate::node::RaftNode;
 
-/// How far the clock of whoever proposes may be ahead of the leader's. The ledger's time never goes
-/// back: one wrong clock would keep everything that waits for a time from happening. It is long,
-/// because a leader whose own clock is behind must not refuse what is right.
+/// Maximum time by which a proposer's clock may be ahead of the leader's.
+///
+/// Ledger time never goes back, so one wrong clock would stall everything that is scheduled by
+/// time. The limit is generous so that a leader with a slow clock does not reject valid commands.
 const CLOCK_AHEAD_MAX_MS: u64 = 600_000;
 
-/// Where a committed command stands in the log.
+/// Log position of a committed command.
 #[derive(Debug, Clone, Copy)]
 struct Place {
     index: u64,
@@ -69,7 +70,7 @@ impl RaftNode {
         self.applied_here(place, deadline).await
     }
 
-    /// Takes a command that another node passed on. It is tried once: the other one tries again.
+    /// Handles a command forwarded by a peer. Makes a single attempt, because the peer retries.
     pub(crate) async fn propose_for_peer(
         &self,
         request: peer::ProposeRequest,
@@ -78,7 +79,7 @@ impl RaftNode {
         let timeout = Duration::from_millis(request.timeout_ms).min(self.config.propose_timeout);
         let deadline = Instant::now() + timeout;
         let command = match Command::decode(request.command.clone()) {
-            // What this program does not know would be lost on the way into its log.
+            // Fields unknown to this binary would be lost when the command is written to the log.
             Ok(command) if command.encode_to_vec() == request.command => command,
             _ => {
                 return refused(
@@ -93,7 +94,7 @@ impl RaftNode {
         let route = Route::of_peer(request.hops, request.origin, caller);
         let place = self.attempt(&proposal, &permit, deadline, route).await?;
         let mut committed = peer::Committed { index: place.index, term: place.term, outcome: None };
-        // Only programs of 0.1.0 do not say where a command comes from.
+        // Only version 0.1.0 omits the origin.
         if request.origin == 0 {
             let outcome = self.applied_here(place, deadline).await?.outcome;
             let body = proposal.command().body.as_ref();
@@ -102,8 +103,8 @@ impl RaftNode {
         Ok(committed)
     }
 
-    /// Proposes a command if this node leads. Nobody else is asked, and it is not checked whether its
-    /// version is finalized.
+    /// Proposes a command if this node is the leader. Does not forward it or check that its version
+    /// is finalized.
     pub(crate) async fn propose_as_leader(
         &self,
         command: Command,
@@ -141,7 +142,7 @@ impl RaftNode {
         }
     }
 
-    /// Writes a proposal into the log, if this node leads.
+    /// Writes a proposal to the log if this node is the leader.
     async fn write(
         &self,
         proposal: &Proposal,
@@ -149,8 +150,8 @@ impl RaftNode {
         deadline: Instant,
     ) -> Result<Place, ChangeError> {
         let (raft, proposal, permit) = (self.raft.clone(), proposal.clone(), permit.clone());
-        // A task of its own: whoever proposed may stop waiting, but the proposal stays in memory
-        // until it is answered, and so long it must count as in flight.
+        // Use a separate task: the caller may stop waiting, but the proposal stays in memory until
+        // it completes and must count as in flight until then.
         let write = self.runtime.spawn(async move {
             let result = raft.client_write(proposal).await;
             drop(permit);
@@ -168,7 +169,7 @@ impl RaftNode {
         }
     }
 
-    /// Passes a proposal on to the leader.
+    /// Forwards a proposal to the leader.
     async fn pass_on(
         &self,
         proposal: &Proposal,
@@ -196,7 +197,7 @@ impl RaftNode {
         }
     }
 
-    /// What came of a committed command when this node applied it.
+    /// Waits until this node has applied a committed command, and returns its outcome.
     async fn applied_here(
         &self,
         Place { index, term }: Place,
@@ -208,12 +209,12 @@ impl RaftNode {
         }
         match self.reader.outcome(index, term) {
             Some(outcome) => Ok(Committed { index, term, outcome }),
-            // As after a snapshot, which has what came of everything and says it of nothing.
+            // This happens after a snapshot is installed, because snapshots contain no outcomes.
             None => Err(unknown("is committed, but its outcome is unknown on this node")),
         }
     }
 
-    /// Waits until an index is applied here; returns whether it is.
+    /// Waits until this node has applied `index`. Returns `false` if it has not by the deadline.
     pub(crate) async fn wait_applied(&self, index: u64, deadline: Instant) -> bool {
         let mut applied = self.reader.applied();
         let reached = applied.wait_for(|applied| applied.is_some_and(|applied| applied >= index));
@@ -233,7 +234,7 @@ impl RaftNode {
         }
     }
 
-    /// Refuses what would stop every node when it is applied, or what no message could carry.
+    /// Rejects commands that would stop every node when applied, or that exceed the size limit.
     fn check(&self, command: &Command) -> Result<(), ChangeError> {
         if let Some(reason) = self.stopped() {
             return Err(ChangeError::Unknown(reason));

@@ -1,5 +1,7 @@
-//! Linearizable reads on any node: the leader confirms that it leads and names an index; whoever
-//! has applied up to there may read.
+//! Linearizable reads on any node.
+//!
+//! The leader confirms its leadership and returns a read index. A node may read once it has applied
+//! that index.
 
 use openraft::ReadPolicy;
 use openraft::errors::{LinearizableReadError, RaftError};
@@ -24,7 +26,8 @@ impl RaftNode {
         Err(ReadError::NotCurrent(reason))
     }
 
-    /// The index up to which the leader, if it is this node, has everything that is committed.
+    /// Confirms that this node is the leader and returns an index that covers all committed
+    /// entries.
     pub(crate) async fn read_index_here(&self) -> Result<u64, ChangeError> {
         let confirmed = self.raft.get_read_linearizer(ReadPolicy::ReadIndex);
         let reason = match tokio::time::timeout(self.config.linearize_timeout, confirmed).await {
@@ -50,7 +53,7 @@ impl RaftNode {
         let timeout = deadline.saturating_duration_since(Instant::now());
         let message = peer::ReadIndexRequest {};
         let call = self.forward((leader, &address), timeout, message, PeerClient::read_index);
-        // Whatever the reason, to ask again changes nothing.
+        // The request has no side effects, so every failure can be retried.
         let again = |reason| Err(ChangeError::NotLed(reason));
         match self.while_it_leads(leader, call).await {
             Ok(answer) => match answer.result {

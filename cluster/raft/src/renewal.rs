@@ -1,8 +1,8 @@
-//! Certificates that nodes renew by themselves, and certificates that count no more.
+//! Automatic renewal and revocation of node certificates.
 //!
-//! A member that keeps the cluster's authority signs new certificates for all members. Each makes its
-//! own key, which never leaves it. What is revoked stands among the members, so that every node knows
-//! it, also one that was away.
+//! A member that holds the cluster's CA signs new certificates for all members. Each node generates
+//! its own private key, which never leaves the node. Revocations are stored in the membership, so
+//! that nodes that were offline learn of them too.
 
 use std::collections::BTreeMap;
 use std::sync::Weak;
@@ -18,23 +18,24 @@ use crate::leader::{ChangeError, refused};
 use crate::network::{PeerClient, Purpose, peer};
 use crate::node::RaftNode;
 
-/// The version of commands since which programs keep what is revoked: an older one would forget it
-/// when it writes the members down.
+/// First command version that preserves revocations. Older binaries would drop them when writing
+/// the membership.
 const REVOKING_VERSION: u32 = 3;
-/// Between two checks of the certificate's age.
+/// Interval between checks of the certificate's age.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
-/// The pause after a failed renewal doubles up to this.
+/// Maximum delay after a failed renewal. The delay doubles on each failure.
 const PAUSE_MAX: Duration = Duration::from_secs(600);
-/// For one member that is asked for a certificate.
+/// Timeout of a certificate request to one member.
 const RENEW_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Why the certificate was not renewed when it was time.
+/// Error of the latest renewal attempt, if it failed.
 #[derive(Debug, Default)]
 pub(crate) struct Renewal {
     problem: Mutex<Option<String>>,
 }
 
-/// Renews the node's certificate when a third of its time has passed, until the node is gone.
+/// Renews the node's certificate once a third of its lifetime has passed. Runs until the node
+/// stops.
 pub(crate) async fn renew_in_time(node: Weak<RaftNode>) {
     let mut pause = LOOK_INTERVAL;
     loop {
@@ -55,7 +56,7 @@ pub(crate) async fn renew_in_time(node: Weak<RaftNode>) {
 }
 
 impl RaftNode {
-    /// Why the certificate was not renewed, if it was time for that.
+    /// Returns the reason why a due renewal failed.
     pub(crate) fn renewal_problem(&self) -> Option<String> {
         self.renewal.problem.lock().clone()
     }
@@ -86,7 +87,7 @@ impl RaftNode {
         Ok(())
     }
 
-    /// Asks every other member; most do not keep the authority.
+    /// Requests a certificate from each other member in turn. Most members do not hold the CA.
     async fn ask_for_certificate(
         &self,
         public_key: Vec<u8>,
@@ -107,15 +108,15 @@ impl RaftNode {
             match asked.await.map(|answer| answer.result) {
                 Ok(Some(Renewed::Certificate(certificate))) => return Ok(certificate),
                 Ok(Some(Renewed::Refused(reason))) => problem = reason,
-                // An older program, or a node that is away: another one may have the authority.
+                // The member is outdated or unreachable, but another one may hold the CA.
                 Ok(None) | Err(_) => {}
             }
         }
         Err(problem)
     }
 
-    /// Signs a certificate for a member, with the further names that its last one had, if this node
-    /// keeps the authority.
+    /// Signs a certificate for a member if this node holds the CA. `dns_names` are the additional
+    /// names of the member's previous certificate.
     pub(crate) fn sign_certificate(
         &self,
         node_id: u64,
@@ -145,7 +146,7 @@ impl RaftNode {
         Ok(certificate)
     }
 
-    /// Writes down from when on certificates of a member count: since the one it uses now.
+    /// Revokes all certificates of a member that are older than its current one.
     pub(crate) async fn revoke_here(&self, node_id: u64) -> Result<(), ChangeError> {
         let stored = self.stored_membership();
         let Some(node) = stored.membership().get_node(&node_id) else {

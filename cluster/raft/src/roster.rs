@@ -1,8 +1,8 @@
-//! Who belongs to the cluster as this node knows it: whose calls are answered, which certificates are
-//! revoked, and where each member is found.
+//! This node's view of the membership: which peers may call it, which certificates are revoked, and
+//! the address of each member.
 //!
-//! Only what is committed shuts anybody out: a removal that is not may be taken back, and until then
-//! the cluster may need the node.
+//! Only committed changes exclude a node. An uncommitted removal may be rolled back, and the
+//! cluster may still need the node until it commits.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -12,20 +12,21 @@ use raftpool_store::{LogId, PoolNode, StoredMembership};
 
 use crate::change::ids_up_to;
 
-/// Round trips of which the shortest counts: the others waited for something else.
+/// Number of round-trip samples kept per member. The minimum is reported, because longer samples
+/// include other delays.
 const ROUND_TRIPS: usize = 10;
-/// Fewer do not show the distance: the first includes the TCP and TLS handshakes.
+/// Minimum number of samples for an estimate. The first sample includes the TCP and TLS handshakes.
 const ROUND_TRIPS_MIN: usize = 3;
 
-/// What a node id is to the cluster.
+/// Membership status of a node ID.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Standing {
-    /// A member, perhaps not yet or not much longer.
+    /// A member, possibly with an uncommitted addition or removal.
     Member,
-    /// It, or a larger one, was a member's once. Ids are given in ascending order and never again, so
-    /// that it will never be one.
+    /// This ID or a larger one once belonged to a member. IDs are assigned in ascending order and
+    /// never reused, so it can never become a member.
     Gone,
-    /// Not known here. It may have been added by an entry that this node lacks.
+    /// Not known to this node, which may lack the entry that added it.
     Unknown,
 }
 
@@ -36,19 +37,19 @@ pub(crate) struct Roster {
 
 #[derive(Debug, Default)]
 struct Known {
-    /// The newest members of the log, committed or not.
+    /// Latest membership in the log, whether committed or not.
     effective: Members,
-    /// The newest ones that are known to be committed.
+    /// Latest membership known to be committed.
     committed: Members,
-    /// Where members were found that are not where the membership says.
+    /// Discovered addresses that differ from those in the membership.
     found: BTreeMap<u64, String>,
-    /// How long members took to answer lately.
+    /// Recent round-trip times of each member.
     round_trips: BTreeMap<u64, VecDeque<Duration>>,
 }
 
 #[derive(Debug, Clone, Default)]
 struct Members {
-    /// The entry that made them the members; none when others told of them.
+    /// The log entry of this membership, or `None` if peers reported it.
     log_id: Option<LogId>,
     ids_up_to: u64,
     nodes: BTreeMap<u64, PoolNode>,
@@ -66,8 +67,7 @@ impl Members {
 }
 
 impl Roster {
-    /// Takes up who the members are by the log, and by what of it is committed. Cheap while nothing
-    /// changes.
+    /// Updates the effective and committed memberships. Cheap if neither has changed.
     pub(crate) fn learn(&self, effective: &StoredMembership, committed: &StoredMembership) {
         if effective.log_id().is_none() {
             return;
@@ -85,14 +85,14 @@ impl Roster {
         }
         let members = Members::of(effective);
         let before = std::mem::replace(&mut known.effective, members.clone());
-        // Whoever was found elsewhere before the cluster knew is where the cluster says now.
+        // A new address in the membership supersedes a discovered one.
         known.found.retain(|id, _| {
             let address = |members: &Members| Some(members.nodes.get(id)?.peer_address.clone());
             address(&before) == address(&members)
         });
     }
 
-    /// Takes the word of others for who the members are, in a node that knows of none itself.
+    /// Adopts the members reported by a peer, if this node has no membership in its log.
     pub(crate) fn hear(&self, ids: impl Iterator<Item = u64>, ids_up_to: u64) {
         let mut known = self.known.write();
         if known.effective.log_id.is_none() && known.committed.log_id.is_none() {
@@ -114,7 +114,7 @@ impl Roster {
         }
     }
 
-    /// Refuses a certificate that was revoked.
+    /// Rejects a revoked certificate.
     pub(crate) fn check_certificate(&self, node_id: u64, from_ms: u64) -> Result<(), String> {
         let known = self.known.read();
         let node = known.committed.nodes.get(&node_id);
@@ -127,15 +127,15 @@ impl Roster {
         }
     }
 
-    /// Where the newest members of the log say that a node is.
+    /// Returns a node's address in the effective membership.
     pub(crate) fn address_of(&self, node_id: u64) -> Option<String> {
         let known = self.known.read();
         let node = known.effective.nodes.get(&node_id)?;
         Some(node.peer_address.clone())
     }
 
-    /// Where to call a node: where it was found, where the members say that it is, or, of one that is
-    /// no member yet, where somebody said.
+    /// Returns the address at which to call a node: the discovered address, else the one in the
+    /// membership, else `fallback`.
     pub(crate) fn way_to(&self, node_id: u64, said: &str) -> String {
         let known = self.known.read();
         let member = || known.effective.nodes.get(&node_id);
@@ -144,8 +144,8 @@ impl Roster {
         address.map_or_else(|| said.to_owned(), Clone::clone)
     }
 
-    /// Calls a node at another address than the members say from now on, until they say another one;
-    /// `None` takes that back.
+    /// Overrides a node's address until its address in the membership changes. `None` removes the
+    /// override.
     pub(crate) fn find(&self, node_id: u64, address: Option<String>) {
         let mut known = self.known.write();
         match address {
@@ -154,7 +154,7 @@ impl Roster {
         };
     }
 
-    /// Remembers how long a node took to answer a short question.
+    /// Records the round-trip time of a small request to a node.
     pub(crate) fn answered(&self, node_id: u64, within: Duration) {
         let mut known = self.known.write();
         let last = known.round_trips.entry(node_id).or_default();
@@ -164,7 +164,7 @@ impl Roster {
         }
     }
 
-    /// How long a message takes to each member that answered lately, and its answer back.
+    /// Returns the round-trip time to each member that has enough samples.
     pub(crate) fn round_trips(&self) -> BTreeMap<u64, Duration> {
         let known = self.known.read();
         let all = known.round_trips.iter();
@@ -222,7 +222,7 @@ mod tests {
         roster.learn(&after, &after);
         assert_eq!(roster.standing(3), Standing::Gone);
         assert_eq!(roster.standing(5), Standing::Unknown);
-        // The largest one leaves, and the others know that it was there.
+        // The remaining members remember the largest ID after that node is removed.
         both(&roster, &stored(12, &[1, 2], 4));
         assert_eq!(roster.standing(4), Standing::Gone);
     }

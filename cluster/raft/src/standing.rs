@@ -1,5 +1,5 @@
-//! What a node asks itself before it lets others speak to it: who are the members, and does anybody
-//! lead?
+//! Tracks contact with the leader and the current members. A node checks both before it accepts
+//! requests from peers.
 
 use std::time::Duration;
 
@@ -14,24 +14,25 @@ use crate::network::ANYBODY;
 use crate::node::RaftNode;
 use crate::roster::Standing;
 
-/// For the seeds' word on who may add this node; whoever adds it waits so long, too.
+/// Timeout for asking the seeds whether a peer may add this node. It also delays that peer's
+/// request.
 const SEEDS_TIMEOUT: Duration = Duration::from_millis(1_500);
 
-/// The leader that a node heard last, and when.
+/// The leader that last contacted this node, and the time of that contact.
 #[derive(Debug)]
 pub(crate) struct Hearing {
     last: Mutex<(Option<u64>, Instant)>,
 }
 
 impl Hearing {
-    /// Silence is counted from now on.
+    /// Creates a tracker that treats the current time as the last contact.
     pub(crate) fn new() -> Self {
         Self { last: Mutex::new((None, Instant::now())) }
     }
 }
 
 impl RaftNode {
-    /// Takes up the members as consensus knows them.
+    /// Updates the known members from the Raft metrics.
     pub(crate) fn learn_members(&self) {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
@@ -39,12 +40,13 @@ impl RaftNode {
         self.roster.learn(&metrics.membership_config, committed);
     }
 
-    /// Remembers that a leader, which consensus follows, was heard.
+    /// Records contact from a leader that Raft has accepted.
     pub(crate) fn hear_leader(&self, leader: u64) {
         *self.hearing.last.lock() = (Some(leader), Instant::now());
     }
 
-    /// How long no leader was heard; nothing passes while this node leads and a majority answers it.
+    /// Returns the time since the last contact with a leader. On the leader, an acknowledgement by
+    /// a majority counts as contact.
     pub(crate) fn silence(&self) -> Duration {
         let acked = {
             let metrics = self.raft.metrics();
@@ -55,22 +57,22 @@ impl RaftNode {
         acked.map_or(heard, |acked| acked.min(heard))
     }
 
-    /// The member that leads, when this node has heard it a moment ago or is the one.
+    /// Returns the leader if it is a member and there was recent contact. It may be this node.
     pub(crate) fn known_leader(&self) -> Option<u64> {
         let own_id = self.config.identity.node_id;
         let leader = match self.leads() {
             true => own_id,
             false => self.hearing.last.lock().0?,
         };
-        // The only voter needs nobody's answer.
+        // A sole voter needs no acknowledgements.
         let is_alone = leader == own_id && self.raft.voter_ids().eq([own_id]);
         let is_heard = is_alone || self.silence() <= self.config.timing.patience();
         let is_member = self.roster.standing(leader) == Standing::Member;
         (is_heard && is_member).then_some(leader)
     }
 
-    /// Asks the seeds of a node that knows no members whether `by` is one, so that nobody else takes it
-    /// in. Where no seed answers, nobody can say.
+    /// Checks with the seeds that `by` is a member, so that a non-member cannot add a node that has
+    /// no membership yet. Succeeds if no seed responds, because there is no way to check.
     pub(crate) async fn check_admission(&self, by: u64) -> Result<(), String> {
         let asked = self.config.seeds().iter().map(|seed| async move {
             let asked = self.ask_node((ANYBODY, seed));

@@ -1,4 +1,4 @@
-//! A node's figures, for metrics and the operator.
+//! Node status for metrics and operators.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -14,23 +14,20 @@ use raftpool_store::{LogStatus, StateStatus};
 use crate::network::{checkpoint_messages, member_message, peer};
 use crate::node::RaftNode;
 
-/// What a node is in its cluster.
+/// A node's role in its cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
-    /// It leads.
     Leader,
-    /// It votes and follows.
+    /// A voter that follows the leader.
     Follower,
-    /// It asks for votes.
     Candidate,
-    /// It follows without a vote.
+    /// A non-voting member.
     Learner,
-    /// It has stopped.
     Stopped,
 }
 
 impl Role {
-    /// Name as it appears in metrics and tables.
+    /// Returns the name used in metrics and tables.
     pub fn name(self) -> &'static str {
         match self {
             Self::Leader => "leader",
@@ -42,109 +39,103 @@ impl Role {
     }
 }
 
-/// Proposals of this node by what became of them, since it started.
+/// Number of proposals by result since the node started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct ProposalCounts {
     /// Committed and applied.
     pub committed: u64,
-    /// Not taken.
+    /// Not accepted into the log.
     pub not_accepted: u64,
-    /// Fate unknown.
+    /// The outcome is unknown.
     pub unknown: u64,
-    /// Met a stopped node.
+    /// Failed because the node had stopped.
     pub stopped: u64,
 }
 
-/// A node's figures at one moment.
+/// A node's status at one point in time.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RaftStatus {
-    /// Its role.
     pub role: Role,
-    /// Term and leader.
+    /// Current term and leader.
     pub leadership: Leadership,
-    /// Node ids that vote.
     pub voters: Vec<u64>,
-    /// Node ids that follow without a vote.
     pub learners: Vec<u64>,
-    /// Index of the newest entry of the log.
     pub last_log_index: Option<u64>,
-    /// Newest index known to be committed.
+    /// Highest index known to be committed.
     pub committed_index: Option<u64>,
-    /// Newest applied index.
     pub applied_index: Option<u64>,
-    /// Newest index covered by a snapshot.
+    /// Highest index covered by a snapshot.
     pub snapshot_index: Option<u64>,
-    /// Newest index removed from the log.
+    /// Highest index purged from the log.
     pub purged_index: Option<u64>,
-    /// Proposals waiting to be committed.
+    /// Number of proposals waiting to be committed.
     pub in_flight: u64,
-    /// Their bytes, in steps of 1 KiB each.
+    /// Size of the in-flight proposals, each counted in steps of 1 KiB.
     pub in_flight_bytes: u64,
-    /// Proposals so far.
     pub proposals: ProposalCounts,
-    /// The log's figures; all zero once the node was shut down.
+    /// Log statistics. All zero after shutdown.
     pub log: LogStatus,
-    /// The state's figures.
     pub state: StateStatus,
-    /// Whether this node is a member of a cluster. A joining node is none until it was added.
+    /// Whether this node is a cluster member. `false` for a joining node until it is added.
     pub joined: bool,
-    /// Its side towards the others; `None` in a node that runs alone.
+    /// Status of the peer endpoint, or `None` for a standalone node.
     pub peer: Option<PeerStatus>,
-    /// How this node's ledger differs from that of others, when nobody can say which one is right,
-    /// or when it is this one and the node stops. Stays until the restart, unless more than half of
-    /// the voters turn out to agree with this node.
+    /// Describes how this node's ledger differs from its peers'. Set if the correct ledger cannot
+    /// be determined, or if this one is wrong and the node stops. Persists until restart, unless a
+    /// majority of voters turns out to agree with this node.
     pub divergence: Option<String>,
-    /// Newest index at which the ledgers of all peers that answered were the same as this one.
+    /// Highest index at which the ledgers of all responding peers matched this one.
     pub compared_index: Option<u64>,
-    /// Up to which version commands may be used, as far as this node has applied the log; 0 when its
-    /// state cannot be read.
+    /// Highest usable command version as of the applied index, or 0 if the state cannot be read.
     pub finalized_version: u32,
-    /// That this node runs twice, as after its disk was copied.
+    /// Set if another process has this node's identity, for example after its disk was copied.
     pub twin: Option<String>,
-    /// The command that this node, as leader, has recently refused because it cannot be applied.
+    /// Describes the command that this node, as leader, recently rejected because it cannot be
+    /// applied.
     pub failed_dry_run: Option<String>,
-    /// That others do not find this node, and why.
+    /// The reason why peers cannot reach this node.
     pub address_problem: Option<String>,
-    /// How long a message to each other member and its answer take, of those that answered lately.
+    /// Round-trip time to each other member that responded recently.
     pub round_trips: BTreeMap<u64, Duration>,
-    /// Why the node does nothing any more.
+    /// The reason why the node has stopped.
     pub stopped: Option<String>,
 }
 
-/// What a node's peers see of it.
+/// Status of a node's peer endpoint and certificates.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PeerStatus {
-    /// Where it listens; `None` once the node was shut down.
+    /// Listen address, or `None` after shutdown.
     pub listening: Option<SocketAddr>,
-    /// Host and port by which the others reach it.
+    /// Host and port advertised to peers.
     pub address: String,
-    /// When its certificate expires, in milliseconds since the Unix epoch.
+    /// Expiry of the node certificate, in milliseconds since the Unix epoch.
     pub certificate_expires_at_ms: u64,
-    /// When the first of the authorities it trusts expires, in milliseconds since the Unix epoch.
+    /// Earliest expiry of a trusted CA, in milliseconds since the Unix epoch.
     pub authority_expires_at_ms: u64,
-    /// How often it took up certificates, the start included.
+    /// Number of times the certificates were loaded, including at startup.
     pub certificate_generation: u64,
-    /// Why its certificate was not renewed, if it was time for that.
+    /// The reason why a due renewal failed.
     pub renewal_problem: Option<String>,
-    /// Why the files in its directory of certificates are not used, if they have not been for a while.
+    /// The reason why the certificate files cannot be loaded. Set only after the failure has
+    /// persisted for a while.
     pub reload_problem: Option<String>,
 }
 
 impl RaftNode {
-    /// The longest round trip between two nodes with which leaders last.
+    /// Returns the longest round-trip time between nodes at which leadership remains stable.
     pub fn round_trip_max(&self) -> Duration {
         self.config.timing.round_trip_max()
     }
 
-    /// This node's figures. Cheap enough for every scrape.
+    /// Returns this node's status. Cheap enough to call on every scrape.
     pub fn status(&self) -> RaftStatus {
         let stopped = self.stopped();
         let state = self.reader.status();
         let compared = self.compared.lock().clone();
         let leadership = self.leadership();
-        // Copied, because a borrow is a lock that lets nobody in any more once consensus waits to
-        // write: whoever held it and borrowed again, as what is asked below may do, would wait for
-        // consensus, and consensus for him.
+        // Clone the metrics to avoid a deadlock. A borrow holds a read lock, and a waiting writer
+        // blocks new readers, so a second borrow in the calls below could wait for Raft while Raft
+        // waits for the first.
         let metrics = self.raft.metrics().borrow_watched().clone();
         let role = match metrics.state {
             _ if stopped.is_some() => Role::Stopped,
@@ -163,7 +154,7 @@ impl RaftNode {
             learners: membership.learner_ids().collect(),
             last_log_index: metrics.last_log_index,
             committed_index: index(metrics.local_committed),
-            // openraft's figures lag behind what a reader sees already.
+            // openraft's metrics lag behind the state that readers already see.
             applied_index: state.applied_index,
             snapshot_index: index(metrics.snapshot),
             purged_index: index(metrics.purged),
@@ -185,7 +176,7 @@ impl RaftNode {
         }
     }
 
-    /// The same for other nodes.
+    /// Returns the status message for peers.
     pub(crate) fn status_message(&self) -> peer::StatusResponse {
         let status = self.status();
         let head = read(self, |state| {
@@ -195,7 +186,8 @@ impl RaftNode {
         let (digest, digest_index) = head.unwrap_or_default();
         let members_index = self.members_index();
         let members = self.members_here();
-        // Changed in between: without an index, nobody concludes anything from the members.
+        // If the membership changed in between, omit its index so that peers draw no conclusions
+        // from the member list.
         let is_unchanged = self.members_index() == members_index;
         peer::StatusResponse {
             node_id: self.config.identity.node_id,
@@ -229,7 +221,7 @@ impl RaftNode {
         stored.log_id().map_or(0, |log_id| log_id.index())
     }
 
-    /// Whether it has a log or a vote of its own.
+    /// Returns whether this node has a log or a vote.
     fn is_initialized(&self) -> bool {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();

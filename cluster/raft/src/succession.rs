@@ -1,9 +1,10 @@
-//! Replaces a leader whose process has ended, without waiting for its lease to run out.
+//! Replaces a leader whose process has exited, without waiting for its lease to expire.
 //!
-//! Silence does not tell a dead leader from a slow one, but a refused connection does: the host is up and
-//! nothing listens. A follower that misses a heartbeat therefore connects to the leader, and on a refusal
-//! ends the lease and asks for pre-votes. Those succeed only when a majority has ended the lease, so one
-//! follower's broken route disturbs nobody. Safety does not rest on leases: reads ask a majority.
+//! Missed heartbeats cannot distinguish a dead leader from a slow one, but a refused connection
+//! can: the host is up and nothing is listening. A follower that misses a heartbeat therefore
+//! connects to the leader. If the connection is refused, it ends the lease and requests pre-votes.
+//! These succeed only once a majority has ended the lease, so one follower's broken route causes no
+//! disruption. Safety does not depend on leases, because reads are confirmed by a majority.
 
 use std::sync::Weak;
 use std::time::Duration;
@@ -14,10 +15,10 @@ use tokio::time::sleep;
 
 use crate::node::RaftNode;
 
-/// Turns that each voter gets; the election timer takes over after them.
+/// Number of turns per voter before the election timer takes over.
 const ROUNDS: usize = 2;
 
-/// Runs for as long as the node exists.
+/// Monitors the leader until the node is dropped.
 pub(crate) async fn watch_leader(node: Weak<RaftNode>) {
     let mut ended_term = 0;
     while let Some(node) = node.upgrade() {
@@ -28,7 +29,8 @@ pub(crate) async fn watch_leader(node: Weak<RaftNode>) {
 }
 
 impl RaftNode {
-    /// Acts once in a term. Returns the time until the next look.
+    /// Starts a succession if the leader has exited, at most once per term. Returns the delay until
+    /// the next check.
     async fn look_at_leader(&self, ended_term: &mut u64) -> Duration {
         let timing = self.config.timing;
         let heartbeat = Duration::from_millis(timing.heartbeat_ms);
@@ -50,7 +52,8 @@ impl RaftNode {
         heartbeat
     }
 
-    /// Voters take turns in the order of their ids, so that they do not split the vote.
+    /// Ends the leader's lease and stands for election. Voters take turns in ID order to avoid a
+    /// split vote.
     async fn succeed(&self, leader: u64) {
         let metrics = self.raft.metrics();
         let (vote, voters): (_, Vec<u64>) = {
@@ -61,7 +64,7 @@ impl RaftNode {
             let voters = metrics.membership_config.voter_ids();
             (metrics.vote, voters.filter(|id| *id != leader).collect())
         };
-        // A transfer to another node only ends the lease here.
+        // A transfer to another node only ends the local lease.
         let end_lease = TransferLeaderRequest::new(vote, leader, None);
         if self.raft.handle_transfer_leader(end_lease).await.is_err() {
             return;
@@ -73,7 +76,7 @@ impl RaftNode {
                 return;
             }
             if *voter == self.config.identity.node_id {
-                // It fails only when consensus has stopped, which is reported elsewhere.
+                // Fails only if Raft has stopped, which is reported elsewhere.
                 let _ = self.raft.trigger().elect(true).await;
             }
         }

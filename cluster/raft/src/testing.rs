@@ -1,4 +1,4 @@
-//! What the tests beside the code share.
+//! Helpers for unit tests.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ pub(crate) fn identity(node_id: u64) -> Identity {
     Identity { cluster_id: CLUSTER, node_id }
 }
 
-/// A node with the usual limits, whose stop is nobody's concern.
+/// Returns a configuration with default limits that ignores fatal errors.
 pub(crate) fn config(directory: impl Into<PathBuf>, node_id: u64) -> RaftNodeConfig {
     RaftNodeConfig::new(directory, identity(node_id), Arc::new(|_| {}))
 }

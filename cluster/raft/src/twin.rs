@@ -1,9 +1,9 @@
-//! A node that runs twice, as after its disk was copied.
+//! Detects a node that runs twice, for example after its disk was copied.
 //!
-//! Two processes with one identity may vote twice and acknowledge what only one of them has. Each
-//! process has a number of its own, and calls itself where the cluster finds it: when another one
-//! answers there, there are two. The one that came later ends; the other one says for a while that
-//! there was another.
+//! Two processes with the same identity could vote twice, or acknowledge entries that only one of
+//! them has. Each process has a unique instance number and calls its own cluster address. If a
+//! different instance responds, there is a duplicate. The newer process exits, and the older one
+//! reports the duplicate for a while.
 
 use std::time::Duration;
 
@@ -12,17 +12,17 @@ use tokio::time::Instant;
 
 use crate::node::RaftNode;
 
-/// How long it is told that there was another one.
+/// How long a duplicate is reported after it was last seen.
 const TOLD: Duration = Duration::from_secs(600);
 
-/// What is known of another process with this node's identity.
+/// When and where another process with this node's identity was last seen.
 #[derive(Debug, Default)]
 pub(crate) struct Twin {
     met: Mutex<Option<(Instant, Option<String>)>>,
 }
 
 impl RaftNode {
-    /// Remembers another process with this node's identity, and where it is, if that is known.
+    /// Records another process with this node's identity, and its address if known.
     pub(crate) fn meet_twin(&self, instance: u64, address: Option<&str>) {
         if instance == self.config.instance {
             return;
@@ -38,7 +38,7 @@ impl RaftNode {
         }
     }
 
-    /// That there is, or was a moment ago, another process with this node's identity.
+    /// Returns a warning if another process with this node's identity was seen recently.
     pub(crate) fn twin_met(&self) -> Option<String> {
         let met = self.twin.met.lock();
         let (at, address) = met.as_ref().filter(|(at, _)| at.elapsed() <= TOLD)?;
@@ -53,7 +53,8 @@ impl RaftNode {
         ))
     }
 
-    /// Calls this node where others do. Ends it when one that was there before answers.
+    /// Calls this node at the addresses that its peers use. Stops the node if an older process
+    /// responds.
     pub(crate) async fn look_for_twin(&self) {
         let own_id = self.config.identity.node_id;
         let known = self.roster.address_of(own_id);

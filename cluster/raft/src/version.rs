@@ -1,10 +1,11 @@
-//! Which versions of commands may be used here, and raising that when every member is new enough.
+//! Command version checks and finalization.
 //!
-//! A command is refused before it is in the log when the cluster has not finalized its version. To
-//! finalize one is the leader's business: it asks every member, with the membership held still,
-//! and writes a command that says so. A node that is added later must know the version as well.
-//! So no member ever meets a command that it does not know, unless somebody puts an older program
-//! in place after the version was finalized.
+//! A command whose version is not finalized is rejected before it reaches the log. The leader
+//! finalizes a version by querying every member, with membership changes blocked, and then writing
+//! a finalization command. Nodes added later must support the version too.
+//!
+//! A member therefore never encounters an unsupported command, unless its binary is downgraded
+//! after finalization.
 
 mod timer;
 
@@ -24,16 +25,13 @@ use crate::node::RaftNode;
 pub(crate) use timer::finalize_in_time;
 
 impl RaftNode {
-    /// Up to which version commands may be used, as far as this node has applied the log.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns the highest usable command version as of this node's applied index.
     pub fn finalized_version(&self) -> Result<FinalizedVersion, ReadError> {
         read(self, |state| LedgerView::new(state).finalized_version())
     }
 
-    /// What speaks against finalizing a version: a member that does not know it or cannot be asked,
-    /// or this node itself. `None` when nothing does.
+    /// Returns the reason why `version` cannot be finalized, if any: this node or another member
+    /// does not support it, or a member is unreachable.
     pub async fn obstacle_to_finalizing(&self, version: u32) -> Option<String> {
         let (id, known) = (self.config.identity.node_id, self.config.command_version);
         if version > known {
@@ -46,12 +44,13 @@ impl RaftNode {
         obstacle_in(&survey, version)
     }
 
-    /// Lets commands up to a version be used, after every member has said that it knows them. May be
-    /// asked for again.
+    /// Enables commands up to `version` after every member has confirmed support for it.
+    /// Idempotent.
     ///
     /// # Errors
-    /// [`ChangeError::Refused`] with the reason when a member does not know the version or cannot be
-    /// asked; the others as with changes of the members.
+    ///
+    /// Returns [`ChangeError::Refused`] if a member does not support the version or is unreachable.
+    /// Other errors are as for membership changes.
     pub async fn finalize(
         &self,
         version: u32,
@@ -62,7 +61,8 @@ impl RaftNode {
         if finalized.is_ok_and(|finalized| finalized.version >= version) {
             return Ok(());
         }
-        // Asked here first: a leader of the first version would not understand the change.
+        // Check locally first, because a leader on the first version would not understand the
+        // request.
         if let Some(obstacle) = self.obstacle_to_finalizing(version).await {
             return refused(obstacle);
         }
@@ -71,10 +71,10 @@ impl RaftNode {
         self.change(Change::Finalize(finalize)).await
     }
 
-    /// Finalizes on the leader, which holds the membership still meanwhile.
+    /// Finalizes a version on the leader, which blocks membership changes meanwhile.
     pub(crate) async fn finalize_here(&self, asked: peer::Finalize) -> Result<(), ChangeError> {
         let version = asked.version;
-        // Fences the command: another leader may have other members.
+        // The term fences the command, because another leader may have a different membership.
         let term = self.leadership.borrow().term;
         if let Some(obstacle) = self.obstacle_to_finalizing(version).await {
             return refused(obstacle);
@@ -84,7 +84,7 @@ impl RaftNode {
         let command = compose(asked.author, now_ms, Body::FinalizeVersion(finalize));
         let committed = self.propose_as_leader(command).await;
         let committed = committed.map_err(|error| match error {
-            // Overloaded: it may be tried again.
+            // The node is overloaded, so the request can be retried.
             ChangeError::Refused(reason) => ChangeError::NotLed(reason),
             error => error,
         })?;
@@ -100,7 +100,7 @@ impl RaftNode {
         }
     }
 
-    /// Refuses a command that a member may not know.
+    /// Rejects a command that some member may not support.
     pub(crate) fn check_version(&self, command: &Command) -> Result<(), ChangeError> {
         let Some(body) = &command.body else {
             return Ok(());
@@ -114,7 +114,7 @@ impl RaftNode {
             0 => version_needed(body),
             _ => version_needed(body).max(COINS_VERSION),
         };
-        // Nearly all of them: nothing has to be read.
+        // Fast path for almost all commands, which avoids a state read.
         if needed <= FIRST_COMMAND_VERSION {
             return Ok(());
         }
@@ -125,7 +125,7 @@ impl RaftNode {
         }
     }
 
-    /// Refuses to add a node that would stop at a command which may be used already.
+    /// Rejects a joining node that does not support the finalized version.
     pub(crate) fn check_newcomer(&self, status: &peer::StatusResponse) -> Result<(), ChangeError> {
         let finalized = self.finalized_version();
         let finalized = finalized.map_err(|error| ChangeError::NotLed(error.to_string()))?;
@@ -136,7 +136,7 @@ impl RaftNode {
         refused(too_old(status.node_id, known, finalized.version))
     }
 
-    /// Refuses to run on books that are of a newer version than this program.
+    /// Fails if the ledger's finalized version is newer than this binary supports.
     pub(crate) fn check_own_version(&self) -> Result<(), RaftNodeError> {
         let finalized = self.finalized_version();
         let finalized = finalized.map_err(|error| self.failed(error.to_string()))?;
@@ -148,7 +148,7 @@ impl RaftNode {
     }
 }
 
-/// The version a node knows, by what it says: programs from before versions say none.
+/// Returns the command version that a node supports. Binaries that predate versioning report 0.
 pub(crate) fn announced(command_version: u32) -> u32 {
     command_version.max(FIRST_COMMAND_VERSION)
 }

@@ -1,8 +1,10 @@
-//! Members that move: a node with another address tells the leader, and nodes that cannot find each
-//! other look where their configurations say.
+//! Handles members whose address changes.
 //!
-//! An address never proves who is there: that is what certificates are for. So a wrong one costs a
-//! member its connection and nothing else, and whoever moves may say so itself.
+//! A node with a new address reports it to the leader, and nodes that cannot reach each other try
+//! the seed addresses in their configurations.
+//!
+//! Certificates, not addresses, establish identity. A wrong address only costs a member its
+//! connection, so members are trusted to report their own.
 
 use std::collections::BTreeMap;
 use std::sync::Weak;
@@ -20,26 +22,27 @@ use crate::monitor::every;
 use crate::network::{ANYBODY, PeerAddress, peer};
 use crate::node::RaftNode;
 
-/// How often a node looks whether it and the others are where they should be.
+/// Interval between address checks.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// Looks at every interval after the start, and after a member was lost; then only each tenth counts.
+/// Number of ticks after startup, or after losing a member, in which every tick runs a check. After
+/// that, only every tenth does.
 const LOOKS_EARLY: u32 = 60;
-/// Silence after which members are looked for elsewhere.
+/// Time without contact after which members are searched for at other addresses.
 const SILENT_MAX: Duration = Duration::from_secs(2);
-/// Until the leader is told of the same address again after it refused.
+/// Delay before reporting the same address again after a rejection.
 const REFUSED_INTERVAL: Duration = Duration::from_secs(10);
-/// Until it is told again after it left everything as it was.
+/// Delay before reporting the same address again after the leader accepted it but changed nothing.
 const TOLD_INTERVAL: Duration = Duration::from_secs(60);
-/// For one member that is told.
+/// Timeout of a report to one member.
 const TELL_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// What became of telling the cluster where this node is.
+/// Time and result of the latest report of this node's address.
 #[derive(Debug, Default)]
 pub(crate) struct Told {
     last: Mutex<Option<(Instant, Result<(), String>)>>,
 }
 
-/// Looks after where this node and the others are, until the node is gone.
+/// Checks the addresses of this node and its peers until the node stops.
 pub(crate) async fn keep_in_touch(node: Weak<RaftNode>) {
     let mut interval = every(INTERVAL);
     let is_due = |looks: u32| looks <= LOOKS_EARLY || looks.is_multiple_of(10);
@@ -69,8 +72,8 @@ pub(crate) async fn keep_in_touch(node: Weak<RaftNode>) {
 }
 
 impl RaftNode {
-    /// What keeps this node from being found where its configuration says; `None` while it is, or
-    /// while the cluster finds it elsewhere.
+    /// Describes why peers cannot reach this node. Returns `None` if they can, whether at the
+    /// configured address or another one.
     pub(crate) fn address_problem(&self) -> Option<String> {
         let own_id = self.config.identity.node_id;
         let known = self.roster.address_of(own_id)?;
@@ -94,7 +97,7 @@ impl RaftNode {
         Some(text)
     }
 
-    /// Whether a member that this node needs is silent.
+    /// Returns whether a member that this node needs is unresponsive.
     fn misses_members(&self) -> bool {
         let own_id = self.config.identity.node_id;
         match self.leads() {
@@ -107,8 +110,8 @@ impl RaftNode {
         }
     }
 
-    /// Looks for members that do not answer at the addresses of the configuration. That is how nodes
-    /// find each other again when all of them have moved.
+    /// Searches the seed addresses for unresponsive members. This lets nodes reconnect after all of
+    /// their addresses have changed.
     async fn look_for_members(&self) {
         let seeds = self.config.seeds();
         if seeds.is_empty() {
@@ -123,7 +126,7 @@ impl RaftNode {
             Some((status.node_id, seed))
         });
         for (node_id, seed) in join_all(asked).await.into_iter().flatten() {
-            // Called by its name now, which it must prove.
+            // Call it again by node ID, so that it has to prove its identity.
             if lost.contains(&node_id) && self.ask_node((node_id, seed)).await.is_ok() {
                 tracing::info!(
                     node = node_id,
@@ -135,7 +138,7 @@ impl RaftNode {
         }
     }
 
-    /// Members that this node needs and that do not answer.
+    /// Returns the unresponsive members that this node needs.
     async fn lost_members(&self) -> Vec<u64> {
         let members = self.members_here().into_iter();
         let others = members.filter(|member| member.node_id != self.config.identity.node_id);
@@ -158,7 +161,8 @@ impl RaftNode {
         join_all(asked).await.into_iter().flatten().collect()
     }
 
-    /// Tells the leader, through any member that answers, when this node is not where the members say.
+    /// Reports this node's address to the leader, through any responsive member, if it differs from
+    /// the one in the membership.
     async fn tell_new_address(&self) {
         let node_id = self.config.identity.node_id;
         let known = self.roster.address_of(node_id);
@@ -184,7 +188,7 @@ impl RaftNode {
         };
         let told = match told {
             Ok(()) => Ok(()),
-            // Soon again.
+            // Retry on the next tick.
             Err(ChangeError::NotLed(reason)) => {
                 tracing::debug!(reason, "cannot report this node's address to a leader");
                 return;
@@ -198,7 +202,7 @@ impl RaftNode {
         *self.told.last.lock() = Some((Instant::now(), told));
     }
 
-    /// Asks one member after the other, the one that seems to lead first.
+    /// Sends the change to each member in turn, starting with the presumed leader.
     async fn tell_others(&self, change: &Change) -> Result<(), ChangeError> {
         let leader = self.leadership.borrow().leader_id;
         let mut others = self.other_members();
@@ -215,7 +219,7 @@ impl RaftNode {
         Err(ChangeError::NotLed("no member is responding".to_owned()))
     }
 
-    /// Writes down where a member is from now on, if it is not where it was any more.
+    /// Records a member's new address, unless it is still reachable at the old one.
     pub(crate) async fn move_here(&self, node_id: u64, address: String) -> Result<(), ChangeError> {
         if let Err(error) = address.parse::<PeerAddress>() {
             return refused(error.to_string());
@@ -242,7 +246,7 @@ impl RaftNode {
                      {address}"
                 ));
             }
-            // It has several addresses, and this one was chosen by whoever added it.
+            // The node has several addresses. Keep the one that was chosen when it was added.
             (_, Ok(_)) => return Ok(()),
             (Err(error), Err(_)) => {
                 return refused(format!("the node is not reachable at {address} either: {error}"));

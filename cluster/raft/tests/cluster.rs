@@ -1,5 +1,5 @@
-//! Several nodes: forming a cluster, proposing anywhere, losing nodes, catching up, changing
-//! members.
+//! Multi-node tests: cluster formation, proposals on any node, node failures, catching up and
+//! membership changes.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,7 +19,7 @@ async fn cluster_of_one_grows_to_three_and_every_node_takes_proposals_and_reads(
     for (sequence, node) in (1..).zip(nodes.all()) {
         let committed = credit(node, sequence).await.unwrap();
         assert_one_credited(&committed);
-        // It is applied on the node that proposed it.
+        // The proposing node has already applied it.
         assert_eq!(credited(node, sequence), 1);
     }
     for node in nodes.all() {
@@ -52,8 +52,8 @@ async fn batch_repeated_through_other_nodes_is_credited_once() {
     }
 }
 
-/// What is proposed through one node, one after the other, and the longest time without an
-/// acknowledgement.
+/// Proposes batches sequentially through one node until `stop` is set. Returns the acknowledged
+/// sequence numbers and the longest wait for an acknowledgement.
 async fn load(node: Arc<RaftNode>, first: u64, stop: Arc<AtomicBool>) -> (Vec<u64>, Duration) {
     let (mut acknowledged, mut gap) = (Vec::new(), Duration::ZERO);
     let mut sequence = first;
@@ -90,7 +90,8 @@ async fn lost_leader_is_followed_by_another_and_nothing_acknowledged_is_lost() {
     let mut nodes = Nodes::form(&[1, 2, 3]).await;
     let leader = nodes.leader().await;
     let stop = Arc::new(AtomicBool::new(false));
-    // Sequences of one node lie close together: the ledger's window of known batches is bounded.
+    // Keep the sequence numbers close together, because the ledger's window of known batches is
+    // bounded.
     let survivors: Vec<_> = (1..=3).filter(|id| *id != leader).collect();
     let loads: Vec<_> = survivors
         .iter()
@@ -106,7 +107,7 @@ async fn lost_leader_is_followed_by_another_and_nothing_acknowledged_is_lost() {
     let mut gaps = Vec::new();
     for load in loads {
         let (acknowledged, gap) = load.await.unwrap();
-        // What was acknowledged by another node may not be applied on this one yet.
+        // This node may not have applied batches that another node acknowledged.
         witness.linearize().await.unwrap();
         for sequence in acknowledged {
             assert_eq!(credited(&witness, sequence), 1, "batch {sequence}");
@@ -118,7 +119,7 @@ async fn lost_leader_is_followed_by_another_and_nothing_acknowledged_is_lost() {
     assert_ne!(next, leader);
     nodes.assert_alike().await;
 
-    // The lost one comes back and has everything.
+    // The old leader restarts and catches up.
     nodes.adjust = default_timing;
     nodes.start(leader).await;
     nodes.assert_alike().await;
@@ -134,7 +135,7 @@ async fn leadership_is_handed_over_under_load_without_losing_anything() {
     let load = tokio::spawn(load(nodes.get(follower), 1, stop.clone()));
     let witness = nodes.get(follower);
     wait_shares(&witness, 10).await;
-    // Through a node that does not lead.
+    // Request the transfer through a follower.
     let started = Instant::now();
     nodes.get(follower).transfer(follower).await.unwrap();
     let took_ms = started.elapsed().as_millis();
@@ -189,13 +190,13 @@ async fn new_node_and_one_that_was_away_for_long_catch_up_by_a_snapshot() {
     })
     .await;
     assert_eq!(new.status().role, Role::Learner);
-    // A learner takes proposals like any other node.
+    // A learner accepts proposals like any other node.
     credit(&new, 201).await.unwrap();
 
     let back = nodes.start(away).await;
     wait_credited(&back, 201).await;
     nodes.assert_alike().await;
-    // What was received is installed, and gone from where it was received.
+    // Received snapshots are installed and leave no temporary files.
     for id in [4, away] {
         let directory = nodes.directory(id).join("snapshots");
         wait_until("nothing half received is left", async || {
@@ -280,7 +281,7 @@ async fn changes_can_be_repeated_and_what_costs_the_majority_is_refused() {
     refused(one.remove(2, false).await, "two voters");
     refused(one.transfer(9).await, "not a member");
 
-    // Replacement: first one more, then one less; the leader hands over before it goes.
+    // Replace a node by adding one and then removing one. The leader hands over before its removal.
     nodes.start(4).await;
     nodes.add(&nodes.get(3), 4).await;
     nodes.promote(&nodes.get(2), &[4]).await;
@@ -297,7 +298,7 @@ async fn changes_can_be_repeated_and_what_costs_the_majority_is_refused() {
     credit(&through, 1).await.unwrap();
     nodes.assert_alike().await;
 
-    // One silent voter: removing another one would leave a single one that answers.
+    // With one voter offline, removing another would leave only one responsive voter.
     let silent = nodes.follower().await;
     nodes.stop(silent).await;
     let through = nodes.get(nodes.leader().await);
@@ -322,7 +323,7 @@ async fn node_that_was_removed_stops_and_says_so() {
         let mut others = (1..=4).filter(|id| *id != leader);
         [others.next().unwrap(), others.next().unwrap()]
     };
-    // One that hears of it only after a restart, and one that runs.
+    // One node learns of its removal after a restart, and the other while running.
     nodes.stop(absent).await;
     for id in [absent, voter] {
         let through = nodes.get(leader);
@@ -345,7 +346,7 @@ async fn id_of_a_removed_node_is_never_given_again() {
     nodes.add(&one, 7).await;
     one.remove(7, false).await.unwrap();
     nodes.stop(7).await;
-    // Nobody has it any more, and whoever knew may be gone.
+    // No member has the ID any more, and the leader that removed it may have been replaced.
     nodes.get(nodes.leader().await).hand_over().await;
     std::fs::remove_dir_all(nodes.directory(7)).unwrap();
     nodes.start(7).await;
@@ -379,7 +380,7 @@ async fn node_that_lost_its_disk_takes_part_in_nothing_under_its_old_id() {
     nodes.assert_alike().await;
 }
 
-/// A clock that stands at a second past the epoch.
+/// A clock fixed at one second after the Unix epoch.
 struct StandingClock;
 
 impl Clock for StandingClock {

@@ -31,7 +31,7 @@ async fn coins_require_version_9_and_their_batches_with_equal_ids_stay_apart() {
     node.finalize(COINS_VERSION, "otto", "-").await.unwrap();
     assert_eq!(node.propose(add).await.unwrap().outcome, Outcome::Done);
 
-    // Promise P2: each is credited once, and a repetition has the outcome of its own coin.
+    // Guarantee P2: each batch is credited once, and a retry returns the outcome for its own coin.
     for _ in 0..2 {
         assert_one_credited(&credit(&node, 1).await.unwrap());
         let outcome = second.propose(other.clone()).await.unwrap().outcome;

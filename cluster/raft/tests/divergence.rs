@@ -1,4 +1,4 @@
-//! Ledgers are compared: a node that differs stops, and nodes that agree say so.
+//! Ledger comparison: a diverged node stops, and matching nodes report their agreement.
 
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -13,10 +13,10 @@ use raftpool_ledger::testing::spoil;
 use raftpool_raft::{RaftNode, RaftNodeConfig, Role};
 use raftpool_store::Fault;
 
-/// Between two checkpoints, and after a cluster is formed.
+/// An index between two checkpoints, after the cluster has formed.
 const SPOILED_INDEX: u64 = 70;
 
-/// A memory in which a bit flips once.
+/// Simulates a single bit flip in memory.
 struct Spoils;
 
 impl Fault for Spoils {
@@ -41,7 +41,7 @@ fn spoiled<const ID: u64>(config: &mut RaftNodeConfig) {
     }
 }
 
-/// Proposes batches, some side by side, until each is acknowledged.
+/// Proposes batches in concurrent groups, retrying until each is acknowledged.
 async fn load(node: &RaftNode, sequences: RangeInclusive<u64>) {
     let sequences: Vec<_> = sequences.collect();
     for some in sequences.chunks(10) {
@@ -62,7 +62,7 @@ fn assert_sound(node: &RaftNode) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_with_a_spoiled_ledger_stops_and_says_so_and_the_others_go_on() {
-    // Node 1 has founded the cluster and leads it, node 3 follows.
+    // Node 1 bootstrapped the cluster and is the leader; node 3 is a follower.
     let cases: [(u64, Adjust, &str); 2] =
         [(1, spoiled::<1>, "nodes 2 and 3"), (3, spoiled::<3>, "nodes 1 and 2")];
     for (id, adjust, others) in cases {
@@ -86,7 +86,7 @@ async fn node_with_a_spoiled_ledger_stops_and_says_so_and_the_others_go_on() {
             assert_sound(&nodes.get(*other));
         }
 
-        // What it has on its disk is as wrong as before.
+        // The corruption is on disk, so it survives a restart.
         drop(wrong);
         nodes.stop(id).await;
         nodes.adjust = sound;
@@ -120,10 +120,10 @@ async fn sound_nodes_agree_under_load_over_snapshots_and_after_restarts() {
     assert_eq!(back.status().compared_index, None);
     nodes.start(4).await;
     nodes.add(&through, 4).await;
-    // What a snapshot covers has no checkpoints where it was installed.
+    // A node that installs a snapshot has no checkpoints for the entries it covers.
     nodes.assert_alike().await;
     for id in [away, 4] {
-        // Consensus reports a snapshot only after the state has been replaced.
+        // Raft reports a snapshot only after the state has been replaced.
         let has_snapshot = async || nodes.get(id).status().snapshot_index > Some(200);
         wait_until("the snapshot is reported", has_snapshot).await;
     }

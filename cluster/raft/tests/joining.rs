@@ -1,4 +1,4 @@
-//! Taking a place in a cluster: founding once, never under a used id, and swapping places.
+//! Joining a cluster: bootstrapping only once, rejecting used IDs, and swapping nodes.
 
 use std::sync::Arc;
 
@@ -29,7 +29,7 @@ async fn a_cluster_is_founded_once() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_emptied_directory_does_not_start_under_its_old_id_and_names_the_command() {
     let mut nodes = Nodes::form(&[1, 2, 3]).await;
-    // Any node may be asked: it names the leader.
+    // Any node can serve as a seed, because it reports the leader.
     nodes.seeds = vec![nodes.address(1), "localhost:1".to_owned()];
     let lost = [2, 3][usize::from(nodes.leader().await == 2)];
     nodes.stop(lost).await;
@@ -39,7 +39,7 @@ async fn an_emptied_directory_does_not_start_under_its_old_id_and_names_the_comm
     let command = format!("raftpool cluster replace CONFIG {lost} 4 ADDRESS");
     assert_says(error, &command);
 
-    // Replaced as the message says; then the old id is told apart as one that was removed.
+    // Replace the node as the message suggests. The old ID is then reported as removed.
     let through = nodes.get(1);
     nodes.start(4).await;
     nodes.add(&through, 4).await;
@@ -70,7 +70,7 @@ async fn a_leader_gives_its_place_to_a_new_node_in_one_step() {
     nodes.add(&nodes.get(1), 4).await;
     refused(nodes.get(1).swap(2, 9).await, "node 9 is not a member");
     swap(&nodes, 2, 4).await;
-    // Asked again, it is done already.
+    // Repeating the swap has no effect.
     nodes.get(1).swap(2, 4).await.unwrap();
     nodes.stop(2).await;
     let leader = nodes.get(nodes.leader().await);
@@ -80,7 +80,7 @@ async fn a_leader_gives_its_place_to_a_new_node_in_one_step() {
     assert_eq!(leader.ids_up_to(), 4);
 }
 
-/// Answers with what it was asked, and by whom; refuses what is empty.
+/// Responds with the caller's ID followed by the request. Rejects empty requests.
 struct Echo;
 
 impl PeerService for Echo {

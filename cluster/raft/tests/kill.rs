@@ -1,5 +1,7 @@
-//! A node under load is killed at random moments. Batches it did not acknowledge are proposed
-//! again with the same ids; in the end every batch is in the ledger once.
+//! Kills a node under load at random times.
+//!
+//! Unacknowledged batches are proposed again with the same IDs, and every batch must end up in the
+//! ledger exactly once.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader, Write};
@@ -31,7 +33,7 @@ struct Batches {
 
 impl Batches {
     fn note(&mut self, line: &str) {
-        // Without its end a line was cut, and its number may be another one.
+        // A line without its terminator was truncated, so its number may be wrong.
         let Some(line) = line.strip_suffix('.') else {
             return;
         };
@@ -104,7 +106,7 @@ fn kill_under_load(directory: &Path, random: &mut StdRng, batches: &mut Batches)
         .spawn()
         .unwrap();
     let mut output = BufReader::new(child.stdout.take().unwrap()).lines();
-    // Often enough it is killed while it starts: founding, opening, replaying.
+    // A count of zero kills the child during startup: while bootstrapping, opening or replaying.
     let mut wanted = random.random_range(-40..150).max(0);
     let mut is_started = false;
     loop {
@@ -121,11 +123,11 @@ fn kill_under_load(directory: &Path, random: &mut StdRng, batches: &mut Batches)
     }
     child.kill().unwrap();
     child.wait().unwrap();
-    // What is still in the pipe was said as well.
+    // Lines that are still in the pipe count too.
     output.map_while(Result::ok).for_each(|line| batches.note(&line));
 }
 
-/// Not a test of its own: what the test above starts and kills. Does nothing otherwise.
+/// The child process that the test above starts and kills. Does nothing when run on its own.
 #[test]
 fn child_proposes_until_it_is_killed() {
     let Ok(directory) = std::env::var(CHILD_DIRECTORY) else {
@@ -135,7 +137,7 @@ fn child_proposes_until_it_is_killed() {
     let again: Vec<u64> = again.split(',').filter_map(|number| number.parse().ok()).collect();
     let next: u64 = std::env::var(CHILD_NEXT).unwrap().parse().unwrap();
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    // The test harness has begun a line.
+    // End the line that the test harness started.
     println!();
     runtime.block_on(propose_for_ever(Path::new(&directory), again, next));
 }

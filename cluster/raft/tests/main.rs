@@ -1,4 +1,4 @@
-//! Nodes and clusters within one process.
+//! In-process tests of single nodes and clusters.
 
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]

@@ -1,4 +1,4 @@
-//! A node that runs alone: proposing, reading, watching, restarting, failing.
+//! Standalone node tests: proposals, reads, watching, restarts and failures.
 
 use std::io;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use raftpool_store::Fault;
 
 const DEADLINE: Duration = Duration::from_secs(30);
 
-/// A node that runs alone gets less time than a cluster.
+/// Applies the standalone deadline, which is shorter than a cluster's.
 async fn in_time<T>(wait: impl Future<Output = T>) -> T {
     tokio::time::timeout(DEADLINE, wait).await.unwrap()
 }
@@ -60,7 +60,7 @@ async fn restarted_node_has_the_ledger_and_still_knows_repeated_batches() {
     assert!(matches!(refused, ProposeError::Stopped(_)), "{refused}");
     assert!(node.linearize().await.is_err());
 
-    // The old handle is still there; the directory must be free all the same.
+    // The directory must be released even though the old handle still exists.
     let restarted = start(directory.path()).await;
     assert_eq!(summary(&restarted), before);
     assert!(restarted.leadership().term > term);
@@ -78,7 +78,7 @@ async fn state_that_was_lost_is_replayed_from_the_log() {
     credit_up_to(&node, 20).await;
     let before = summary(&node);
     node.shutdown().await;
-    // What a power cut may do to writes that were never synced.
+    // Simulate a power failure that loses all unsynced writes.
     std::fs::remove_dir_all(directory.path().join("state")).unwrap();
     let restarted = start(directory.path()).await;
     assert_eq!(summary(&restarted), before);
@@ -241,7 +241,7 @@ async fn hanging_disk_makes_outcomes_unknown_and_rejects_overload() {
     for error in second {
         assert!(matches!(&error, ProposeError::NotAccepted(why) if why.starts_with("overloaded")));
     }
-    // Those who stopped waiting have freed nothing: their proposals are still in memory.
+    // Timed-out proposals are still in memory, so they still count as in flight.
     assert_eq!(node.status().in_flight, 4);
     release_disk_and_shut_down(&node, &disk).await;
 }
@@ -294,7 +294,7 @@ async fn proposals_side_by_side_share_their_syncs() {
     let node = RaftNode::start(config).await.unwrap();
     found(&node).await;
     let before = node.status().log.sync.count;
-    // The first sync is held back: a disk that is faster than the proposals has nothing to share.
+    // Delay the first sync. Otherwise a fast disk could sync each proposal separately.
     disk.hangs.store(true, Ordering::SeqCst);
     let release = async {
         let is_queued = async || node.status().last_log_index >= Some(500);
@@ -310,7 +310,7 @@ async fn proposals_side_by_side_share_their_syncs() {
     node.shutdown().await;
 }
 
-/// Not `tokio::test`: what this looks for blocks threads of the runtime for ever.
+/// Not a `tokio::test`, because the deadlock under test would block the runtime's threads forever.
 #[test]
 fn asking_for_the_status_all_the_time_keeps_nothing_from_going_on() {
     let directory = tempfile::tempdir().unwrap();
@@ -338,7 +338,7 @@ fn asking_for_the_status_all_the_time_keeps_nothing_from_going_on() {
             done.send(()).unwrap();
         }
     });
-    // The deadline is for each proposal: a busy machine is slow, but does not stand still.
+    // The deadline applies per proposal, because a busy machine is slow but still makes progress.
     let ended = (1..=2_000).try_for_each(|_| progress.recv_timeout(DEADLINE));
     is_over.store(true, Ordering::Relaxed);
     if ended.is_ok() {

@@ -1,4 +1,5 @@
-//! Whoever proposes finds what came of it in its own books, whoever led (promises P1 and P2).
+//! The proposing node reads the outcome from its own state, regardless of the leader (guarantees P1
+//! and P2).
 
 use std::io;
 use std::sync::Arc;
@@ -36,7 +37,7 @@ async fn every_node_is_told_which_shares_and_which_commands_the_books_refuse() {
     nodes.assert_alike().await;
 }
 
-/// Whether node 2 writes nothing into its state.
+/// Whether node 2's state writes are paused.
 static IS_HELD: AtomicBool = AtomicBool::new(false);
 
 struct Held;
@@ -71,7 +72,7 @@ async fn what_one_leader_committed_is_answered_when_it_is_applied_under_the_next
         credited(&first, 7) == 1 && first.status().in_flight == 0
     })
     .await;
-    // A request over the same connection: its response follows the response to the proposal.
+    // This request uses the same connection, so its response arrives after the proposal's.
     proposer.members().await;
     first.transfer(3).await.unwrap();
     assert_eq!(nodes.leader().await, 3);

@@ -1,5 +1,5 @@
-//! Versions of commands in a cluster whose nodes are upgraded one after the other. Nodes that say of
-//! themselves that they know less stand in for older programs.
+//! Command versions during a rolling upgrade. Nodes that report a lower version stand in for older
+//! binaries.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use raftpool_raft::{ChangeError, RaftNode, RaftNodeConfig, RaftNodeError};
 
 const THREE_IS_OLD: &str = "node 3 supports command versions up to 1";
 
-/// Nodes 3 and 4 are of the version before.
+/// Makes nodes 3 and 4 support only the first command version.
 fn late_nodes_are_old(config: &mut RaftNodeConfig) {
     if config.identity.node_id >= 3 {
         config.command_version = FIRST_COMMAND_VERSION;
@@ -21,7 +21,7 @@ fn late_nodes_are_old(config: &mut RaftNodeConfig) {
 }
 
 fn in_time(config: &mut RaftNodeConfig) {
-    // After a restart of all nodes, only the election timer brings a leader.
+    // After all nodes restart, only the election timer can produce a leader.
     default_timing(config);
     config.finalize_after = Some(Duration::from_millis(400));
 }
@@ -67,7 +67,7 @@ async fn a_version_is_finalized_only_when_every_member_answers_that_it_knows_it(
         assert_eq!(finalized(node), COMMAND_VERSION);
         let told = node.finalized_version().unwrap();
         assert_eq!((told.author.as_str(), told.reason.as_str()), ("otto", "all are upgraded"));
-        // Once more is as good, and leaves the first one's word.
+        // Finalizing again succeeds and keeps the original record.
         finalize(node).await.unwrap();
         assert_eq!(node.finalized_version().unwrap(), told);
     }
@@ -82,7 +82,7 @@ async fn a_learner_counts_and_an_older_program_neither_joins_nor_comes_back() {
     nodes.start(3).await;
     nodes.add(&one, 3).await;
     refused(finalize(&one).await, THREE_IS_OLD);
-    // Else it would have to be added once more.
+    // Let the learner catch up, or it would have to be added again.
     nodes.assert_alike().await;
     nodes.stop(3).await;
     nodes.adjust = |_| {};
@@ -130,13 +130,13 @@ async fn nobody_finalizes_a_version_without_asking() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_leader_finalizes_by_itself_what_every_member_has_known_long_enough() {
-    // Without the timer at first, or node 1 could finalize before the old node is a member.
+    // Start without the timer, or node 1 could finalize before the old node is a member.
     let mut nodes = Nodes::form_with(&[1, 2, 3], late_nodes_are_old).await;
     nodes.adjust = late_nodes_are_old_and_in_time;
     for id in 1..=3 {
         nodes.stop(id).await;
     }
-    // Node 3 comes last, so that a node that knows the new version leads.
+    // Start node 3 last, so that the leader supports the new version.
     nodes.start(1).await;
     nodes.start(2).await;
     nodes.leader().await;

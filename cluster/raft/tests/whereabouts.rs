@@ -1,5 +1,4 @@
-//! Members that move, that run twice, that are far from each other, and that come back although they
-//! were removed.
+//! Members that change address, run twice, have high latency, or restart after their removal.
 
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
@@ -13,7 +12,7 @@ use raftpool_ledger::Cluster;
 use raftpool_raft::certificates::CertificateStore;
 use raftpool_raft::{ChangeError, RaftNode};
 
-/// Where the members of a node say that another one is.
+/// Returns the address of node `id` in the membership known to `node`.
 async fn known_address(node: &RaftNode, id: u64) -> Option<String> {
     let members = node.members().await.into_iter();
     let mut known = members.filter(|member| member.node_id == id);
@@ -28,7 +27,7 @@ async fn a_member_that_moved_is_found_where_it_is() {
     let before = nodes.address(moved);
     nodes.stop(moved).await;
     nodes.move_away(moved);
-    // Somebody else may have the old port.
+    // Another process may have taken the old port.
     let _taken = before
         .rsplit_once(':')
         .and_then(|(_, port)| TcpListener::bind(("127.0.0.1", port.parse().ok()?)).ok());
@@ -57,7 +56,7 @@ async fn when_all_have_moved_they_find_each_other_by_their_configurations() {
         nodes.move_away(id);
     }
     nodes.adjust = default_timing;
-    // Ports that are chosen before, as in every configuration.
+    // Choose the ports in advance, as a real configuration does.
     let ports: Vec<SocketAddr> = (0..3).map(|_| reserved_address()).collect();
     nodes.seeds = ports.iter().map(ToString::to_string).collect();
     for (id, port) in (1..).zip(&ports) {
@@ -84,7 +83,7 @@ async fn a_copy_of_a_node_ends_and_the_other_one_says_that_there_are_two() {
     let mut nodes = Nodes::form_with(&[1, 2, 3], numbered).await;
     let copied = nodes.follower().await;
     credit(&nodes.get(1), 1).await.unwrap();
-    // As a disk is copied: while nothing writes.
+    // Copy the disk while nothing writes to it.
     nodes.stop(copied).await;
     let from = nodes.directory(copied);
     let to = nodes.root.path().join("a-copy-of-it");
@@ -139,7 +138,7 @@ async fn nodes_far_from_each_other_keep_their_leader_while_nothing_happens() {
     let through = nodes.get(leader);
     credit(&through, 1).await.unwrap();
     let before = through.leadership();
-    // A silent leader would be replaced by then, so only heartbeats can have kept this one.
+    // An unresponsive leader would be replaced by then, so only heartbeats can have kept this one.
     let replaced_at = Instant::now() + Duration::from_millis(timing.election_timeout_ms * 7 / 2);
     wait_until("both followers acknowledge a later heartbeat", async || {
         assert_eq!(through.leadership(), before);
@@ -181,7 +180,7 @@ async fn a_node_that_is_behind_is_not_asked_to_lead() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_removed_node_that_comes_back_with_its_disk_and_certificate_moves_nothing() {
     let mut nodes = Nodes::form_with(&[1, 2, 3, 4], |config| {
-        // It does not ask whether it was removed.
+        // Keeps the node from checking whether it was removed.
         config.digest_interval = Duration::from_secs(3_600);
     })
     .await;
@@ -193,7 +192,7 @@ async fn a_removed_node_that_comes_back_with_its_disk_and_certificate_moves_noth
     credit(&through, 1).await.unwrap();
     let before = through.leadership();
 
-    // It may stand for election while the test runs.
+    // Let it stand for election during the test.
     nodes.adjust = |config| {
         default_timing(config);
         config.digest_interval = Duration::from_secs(3_600);
@@ -231,7 +230,6 @@ async fn certificates_are_renewed_by_a_member_that_keeps_the_authority() {
             config.peers.as_mut().unwrap().authority = root;
         }
     };
-    // Forty days old.
     let made_at_ms = now_ms() - 40 * DAY_MS;
     for id in [1, 2] {
         let directory = nodes.certificates(id);

@@ -1,10 +1,10 @@
-//! What the books cost on RocksDB: a block of a hundred thousand miners, a million shares, and six
-//! hours of a pool with a thousand miners. Prints numbers.
+//! Benchmarks the ledger on RocksDB: a block with 100,000 miners, a million shares, and six hours
+//! of a pool with 1,000 miners.
 //!
-//! `RAFTPOOL_BENCH_DAY=1` books a day of ten thousand workers in place of the six hours, which takes
-//! many minutes. `RAFTPOOL_BENCH_DIRECTORY` keeps the data directory of either there, so that
-//! `raftpool ledger export` can be tried on it. Nothing is compared with a clock of another machine:
-//! each figure stands beside what plain commands cost in the same run.
+//! `RAFTPOOL_BENCH_DAY=1` replaces the six hours with a day of 10,000 workers, which takes many
+//! minutes. `RAFTPOOL_BENCH_DIRECTORY` keeps the data directory of either run at the given path,
+//! for use with `raftpool ledger export`. Timings are printed next to those of plain commands from
+//! the same run, and are never compared with another machine's.
 
 #![allow(clippy::unwrap_used)]
 
@@ -31,15 +31,15 @@ use raftpool_store::{
     Entry, Identity, LogId, Proposal, StateStore, Store, StoreOptions, TypeConfig,
 };
 
-/// Miners of the large block.
+/// Number of miners in the large block.
 const CROWD: u64 = 100_000;
-/// Miners whose million shares are booked.
+/// Number of miners in the million-share benchmark.
 const MINERS: u64 = 1_000;
-/// Time between two blocks: a tenth of a network with 5-second blocks.
+/// Time between pool blocks, for a tenth of a network with 5-second blocks.
 const BLOCK_MS: u64 = 50_000;
 const NETWORK: u64 = 1_000_000_000;
 
-/// A pool whose hours are booked.
+/// Duration and size of a simulated pool.
 struct Hours {
     hours: u64,
     miners: u64,
@@ -74,7 +74,7 @@ impl Books {
         books
     }
 
-    /// Applies commands as one chunk; returns how long it took.
+    /// Applies commands as one chunk and returns the elapsed time.
     async fn apply(&mut self, bodies: Vec<Body>) -> Duration {
         let mut entries = Vec::with_capacity(bodies.len());
         for body in bodies {
@@ -133,7 +133,7 @@ fn main() {
     });
 }
 
-/// A block of a hundred thousand miners, command by command.
+/// Times each command for a block with 100,000 miners.
 async fn crowd() {
     let directory = tempfile::tempdir().unwrap();
     let mut books = Books::open(directory.path()).await;
@@ -169,7 +169,7 @@ async fn crowd() {
     }
 }
 
-/// A million shares of a thousand miners under PPLNS.
+/// Credits a million PPLNS shares from 1,000 miners.
 async fn million() {
     let directory = tempfile::tempdir().unwrap();
     let mut books = Books::open(directory.path()).await;
@@ -197,8 +197,8 @@ async fn million() {
     );
 }
 
-/// Some hours of a pool: a block every 50 seconds over all miners, and paid work, with two shares of
-/// each worker between two blocks.
+/// Simulates several hours of a pool. A block is distributed over all miners every 50 seconds, and
+/// each worker submits one PPLNS share and one PPS share per block.
 async fn hours(pool: Hours) {
     let kept = std::env::var_os("RAFTPOOL_BENCH_DIRECTORY");
     let temporary = tempfile::tempdir().unwrap();
@@ -215,7 +215,7 @@ async fn hours(pool: Hours) {
             worker: format!("rig{}", worker % pool.workers_each),
             ..sample_share(&address(worker / pool.workers_each), difficulty, NETWORK)
         };
-        // Half a block of work over all miners, so that the window holds all of them.
+        // Spread half a block of work over all miners, so that all of them are in the window.
         let pplns = |worker| share(worker, NETWORK / workers / 2);
         let paid = |worker| Share {
             scheme: Scheme::Pps.into(),
@@ -232,7 +232,7 @@ async fn hours(pool: Hours) {
                 settle_block(hash(number), 30_123_456, number),
             ])
             .await;
-        // What one command cannot hand out goes on right away.
+        // Immediately distribute the remainder that did not fit into one command.
         while !books.view(|view| view.blocks_undistributed().unwrap()).is_empty() {
             busy += books.apply(vec![distribute_block(hash(number))]).await;
         }
@@ -259,7 +259,7 @@ async fn hours(pool: Hours) {
     );
 }
 
-/// Bytes of all files below a directory.
+/// Returns the total size of the files under a directory.
 fn size(directory: &Path) -> u64 {
     let mut sum = 0;
     for entry in std::fs::read_dir(directory).unwrap() {

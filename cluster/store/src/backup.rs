@@ -1,8 +1,9 @@
-//! Backups: copies of a snapshot that depend on nothing of the node that made them.
+//! Backups: self-contained copies of a snapshot.
 //!
-//! A backup is a directory with the files of a snapshot, its manifest, and `backup.json`, which says
-//! what the state is and what its manifest must be. It is written under a name that nobody takes for
-//! a backup, synced, and renamed: whatever is there under a backup's name is complete.
+//! A backup is a directory with a snapshot's files, its manifest, and `backup.json`, which
+//! describes the state and holds the manifest's hash. It is written under a temporary name, synced
+//! and renamed, so a directory with a backup's name is always complete.
+//!
 //! Unchanged files are hard links shared with the previous backup, and attachments are in
 //! subdirectories.
 
@@ -43,7 +44,7 @@ use crate::files;
 use crate::snapshot::MANIFEST_NAME;
 use crate::state::{StateCore, StateStore, StateView};
 
-/// Version of `backup.json`. A program refuses backups of newer ones.
+/// Version of `backup.json`. Backups with a newer version are rejected.
 const BACKUP_VERSION: u32 = 2;
 /// The version of a backup without attachments, which every release can read.
 const PLAIN_VERSION: u32 = 1;
@@ -52,74 +53,75 @@ const PREFIX: &str = "backup-";
 const MAKING: &str = ".making-";
 const REMOVING: &str = ".removing-";
 
-/// Is called with the bytes that are done and the bytes in total.
+/// Callback that receives the completed bytes and the total bytes.
 pub type Progress<'a> = &'a dyn Fn(u64, u64);
 
-/// What a backup holds.
+/// Metadata of a backup.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BackupInfo {
     version: u32,
-    /// Id of the cluster it is of, in hexadecimal.
+    /// Cluster ID, in hexadecimal.
     pub cluster: String,
-    /// The node that made it.
+    /// ID of the node that created the backup.
     pub node: u64,
-    /// Log index up to which the state is applied.
+    /// Index of the last applied entry.
     pub index: u64,
-    /// Term of that entry.
+    /// Term of the last applied entry.
     pub term: u64,
-    /// The ledger's time there, in milliseconds since the Unix epoch.
+    /// Ledger time at `index`, in milliseconds since the Unix epoch.
     pub ledger_time_ms: u64,
-    /// When it was made, in milliseconds since the Unix epoch, by the node's clock.
+    /// Creation time by the node's clock, in milliseconds since the Unix epoch.
     pub made_at_ms: u64,
-    /// Version of the program that made it.
+    /// Version of the binary that created the backup.
     pub program: String,
-    /// The ledger's running digest there, in hexadecimal.
+    /// The ledger's running digest at `index`, in hexadecimal.
     pub digest: String,
-    /// Bytes of all its files.
+    /// Total size of the backup's files.
     pub size_bytes: u64,
-    /// BLAKE3 of its manifest, which has the names, sizes and hashes of its files.
+    /// BLAKE3 hash of the manifest, which lists the names, sizes and hashes of the files.
     pub manifest_blake3: String,
-    /// BLAKE3 of the list of its attachments, if it has any.
+    /// BLAKE3 hash of the attachment list, if there are attachments.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     attachments_blake3: Option<String>,
-    /// The archive files of its ledger that it lacks, because no intact copy was found.
+    /// Archive files that the ledger records but the backup lacks, because no intact copy was
+    /// found.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing: Vec<BackupFile>,
-    /// BLAKE3 of this record with nothing here.
+    /// BLAKE3 hash of this record, computed with this field empty.
     check: String,
 }
 
-/// How a backup is made.
+/// Parameters for creating a backup.
 #[derive(Debug, Clone)]
 pub struct BackupRequest {
-    /// Where backups are kept; made when it does not exist.
+    /// Directory that holds the backups. Created if it does not exist.
     pub directory: PathBuf,
-    /// The present time, in milliseconds since the Unix epoch.
+    /// Current time, in milliseconds since the Unix epoch.
     pub made_at_ms: u64,
-    /// Version of the program.
+    /// Version of the binary.
     pub program: String,
-    /// How many backups of this node stay, the newest ones; at least 1.
+    /// Number of this node's newest backups to keep. At least 1.
     pub kept_max: usize,
-    /// Further immutable files to include. They are listed after the state is captured.
+    /// Additional immutable files to include. They are listed after the state is captured.
     pub attachments: Vec<Attachment>,
 }
 
 impl StateStore {
-    /// Makes a backup of the present state and removes the oldest ones. Blocks, as long as it takes
-    /// to copy the files that have changed. An archive file of which neither the node nor a backup
-    /// has an intact copy is left out, and listed in [`BackupInfo::missing`].
+    /// Creates a backup of the current state and removes the oldest backups. Blocks while the
+    /// changed files are copied.
+    ///
+    /// An archive file with no intact copy on the node or in a backup is omitted and listed in
+    /// [`BackupInfo::missing`].
     ///
     /// # Errors
-    /// When nothing was applied yet, or a file cannot be written; then there is no new backup.
+    ///
+    /// Fails without creating a backup if nothing has been applied yet or a file cannot be written.
     pub fn back_up(&self, request: &BackupRequest) -> Result<FoundBackup, StoreError> {
         self.back_up_with(request, &|_, _| {})
     }
 
-    /// [`Self::back_up`], reporting its progress.
-    ///
-    /// # Errors
-    /// As [`Self::back_up`].
+    /// Like [`Self::back_up`], but reports progress.
     pub fn back_up_with(
         &self,
         request: &BackupRequest,
@@ -200,7 +202,7 @@ fn make(
     Ok(path)
 }
 
-/// Writes `backup.json`, and durably gives the complete directory its final name.
+/// Writes `backup.json` and durably renames the completed directory to its final name.
 fn publish(making: &Path, info: BackupInfo, path: &Path) -> Result<(), StoreError> {
     let text = serde_json::to_vec_pretty(&info.sealed(making)?);
     let text = text.map_err(|error| damaged(making, error.to_string()))?;
@@ -212,7 +214,7 @@ fn publish(making: &Path, info: BackupInfo, path: &Path) -> Result<(), StoreErro
     files::sync_parent(path)
 }
 
-/// Writes the list of attachments, if there are any, and returns its hash.
+/// Writes the attachment list, if there are attachments, and returns its hash.
 fn write_attached(making: &Path, attached: &[BackupFile]) -> Result<Option<String>, StoreError> {
     if attached.is_empty() {
         return Ok(None);
@@ -226,10 +228,12 @@ fn write_attached(making: &Path, attached: &[BackupFile]) -> Result<Option<Strin
     Ok(Some(blake3::hash(&text).to_hex().to_string()))
 }
 
-/// Checks every file of a backup, and that its state is what it says; `query` may look into it.
+/// Verifies every file of a backup and that its state matches its metadata, and runs `query` on the
+/// state.
 ///
 /// # Errors
-/// When it is damaged, incomplete, or of a newer version; the error names what is wrong.
+///
+/// Fails if the backup is corrupt, incomplete or of a newer version.
 pub fn verify_backup<T>(
     path: &Path,
     query: impl FnOnce(&dyn StateRead) -> Result<T, raftpool_ledger::StateError>,
@@ -238,10 +242,8 @@ pub fn verify_backup<T>(
     Ok((info, found))
 }
 
-/// [`verify_backup`] without reading the files that `checks` vouches for; also returns their number.
-///
-/// # Errors
-/// As [`verify_backup`].
+/// Like [`verify_backup`], but skips files that `checks` lists as verified, and also returns their
+/// number.
 pub fn verify_backup_with<T>(
     path: &Path,
     checks: &mut Checks,
@@ -251,10 +253,8 @@ pub fn verify_backup_with<T>(
     verify_contents(path, Contents::read(path)?, checks, progress, query)
 }
 
-/// [`verify_backup_with`] for the ledger alone, which can be restored without the attachments.
-///
-/// # Errors
-/// As [`verify_backup`].
+/// Like [`verify_backup_with`], but verifies only the ledger, which can be restored without the
+/// attachments.
 pub fn verify_backup_ledger<T>(
     path: &Path,
     checks: &mut Checks,
@@ -307,7 +307,7 @@ impl BackupInfo {
             version: u32,
         }
         let wrong = |error: serde_json::Error| damaged(path, format!("{FILE_NAME}: {error}"));
-        // Asked before all else: a newer version may have other fields.
+        // Check the version first, because a newer version may have different fields.
         let Version { version } = serde_json::from_slice(&bytes).map_err(wrong)?;
         if version > BACKUP_VERSION {
             let problem = format!(
@@ -332,7 +332,6 @@ impl BackupInfo {
         Ok(self)
     }
 
-    /// The cluster it is of.
     fn cluster_id(&self, path: &Path) -> Result<[u8; 16], StoreError> {
         let id = hex::decode(&self.cluster);
         let id = id.ok().and_then(|id| id.try_into().ok());
@@ -340,7 +339,7 @@ impl BackupInfo {
     }
 }
 
-/// Looks into a checkpoint without changing its files.
+/// Runs `query` on a checkpoint without modifying its files.
 fn read_checkpoint<T>(
     path: &Path,
     query: impl FnOnce(&dyn StateRead) -> Result<T, raftpool_ledger::StateError>,

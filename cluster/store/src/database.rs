@@ -1,4 +1,4 @@
-//! Opening RocksDB with the settings each of the two databases needs.
+//! Opens the two RocksDB databases with their respective settings.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -14,24 +14,25 @@ use crate::files::{self, DirectoryLock};
 use crate::options::StoreOptions;
 
 const MIB: usize = 1 << 20;
-/// Table files a database keeps open.
+/// Maximum number of open table files per database.
 const OPEN_FILES_MAX: i32 = 512;
 
-/// What keeps a data directory taken: held by every open database in it.
+/// Keeps the data directory locked. Every open database in the directory holds one.
 #[derive(Clone)]
 pub(crate) struct Claim {
     pub(crate) _lock: Arc<DirectoryLock>,
-    /// Closes its channel when the last holder is gone; by then, being later, the lock is too.
+    /// Closes the channel when the last holder is dropped. Declared last, so that the lock is
+    /// released first.
     pub(crate) _open: mpsc::Sender<()>,
 }
 
-/// What is buffered at most when unsynced data shall be lost: far more than a test writes.
+/// Write buffer size when simulating the loss of unsynced data. Far more than any test writes.
 const LOST_BYTES_MAX: u64 = 64 << 20;
 
-/// An open database. Its fields are dropped in order: first RocksDB lets go of the files.
+/// An open database. Field order matters: RocksDB must close its files first.
 pub(crate) struct Database {
     db: Arc<DB>,
-    /// Whether nothing is synced, see [`Fault::loses_unsynced`](crate::Fault::loses_unsynced).
+    /// Whether syncing is disabled. See [`Fault::loses_unsynced`](crate::Fault::loses_unsynced).
     loses_unsynced: bool,
     retired: Retired,
     _claim: Claim,
@@ -45,8 +46,8 @@ impl Database {
     ) -> Result<Self, StoreError> {
         let mut database = base_options(options);
         database.set_max_total_wal_size(wal_bytes_max(options) as u64);
-        // The default mode would quietly drop everything after the first damaged record; a log or
-        // vote cut short in its middle breaks Raft's promises, so only a torn tail is forgiven.
+        // The default mode silently drops everything after the first corrupt record. Losing log
+        // entries or a vote that way would break Raft's guarantees, so tolerate only a torn tail.
         database.set_wal_recovery_mode(DBRecoveryMode::TolerateCorruptedTailRecords);
         database.set_track_and_verify_wals_in_manifest(true);
         database.set_recycle_log_file_num(0);
@@ -65,7 +66,7 @@ impl Database {
         claim: Claim,
     ) -> Result<Self, StoreError> {
         if lacks_write_ahead_files(path)? {
-            // Opened once without that demand, it has one.
+            // Opening the database once without WAL verification creates a write-ahead file.
             let families = [family::LEDGER, family::META];
             drop(DB::open_cf(&base_options(options), path, families).map_err(unopened(path))?);
         }
@@ -86,7 +87,7 @@ impl Database {
         let fault = options.fault.as_ref();
         let loses_unsynced = fault.is_some_and(|fault| fault.loses_unsynced());
         if loses_unsynced {
-            // What is written stays in this process until somebody flushes it, and nobody does.
+            // Writes stay in this process until a manual flush, which never happens.
             database.set_manual_wal_flush(true);
             database.set_writable_file_max_buffer_size(LOST_BYTES_MAX);
         }
@@ -95,7 +96,7 @@ impl Database {
         let db = DB::open_cf_descriptors(&database, path, descriptors).map_err(unopened(path))?;
         let db = Arc::new(db);
         if loses_unsynced {
-            // RocksDB flushes when it is closed, so it never is.
+            // RocksDB flushes on close, so never close it.
             std::mem::forget(db.clone());
         }
         Ok(Self { db, loses_unsynced, retired: Retired::default(), _claim: claim })
@@ -109,14 +110,14 @@ impl Database {
         self.db.cf_handle(name).expect("every family used is opened with the database")
     }
 
-    /// Writes without waiting for the disk.
+    /// Writes a batch without syncing.
     pub(crate) fn write(&self, what: &'static str, batch: WriteBatch) -> Result<(), StoreError> {
         let mut options = WriteOptions::default();
         options.set_sync(false);
         self.db.write_opt(batch, &options).map_err(StoreError::write(what))
     }
 
-    /// Waits until everything written so far is on the disk.
+    /// Blocks until all previous writes are durable.
     pub(crate) fn sync(&self) -> Result<(), StoreError> {
         if self.loses_unsynced {
             return Ok(());
@@ -124,12 +125,12 @@ impl Database {
         self.db.flush_wal(true).map_err(StoreError::write("the write-ahead log (fsync)"))
     }
 
-    /// A small record of the `meta` family.
+    /// Reads a small record from the `meta` column family.
     pub(crate) fn meta(&self, key: &'static str) -> Result<Option<Vec<u8>>, StoreError> {
         self.db.get_cf(self.family(family::META), key).map_err(StoreError::read(key))
     }
 
-    /// Bytes in tables and memtables.
+    /// Returns the total size of the tables and memtables.
     pub(crate) fn size_bytes(&self, families: &[&'static str]) -> u64 {
         let properties = ["rocksdb.total-sst-files-size", "rocksdb.cur-size-all-mem-tables"];
         let sizes = families.iter().flat_map(|name| {
@@ -139,14 +140,14 @@ impl Database {
         sizes.filter_map(|size| size.ok().flatten()).sum()
     }
 
-    /// Removes the directory once the last user of this database is gone.
+    /// Schedules the directory for removal when the last user of this database drops it.
     pub(crate) fn retire(&self, directory: PathBuf) {
-        // A second call names the same directory.
+        // A second call would pass the same directory.
         let _ = self.retired.0.set(directory);
     }
 }
 
-/// About how much of the log is in write-ahead files and in no table yet, at most.
+/// Returns the approximate maximum size of the log data that is only in write-ahead files.
 pub(crate) fn wal_bytes_max(options: &StoreOptions) -> usize {
     4 * options.memtable_bytes
 }
@@ -161,13 +162,13 @@ pub(crate) mod family {
     pub(crate) const META: &str = "meta";
 }
 
-/// Opens a checkpoint of `state/` to look into it; leaves its files as they are.
+/// Opens a checkpoint of `state/` read-only, without modifying its files.
 pub(crate) fn open_checkpoint(path: &Path) -> Result<DB, StoreError> {
     open_to_look(path, &quiet_options())
 }
 
-/// Opens `state/` of a node that does not run to look into it, as the node would find it; leaves its
-/// files as they are.
+/// Opens a stopped node's `state/` read-only, without modifying its files. The contents are the
+/// same as the node would recover.
 pub(crate) fn open_still_state(path: &Path) -> Result<DB, StoreError> {
     let mut options = quiet_options();
     options.set_max_open_files(OPEN_FILES_MAX);
@@ -177,8 +178,10 @@ pub(crate) fn open_still_state(path: &Path) -> Result<DB, StoreError> {
     open_to_look(path, &options)
 }
 
-/// Whether there is a database without any write-ahead file: its making was broken off, or the file,
-/// which is empty after a clean stop, was not copied. One that verifies them demands at least one.
+/// Returns whether a database exists but has no write-ahead file, which WAL verification requires.
+///
+/// This happens if creation was interrupted, or if the file, which is empty after a clean shutdown,
+/// was not copied.
 fn lacks_write_ahead_files(path: &Path) -> Result<bool, StoreError> {
     if !path.join("CURRENT").exists() {
         return Ok(false);
@@ -196,12 +199,12 @@ fn unopened(path: &Path) -> impl FnOnce(rocksdb::Error) -> StoreError {
     move |source| StoreError::OpenDatabase { path: path.into(), source }
 }
 
-/// Has a database whose writes are not synced come back as it was at one moment.
+/// Returns options that recover a database with unsynced writes to a single point in time.
 ///
-/// The log brings back what a power cut has taken, if it took the newest and nothing else. The recovery
-/// mode sees to that within one write-ahead file; but a file that has lost its end without a trace is
-/// followed by the next one, unless each says what the one before had. Only the text form of the
-/// options has that switch.
+/// The Raft log can replay writes lost in a power failure only if they are the newest ones. The
+/// recovery mode ensures this within one write-ahead file. However, if a file has lost its tail
+/// undetectably, recovery continues with the next file, unless each file records its predecessor's
+/// contents. That setting is available only through the options string.
 fn recovering_a_prefix(path: &Path, options: &mut Options) -> Result<Options, StoreError> {
     let mut options =
         options.get_options_from_string("track_and_verify_wals=true").map_err(unopened(path))?;
@@ -217,7 +220,7 @@ impl Drop for Retired {
         if let Some(directory) = self.0.get()
             && let Err(error) = files::remove_directory(directory)
         {
-            // What is left is removed at the next start.
+            // Leftovers are removed at the next start.
             tracing::warn!(error = error.chain(), "cannot remove an old state directory");
         }
     }
@@ -237,13 +240,13 @@ fn base_options(options: &StoreOptions) -> Options {
     database.create_if_missing(true);
     database.create_missing_column_families(true);
     database.set_paranoid_checks(true);
-    // All families are flushed together, so that what is left after a crash is of one moment.
+    // Flush all column families together, so that they are consistent after a crash.
     database.set_atomic_flush(true);
     database.set_use_fsync(false);
     database.set_manual_wal_flush(false);
     database.set_write_buffer_size(options.memtable_bytes);
     database.set_max_write_buffer_number(4);
-    // All memtables of the database together; without it each family may have its own four.
+    // Limits all memtables combined. Otherwise each column family could have four of its own.
     database.set_db_write_buffer_size(2 * options.memtable_bytes);
     database.set_max_background_jobs(2);
     database.set_max_open_files(OPEN_FILES_MAX);
@@ -259,15 +262,15 @@ fn state_family(database: &Options, cache_bytes: usize) -> Options {
     table.set_bloom_filter(10.0, false);
     table.set_cache_index_and_filter_blocks(true);
     table.set_pin_l0_filter_and_index_blocks_in_cache(true);
-    // In parts: the whole filter of a large file does not fit into a shard of the cache, and would
-    // be read and checked again by every look-up.
+    // Partition the filters: a large file's full filter does not fit into a cache shard, so every
+    // lookup would read and verify it again.
     table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
     table.set_partition_filters(true);
     table.set_metadata_block_size(4096);
     table.set_pin_top_level_index_and_filter(true);
     let mut family = database.clone();
     family.set_block_based_table_factory(&table);
-    // Most miners have no terms of their own, and in a large pool few are in the memtable.
+    // Most miners have no custom settings, and in a large pool few miners are in the memtable.
     family.set_memtable_whole_key_filtering(true);
     family.set_memtable_prefix_bloom_ratio(0.02);
     family.set_compression_type(DBCompressionType::Lz4);

@@ -1,11 +1,11 @@
-//! The switch that stops the store for good.
+//! Stops the store permanently after a fatal error.
 
 use std::sync::OnceLock;
 
 use crate::error::StoreError;
 use crate::options::OnFatal;
 
-/// Trips on the first failure and stays so: whoever writes asks it first.
+/// A latch that trips on the first failure. Writers check it before writing.
 pub struct FailStop {
     reason: OnceLock<String>,
     on_fatal: OnFatal,
@@ -16,7 +16,7 @@ impl FailStop {
         Self { reason: OnceLock::new(), on_fatal }
     }
 
-    /// Stops the store; only the first reason counts, and is told to the caller's `on_fatal`.
+    /// Stops the store. Only the first reason is kept and passed to `on_fatal`.
     pub fn trip(&self, reason: &str) {
         if self.reason.set(reason.to_owned()).is_ok() {
             tracing::error!(reason, "fatal storage error; store stopped");
@@ -24,13 +24,12 @@ impl FailStop {
         }
     }
 
-    /// The reason, once the store has stopped.
+    /// Returns the reason if the store has stopped.
     pub fn reason(&self) -> Option<&str> {
         self.reason.get().map(String::as_str)
     }
 
-    /// # Errors
-    /// [`StoreError::Stopped`] once the store has stopped.
+    /// Returns [`StoreError::Stopped`] if the store has stopped.
     pub(crate) fn check(&self) -> Result<(), StoreError> {
         match self.reason() {
             None => Ok(()),
@@ -38,7 +37,7 @@ impl FailStop {
         }
     }
 
-    /// Trips on an error, and hands it on.
+    /// Trips if `result` is an error, and returns it unchanged.
     pub(crate) fn trip_on_error<T>(&self, result: Result<T, StoreError>) -> Result<T, StoreError> {
         if let Err(error) = &result {
             self.trip(&error.chain());

@@ -1,4 +1,4 @@
-//! File operations that survive a power cut, and what they make is for the owner's eyes alone.
+//! Crash-safe file operations. Created files and directories are accessible only to their owner.
 
 use std::fs::{self, DirBuilder, File, OpenOptions, Permissions};
 use std::io::Write;
@@ -7,14 +7,14 @@ use std::path::{Path, PathBuf};
 
 use crate::error::StoreError;
 
-/// Directories are for their owner alone, whatever the process's umask says.
+/// Owner-only directory mode, regardless of the umask.
 const DIRECTORY_MODE: u32 = 0o700;
-/// So are files.
+/// Owner-only file mode.
 const FILE_MODE: u32 = 0o600;
-/// The bits that let anybody but the owner in.
+/// Permission bits of the group and others.
 const OTHERS: u32 = 0o077;
 
-/// Makes `path` hold `content`, all or nothing: written beside it, synced, and renamed over it.
+/// Atomically replaces `path` by writing a temporary file next to it, syncing it and renaming it.
 pub(crate) fn write_atomically(path: &Path, content: &[u8]) -> Result<(), StoreError> {
     let temporary = path.with_extension("tmp");
     let mut file = create(&temporary)?;
@@ -25,14 +25,14 @@ pub(crate) fn write_atomically(path: &Path, content: &[u8]) -> Result<(), StoreE
     sync_parent(path)
 }
 
-/// An empty file, whether there was one or not.
+/// Creates a file, or truncates an existing one.
 pub(crate) fn create(path: &Path) -> Result<File, StoreError> {
     let file =
         OpenOptions::new().write(true).create(true).truncate(true).mode(FILE_MODE).open(path);
     file.map_err(StoreError::file("create", path))
 }
 
-/// Makes names created, renamed or removed in the directory of `path` durable.
+/// Syncs the parent directory of `path`, making creations, renames and removals in it durable.
 pub(crate) fn sync_parent(path: &Path) -> Result<(), StoreError> {
     match path.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => sync(parent),
@@ -40,12 +40,12 @@ pub(crate) fn sync_parent(path: &Path) -> Result<(), StoreError> {
     }
 }
 
-/// Makes the content of a file, or the names in a directory, durable.
+/// Syncs a file's contents or a directory's entries.
 pub(crate) fn sync(path: &Path) -> Result<(), StoreError> {
     File::open(path).and_then(|file| file.sync_all()).map_err(StoreError::file("sync", path))
 }
 
-/// Makes a directory, durably, if it does not exist.
+/// Durably creates a directory if it does not exist.
 pub(crate) fn create_directory(path: &Path) -> Result<(), StoreError> {
     if path.is_dir() {
         return Ok(());
@@ -63,8 +63,7 @@ pub(crate) fn create_directory_unsynced(path: &Path) -> Result<(), StoreError> {
         .map_err(StoreError::file("create directory", path))
 }
 
-/// Takes a directory that is there already away from everybody but its owner. Where this process may
-/// not do that, the operator is told.
+/// Restricts an existing directory to its owner. Logs a warning if that fails.
 pub(crate) fn keep_private(path: &Path) {
     let Ok(found) = fs::metadata(path) else {
         return;
@@ -87,7 +86,7 @@ pub(crate) fn keep_private(path: &Path) {
     }
 }
 
-/// Removes a directory and all in it; it may be missing.
+/// Removes a directory recursively, if it exists.
 pub(crate) fn remove_directory(path: &Path) -> Result<(), StoreError> {
     match fs::remove_dir_all(path) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
@@ -95,7 +94,7 @@ pub(crate) fn remove_directory(path: &Path) -> Result<(), StoreError> {
     }
 }
 
-/// The names in a directory, sorted; names that are not text are left out.
+/// Returns the sorted names in a directory, omitting those that are not valid UTF-8.
 pub(crate) fn names(directory: &Path) -> Result<Vec<String>, StoreError> {
     let failed = |source| StoreError::file("list", directory)(source);
     let mut names = Vec::new();
@@ -106,7 +105,7 @@ pub(crate) fn names(directory: &Path) -> Result<Vec<String>, StoreError> {
     Ok(names)
 }
 
-/// A second name for an immutable file, or a copy where the file system offers none.
+/// Hard-links an immutable file, or copies it if linking fails.
 pub(crate) fn link_or_copy(from: &Path, to: &Path) -> Result<(), StoreError> {
     if fs::hard_link(from, to).is_ok() {
         return Ok(());
@@ -114,16 +113,16 @@ pub(crate) fn link_or_copy(from: &Path, to: &Path) -> Result<(), StoreError> {
     copy(from, to)
 }
 
-/// A durable copy.
+/// Copies a file and syncs the copy.
 pub(crate) fn copy(from: &Path, to: &Path) -> Result<(), StoreError> {
     fs::copy(from, to).map_err(StoreError::file("copy to", to))?;
-    // It has the mode of what it was copied from, which an older program may have made.
+    // The copy inherits the source's mode, which an older version may have left too permissive.
     fs::set_permissions(to, Permissions::from_mode(FILE_MODE))
         .map_err(StoreError::file("protect", to))?;
     sync(to)
 }
 
-/// The lock on a data directory; the system releases it when the process ends, however it ends.
+/// A lock on a data directory. The OS releases it when the process exits for any reason.
 #[derive(Debug)]
 pub(crate) struct DirectoryLock {
     _file: File,
@@ -139,8 +138,8 @@ impl DirectoryLock {
         Self::of(directory, path, file, locked)
     }
 
-    /// Keeps whoever writes away while somebody looks, without making or changing a file; `None` in a
-    /// directory that was never locked.
+    /// Acquires a shared lock that excludes writers, without creating or modifying any file.
+    /// Returns `None` if the directory was never locked.
     pub(crate) fn share(directory: &Path) -> Result<Option<Self>, StoreError> {
         let path = directory.join("LOCK");
         match File::open(&path) {

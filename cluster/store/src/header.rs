@@ -1,4 +1,4 @@
-//! The header of a data directory: read before anything else in it.
+//! The data directory's header, which is read before anything else in the directory.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -9,33 +9,35 @@ use hex::FromHex;
 use crate::error::StoreError;
 use crate::files;
 
-/// Version of everything below the data directory. A program refuses directories of newer ones.
+/// Format version of the data directory. Directories with a newer version are rejected.
 ///
-/// Version 1 had a ledger without a journal, version 2 one without work over time. No release has
-/// written them, and they cannot be carried over: what happened when cannot be made up afterwards.
+/// Version 1 had no journal and version 2 had no work history. No release wrote them, and they
+/// cannot be migrated because the history cannot be reconstructed.
 ///
-/// When this rises, the way from the version before belongs into `claim`: it runs once at each start, under
-/// the directory's lock and before a database is opened. The header is to be written last, so that a way that
-/// was broken off is gone again from its beginning. The directory that each version has left is kept in
-/// `tests/testdata/data-directories`.
+/// When this version increases, add the migration to `claim`, which runs once per start, under the
+/// directory lock and before any database is opened. Write the header last, so that an interrupted
+/// migration restarts from the beginning. `tests/testdata/data-directories` holds a directory
+/// written by each version.
 pub const FORMAT_VERSION: u32 = 3;
 
 const MAGIC: &str = "raftpool-data";
 const FILE_NAME: &str = "FORMAT";
 
-/// Whose data a directory holds.
+/// The cluster and node that own a data directory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Identity {
-    /// Chosen at random when the cluster was made.
+    /// Chosen randomly when the cluster is created.
     pub cluster_id: [u8; 16],
-    /// The node; never used for another one.
+    /// Never reused for another node.
     pub node_id: u64,
 }
 
-/// Whose data `directory` holds, or `None` when it is new. Takes no lock.
+/// Returns the identity stored in `directory`, or `None` if the directory is new. Takes no lock.
 ///
 /// # Errors
-/// When the header is damaged, of a newer version, or missing beside existing databases.
+///
+/// Fails if the header is corrupt, has an unsupported version, or is missing although databases
+/// exist.
 pub fn stored_identity(directory: &Path) -> Result<Option<Identity>, StoreError> {
     let path = directory.join(FILE_NAME);
     match fs::read(&path) {
@@ -53,7 +55,7 @@ pub fn stored_identity(directory: &Path) -> Result<Option<Identity>, StoreError>
     }
 }
 
-/// Checks that the directory belongs to `identity`, or makes it so when it is new.
+/// Checks that the directory belongs to `identity`, or assigns it if it is new.
 pub(crate) fn claim(directory: &Path, identity: Identity) -> Result<(), StoreError> {
     let Some(found) = stored_identity(directory)? else {
         return replace(directory, identity);
@@ -69,12 +71,12 @@ pub(crate) fn claim(directory: &Path, identity: Identity) -> Result<(), StoreErr
     Ok(())
 }
 
-/// Makes the directory another identity's, whoever it belonged to.
+/// Assigns the directory to `identity`, regardless of its previous owner.
 pub(crate) fn replace(directory: &Path, identity: Identity) -> Result<(), StoreError> {
     files::write_atomically(&directory.join(FILE_NAME), render(identity).as_bytes())
 }
 
-/// Refuses what is of another on-disk version.
+/// Rejects any on-disk version other than the current one.
 pub(crate) fn check_version(path: &Path, found: u32) -> Result<(), StoreError> {
     let path = path.to_owned();
     match found {
@@ -84,7 +86,7 @@ pub(crate) fn check_version(path: &Path, found: u32) -> Result<(), StoreError> {
     }
 }
 
-/// Refuses what belongs to another cluster.
+/// Rejects data that belongs to another cluster.
 pub(crate) fn check_cluster(
     path: &Path,
     found: [u8; 16],
@@ -127,7 +129,7 @@ fn parse(directory: &Path, path: &Path, bytes: &[u8]) -> Result<Identity, StoreE
     if version == 0 {
         return Err(damaged("invalid version 0"));
     }
-    // Asked before all else: a newer version may have other lines.
+    // Check the version first, because a newer version may have different lines.
     check_version(directory, version)?;
     let cluster_id = FromHex::from_hex(value_of("cluster")?);
     let cluster_id = cluster_id.map_err(|_| damaged("invalid cluster ID: expected 16 bytes"))?;

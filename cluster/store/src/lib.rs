@@ -1,10 +1,10 @@
 //! A node's data directory: the Raft log, the ledger's state and its snapshots, on RocksDB.
 //!
-//! [`Store::open`] checks the directory's header, takes its lock and opens two databases.
-//! `raft/` holds the log entries, the vote, and the committed and purged positions.
-//! `state/` holds generations of the ledger, with the position that was last applied.
-//! [`LogStore`] acknowledges an append only after `fsync`.
-//! [`StateStore`] writes without one, because the state can be rebuilt from the log.
+//! Start with [`Store::open`], which checks the directory's header, takes its lock and opens two
+//! databases. `raft/` holds the log entries, the vote, and the committed and purged positions.
+//! `state/` holds generations of the ledger, with the last applied position. [`LogStore`]
+//! acknowledges an append only after `fsync`. [`StateStore`] writes without `fsync`, because the
+//! state can be rebuilt from the log.
 //!
 //! | Module | Contents |
 //! |---|---|
@@ -15,18 +15,18 @@
 //! | `snapshot` | A RocksDB checkpoint of the state, with a manifest |
 //! | `backup` | Copies a snapshot out of the data directory, and creates a new cluster from a backup or a surviving node |
 //!
-//! Each backup is a complete directory, in which unchanged files are hard links to the previous backup.
-//! A new backup takes over the archive directory of an expired one, and checks archive files against
-//! the hashes in its own ledger, as a restore does.
+//! Each backup is a complete directory, in which unchanged files are hard links to the previous
+//! backup. A new backup takes over the archive directory of an expired one, and checks archive
+//! files against the hashes in its own ledger, as a restore does.
 //!
 //! # Invariants
 //!
 //! - This is the only crate that links RocksDB, and it has no knowledge of peers or elections.
 //! - Data on disk uses Raftpool's own checksummed encoding, never openraft's serialization.
 //! - A write is acknowledged only after the `fsync` that covers it.
-//! - The first failed write or `fsync` stops the store permanently ([`FailStop`]).
-//!   The kernel may have discarded the data, so neither a retry nor RocksDB's recovery proves anything;
-//!   only a restart reads what is on the disk.
+//! - The first failed write or `fsync` stops the store permanently ([`FailStop`]). The kernel may
+//!   have discarded the data, so neither a retry nor RocksDB's recovery proves anything; only a
+//!   restart reads the actual disk contents.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

@@ -1,8 +1,8 @@
-//! The log store: entries, vote and positions, durable before they are acknowledged.
+//! The log store: entries, vote and positions, made durable before they are acknowledged.
 //!
-//! An append puts the entries into the [`tail::Tail`], where readers find them at once, and hands
-//! their encoding to the [`writer`] threads. Votes, truncations and purges go the same way, so
-//! the disk sees everything in the order openraft asked for it.
+//! An append adds the entries to the [`tail::Tail`], where readers see them immediately, and passes
+//! their encoding to the [`writer`] threads. Votes, truncations and purges use the same queue, so
+//! writes reach the disk in the order in which openraft issued them.
 
 mod core;
 
@@ -35,7 +35,7 @@ use crate::options::StoreOptions;
 use crate::record;
 use crate::types::{Entry, LogId, TypeConfig, Vote};
 
-/// The log of one node. Clones share it; openraft is the only writer.
+/// A node's Raft log. Clones share the same log, and openraft is the only writer.
 #[derive(Clone)]
 pub struct LogStore {
     core: Arc<LogCore>,
@@ -53,30 +53,30 @@ impl LogStore {
         Ok(Self { core, writer })
     }
 
-    /// The log's figures.
     pub fn status(&self) -> LogStatus {
         self.core.status()
     }
 
-    /// How long the running `fsync` has taken; `None` when none runs.
+    /// Returns the elapsed time of the `fsync` in progress, if any.
     pub fn sync_running(&self) -> Option<Duration> {
         self.core.metrics.sync_running_ms().map(Duration::from_millis)
     }
 
-    /// Bytes of entries appended since the store was opened.
+    /// Returns the size of the entries appended since the store was opened.
     pub fn appended_bytes(&self) -> u64 {
         self.core.metrics.appended_bytes()
     }
 
-    /// Waits until everything that was appended so far is durable.
+    /// Waits until all appended entries are durable.
     ///
     /// # Errors
-    /// When the store is closed, or the disk fails.
+    ///
+    /// Fails if the store is closed or the disk fails.
     pub async fn flush(&self) -> io::Result<()> {
         self.acknowledged(|acknowledge| Operation::Flush { acknowledge }).await
     }
 
-    /// Writes and syncs what is queued and ends the threads; blocks until they have ended.
+    /// Writes and syncs the queued operations, then stops the threads. Blocks until they exit.
     pub(crate) fn close(&self) {
         self.writer.stop();
     }
@@ -128,7 +128,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             return Ok(());
         };
         self.core.index.lock().committed = Some(committed);
-        // Not waited for: it becomes durable with whatever is synced next.
+        // Do not wait: it becomes durable with the next sync.
         let record = record::encode_log_id(&committed);
         Ok(self.writer.send(Operation::Committed { record })?)
     }
@@ -145,7 +145,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         self.core.fail_stop.check()?;
         let entries = entries.into_iter().map(|entry| (record::encode_entry(&entry), entry));
         let entries: Vec<_> = entries.collect();
-        // The lock is held while sending, so that the queue has the order of the index.
+        // Hold the lock while sending, so that the queue order matches the index.
         let mut index = self.core.index.lock();
         let records = self.core.fail_stop.trip_on_error(index.append(entries))?;
         self.core.metrics.appended(records.iter().map(|(_, record)| record.len()).sum());

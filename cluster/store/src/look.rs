@@ -1,7 +1,7 @@
-//! Looking into the books of a node that does not run, without changing any of its files.
+//! Read-only access to the ledger of a stopped node, without modifying any files.
 //!
-//! Whoever looks may be another user than the one whose files they are, and a file that he left there
-//! would keep the node from starting.
+//! The reader may run as a different user than the node, and a file owned by that user would
+//! prevent the node from starting.
 
 use std::path::Path;
 
@@ -14,18 +14,20 @@ use crate::files::DirectoryLock;
 use crate::header::{self, stored_identity};
 use crate::state::{CLUSTER, StateView, generation};
 
-/// The books as the node would find them when it starts; it cannot start while this lives.
+/// The ledger as the node would recover it at startup. The node cannot start while this value
+/// exists.
 pub struct StillBooks {
-    // Dropped before the lock.
+    // Must be dropped before the lock.
     database: DB,
     _lock: Option<DirectoryLock>,
 }
 
 impl StillBooks {
-    /// Opens the books in a data directory; `None` when it holds none. Blocks.
+    /// Opens the ledger in a data directory, or returns `None` if it has none. Blocks.
     ///
     /// # Errors
-    /// When a node has the directory open, or what is there is damaged or of a newer version.
+    ///
+    /// Fails if a node has the directory open, or if the data is corrupt or of a newer version.
     pub fn open(directory: &Path) -> Result<Option<Self>, StoreError> {
         let Some(identity) = stored_identity(directory)? else {
             return Ok(None);
@@ -45,10 +47,7 @@ impl StillBooks {
         Ok(Some(books))
     }
 
-    /// Runs `query` over the books.
-    ///
-    /// # Errors
-    /// Those of the query.
+    /// Runs `query` on the ledger.
     pub fn read<T>(
         &self,
         query: impl FnOnce(&dyn StateRead) -> Result<T, StateError>,

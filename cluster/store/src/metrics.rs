@@ -1,4 +1,4 @@
-//! What the store counts about itself.
+//! Store metrics.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -9,55 +9,53 @@ const BUCKETS_US: [u64; 16] = [
     1_000_000, 2_000_000, 5_000_000,
 ];
 
-/// Latencies seen so far.
+/// A histogram of observed latencies.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct LatencyHistogram {
-    /// Upper bound in microseconds and how many observations were at or below it, cumulative.
+    /// Pairs of an upper bound in microseconds and the cumulative count of observations at or below
+    /// it.
     pub buckets: Vec<(u64, u64)>,
-    /// All observations.
     pub count: u64,
-    /// Their sum, in microseconds.
     pub sum_us: u64,
-    /// The largest, in microseconds.
     pub max_us: u64,
 }
 
-/// The log's figures.
+/// Statistics of the log.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct LogStatus {
     /// Latency of `fsync`.
     pub sync: LatencyHistogram,
-    /// How long the running `fsync` has taken; `None` when none runs.
+    /// Elapsed time of the `fsync` in progress, if any.
     pub sync_running_ms: Option<u64>,
-    /// Entries in the log.
+    /// Number of entries in the log.
     pub entries: u64,
-    /// Bytes of entries appended since the store was opened.
+    /// Size of the entries appended since the store was opened.
     pub appended_bytes: u64,
-    /// Bytes of entries held in memory.
+    /// Size of the entries held in memory.
     pub tail_bytes: u64,
-    /// Bytes on disk and in memtables of `raft/`.
+    /// Size of `raft/` on disk and in memtables.
     pub database_bytes: u64,
 }
 
-/// The state's figures.
+/// Statistics of the state.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct StateStatus {
-    /// Newest applied index.
     pub applied_index: Option<u64>,
-    /// Bytes on disk and in memtables of `state/`.
+    /// Size of `state/` on disk and in memtables.
     pub database_bytes: u64,
-    /// Newest index covered by a snapshot on disk.
+    /// Highest index covered by a snapshot on disk.
     pub snapshot_index: Option<u64>,
 }
 
-/// Counters the log's threads write to.
+/// Counters updated by the log's threads.
 #[derive(Debug)]
 pub(crate) struct LogMetrics {
     base: Instant,
     counts: [AtomicU64; BUCKETS_US.len() + 1],
     sum_us: AtomicU64,
     max_us: AtomicU64,
-    /// Microseconds after `base`, plus one; 0 while no `fsync` runs.
+    /// Start of the current `fsync` in microseconds after `base`, plus one. 0 if none is in
+    /// progress.
     sync_started: AtomicU64,
     appended_bytes: AtomicU64,
 }
@@ -86,7 +84,7 @@ impl LogMetrics {
         self.sync_started.store(self.now_us() + 1, Ordering::Relaxed);
     }
 
-    /// Counts the `fsync` that was started last and returns how long it took.
+    /// Records the end of the current `fsync` and returns its duration.
     pub(crate) fn sync_ended(&self) -> Duration {
         let started = self.sync_started.swap(0, Ordering::Relaxed);
         let took_us = (self.now_us() + 1).saturating_sub(started);

@@ -1,4 +1,4 @@
-//! What the caller decides about a store.
+//! Store configuration and fault injection.
 
 use std::io;
 use std::path::PathBuf;
@@ -9,33 +9,32 @@ use raftpool_ledger::state::Overlay;
 
 use crate::header::Identity;
 
-/// Called once, with the reason, when the store has stopped for good: the process must end.
+/// Called once with the reason when the store stops permanently. The process must then exit.
 pub type OnFatal = Arc<dyn Fn(&str) + Send + Sync>;
 
-/// How a store is opened.
+/// Options for opening a store.
 #[derive(Clone)]
 pub struct StoreOptions {
-    /// The data directory; made when it does not exist.
+    /// The data directory. Created if it does not exist.
     pub directory: PathBuf,
-    /// Whose data it is; must be what the directory's header says.
+    /// Expected owner of the data. Must match the directory's header.
     pub identity: Identity,
-    /// Told when the store stops for good.
     pub on_fatal: OnFatal,
-    /// Newest log entries kept in memory, in bytes of their encoding. Entries that are not yet
-    /// written stay whatever their size.
+    /// Maximum encoded size of the newest log entries kept in memory. Unwritten entries are kept
+    /// regardless of this limit.
     pub tail_bytes_max: usize,
     /// Size of one RocksDB memtable, in bytes.
     pub memtable_bytes: usize,
-    /// Cache for blocks of the state, in bytes.
+    /// Size of the state's block cache, in bytes.
     pub state_cache_bytes: usize,
-    /// Snapshots kept on disk, at least 1.
+    /// Number of snapshots kept on disk. At least 1.
     pub snapshots_kept: usize,
-    /// Makes the disk fail, wait or lose data, for tests of what happens then.
+    /// Fault injection for tests: failing, stalling or lossy disks.
     pub fault: Option<Arc<dyn Fault>>,
 }
 
 impl StoreOptions {
-    /// Options for a node of moderate size.
+    /// Creates options suited to a node of moderate size.
     pub fn new(directory: impl Into<PathBuf>, identity: Identity, on_fatal: OnFatal) -> Self {
         Self {
             directory: directory.into(),
@@ -50,45 +49,37 @@ impl StoreOptions {
     }
 }
 
-/// Stands before the store's writes. An error is handled as if the disk had answered with it;
-/// a call that does not return is a disk that hangs. By default all is well.
+/// Fault injection hooks for the store's writes.
+///
+/// A returned error is handled like a disk error, and a call that blocks simulates a stalled disk.
+/// The default methods inject no faults.
 pub trait Fault: Send + Sync {
-    /// Before a write to the log's database.
-    ///
-    /// # Errors
-    /// Makes the write fail.
+    /// Called before a write to the log's database. An error fails the write.
     fn before_log_write(&self) -> io::Result<()> {
         Ok(())
     }
 
-    /// Before an `fsync` of the log's database.
-    ///
-    /// # Errors
-    /// Makes the `fsync` fail.
+    /// Called before an `fsync` of the log's database. An error fails the `fsync`.
     fn before_log_sync(&self) -> io::Result<()> {
         Ok(())
     }
 
-    /// Before a write to the state's database.
-    ///
-    /// # Errors
-    /// Makes the write fail.
+    /// Called before a write to the state's database. An error fails the write.
     fn before_state_write(&self) -> io::Result<()> {
         Ok(())
     }
 
-    /// Whether what was not synced is lost with the process, and no `fsync` happens although
-    /// each is reported as done. Asked once, when a database is opened. A node like this breaks
-    /// its promises: whoever looks for lost data must find some here.
+    /// Returns whether to skip every `fsync` while reporting success, and to lose unsynced data
+    /// when the process exits. Called once, when a database is opened.
+    ///
+    /// This breaks the node's guarantees, and serves as a negative control for tests that detect
+    /// data loss.
     fn loses_unsynced(&self) -> bool {
         false
     }
 
-    /// After each entry was applied, and before anything of it is written: what changes the state here
-    /// makes books that other nodes do not have.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Called after each entry is applied and before its changes are written. Modifying `state`
+    /// makes this node's ledger diverge.
     fn after_apply(&self, _index: u64, _state: &mut Overlay<'_>) -> Result<(), StateError> {
         Ok(())
     }

@@ -1,7 +1,8 @@
-//! How entries, votes and positions are encoded on disk, and on the way to other nodes: protobuf
-//! behind a CRC-32C.
+//! Encoding of entries, votes and positions on disk and on the wire: protobuf prefixed with a
+//! CRC-32C.
 //!
-//! Tags are never reused. openraft's own serialization is not used: it may change with a release.
+//! Tags are never reused. openraft's own serialization is not used, because it may change between
+//! releases.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -82,14 +83,13 @@ struct EntryRecord {
 enum PayloadRecord {
     #[prost(bool, tag = "2")]
     Blank(bool),
-    /// An encoded [`Command`]; kept apart so that encoding does not have to copy the message.
+    /// An encoded [`Command`]. Stored as bytes so that encoding does not have to clone the message.
     #[prost(bytes = "vec", tag = "3")]
     Command(Vec<u8>),
     #[prost(message, tag = "4")]
     Membership(MembershipRecord),
 }
 
-/// Encodes a log entry.
 pub fn encode_entry(entry: &Entry) -> Vec<u8> {
     let payload = match &entry.payload {
         EntryPayload::Blank => PayloadRecord::Blank(true),
@@ -113,10 +113,7 @@ pub(crate) fn decode_entry_at(index: u64, bytes: &[u8]) -> Result<Entry, StoreEr
     Ok(entry)
 }
 
-/// Decodes a log entry.
-///
-/// # Errors
-/// When the record is damaged, or holds what this program does not know.
+/// Decodes a log entry. Fails if the record is corrupt or has an unsupported payload.
 pub fn decode_entry(bytes: &[u8]) -> Result<Entry, StoreError> {
     const WHAT: &str = "log entry";
     let record: EntryRecord = open(WHAT, bytes)?;
@@ -135,17 +132,12 @@ pub fn decode_entry(bytes: &[u8]) -> Result<Entry, StoreError> {
     Ok(Entry { log_id, payload })
 }
 
-/// Encodes a vote.
 pub fn encode_vote(vote: &Vote) -> Vec<u8> {
     let leader = &vote.leader_id;
     let (term, node_id) = (leader.term, leader.node_id);
     seal(&VoteRecord { term, node_id, committed: vote.committed })
 }
 
-/// Decodes a vote.
-///
-/// # Errors
-/// When the record is damaged.
 pub fn decode_vote(bytes: &[u8]) -> Result<Vote, StoreError> {
     let record: VoteRecord = open("vote", bytes)?;
     let mut vote = Vote::new(record.term, record.node_id);
@@ -153,15 +145,11 @@ pub fn decode_vote(bytes: &[u8]) -> Result<Vote, StoreError> {
     Ok(vote)
 }
 
-/// Encodes a position in the log.
 pub fn encode_log_id(log_id: &LogId) -> Vec<u8> {
     seal(&log_id_record(log_id))
 }
 
-/// Decodes a position in the log; `what` it is appears in the error.
-///
-/// # Errors
-/// When the record is damaged.
+/// Decodes a log position. `what` names the record in errors.
 pub fn decode_log_id(what: &'static str, bytes: &[u8]) -> Result<LogId, StoreError> {
     Ok(log_id_of(open::<LogIdRecord>(what, bytes)?))
 }
@@ -184,7 +172,7 @@ pub(crate) fn decode_membership(bytes: &[u8]) -> Result<StoredMembership, StoreE
 fn seal(record: &impl Message) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(4 + record.encoded_len());
     bytes.extend_from_slice(&[0; 4]);
-    // Writing into a vector that grows cannot fail.
+    // Encoding into a growable vector cannot fail.
     record.encode_raw(&mut bytes);
     let checksum = crc32c::crc32c(&bytes[4..]).to_le_bytes();
     bytes[..4].copy_from_slice(&checksum);
@@ -264,7 +252,7 @@ mod tests {
         }))
     }
 
-    /// Members whose certificates from before a time are revoked, or with 0 nobody's.
+    /// Returns a membership that revokes certificates issued before the given time. 0 revokes none.
     fn membership(certificates_from_ms: u64) -> Membership {
         let node = |id| PoolNode {
             peer_address: format!("node{id}:7"),
@@ -315,8 +303,8 @@ mod tests {
         }
     }
 
-    /// What version 1 of the data directory holds. A change here is a new version of the format,
-    /// and the old one must still be read.
+    /// These are the encodings of data directory version 1. Changing them requires a new format
+    /// version, and the old one must remain readable.
     #[test]
     fn records_on_disk_stay_what_they_are() {
         let encoded = |payload| encode_entry(&entry(payload));

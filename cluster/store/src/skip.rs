@@ -1,7 +1,7 @@
-//! Replacing a log entry that the ledger cannot apply with an empty one, on a stopped node.
+//! Replaces a log entry that the ledger cannot apply with a blank entry, on a stopped node.
 //!
-//! No node has applied such an entry, so nobody was told that it, or any later one, had succeeded. Every
-//! other entry stays, and with it every acknowledged share (promise P1).
+//! No node has applied such an entry, so neither it nor any later entry was reported as successful.
+//! All other entries are kept, and with them every acknowledged share (guarantee P1).
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
@@ -23,23 +23,26 @@ use crate::record;
 use crate::state::{Position, StateView, generation};
 use crate::types::Entry;
 
-/// What was skipped.
+/// Details of a skipped entry.
 #[derive(Debug)]
 pub struct SkippedEntry {
-    /// The name of its command.
+    /// Name of the entry's command.
     pub command: &'static str,
-    /// Why it cannot be applied.
+    /// The reason why it cannot be applied.
     pub failure: String,
-    /// Where the original entry is kept.
+    /// Path of a copy of the original entry.
     pub copy: PathBuf,
 }
 
-/// Empties the entry at `index` after showing that it fails here. `None`: it is empty already, or this
-/// node does not have it and will get the empty one from the leader. Blocks.
+/// Blanks the entry at `index` after confirming that it fails on this node. Blocks.
+///
+/// Returns `None` if the entry is already blank, or if this node lacks it and will receive the
+/// blank entry from the leader.
 ///
 /// # Errors
-/// When the node runs, the entry can be applied, or it fails for a reason that other nodes need not
-/// share: an older program, or a state that cannot be read.
+///
+/// Fails if the node is running, the entry can be applied, or the failure may be specific to this
+/// node, such as an outdated binary or an unreadable state.
 pub fn skip_entry(options: &StoreOptions, index: u64) -> Result<Option<SkippedEntry>, StoreError> {
     let directory = &options.directory;
     let (open, _released) = mpsc::channel(1);
@@ -76,7 +79,8 @@ pub fn skip_entry(options: &StoreOptions, index: u64) -> Result<Option<SkippedEn
     Ok(Some(SkippedEntry { command, failure, copy }))
 }
 
-/// Applies the entries in memory; all but the last must succeed.
+/// Applies the entries in memory and returns the last one's command name and failure. All earlier
+/// entries must succeed.
 fn failure_of_last(state: &Database, entries: &[Entry]) -> Result<(&'static str, String), String> {
     let snapshot = state.db().snapshot();
     let view = StateView::of(&snapshot, state.family(family::LEDGER));

@@ -1,8 +1,8 @@
 //! Snapshots: RocksDB checkpoints of the state, each with a manifest.
 //!
-//! `snapshots/` holds one directory per snapshot, named by the position it covers, zero-padded so
-//! that names sort as positions do. A directory under its final name is complete and durable;
-//! whatever is not is removed at the next start.
+//! `snapshots/` holds one directory per snapshot, named after the log position it covers and
+//! zero-padded so that names sort by position. A directory with its final name is complete and
+//! durable. All others are removed at the next start.
 
 mod files;
 
@@ -42,9 +42,9 @@ pub(crate) struct Snapshots {
     identity: Identity,
     kept_max: usize,
     list: Mutex<Vec<Arc<SnapshotFiles>>>,
-    /// Held while a directory is made, so that two makers do not use the same name.
+    /// Held while a directory is created, because the staging names are fixed.
     making: Mutex<()>,
-    /// Snapshots whose reception was begun, so that each has a directory of its own.
+    /// Number of transfers started, used to give each its own directory.
     received: AtomicU64,
 }
 
@@ -64,7 +64,7 @@ impl Snapshots {
             }
             match SnapshotFiles::open(&path, identity.cluster_id) {
                 Ok(files) => list.push(Arc::new(files)),
-                // The state itself does not depend on it; the next snapshot takes its place.
+                // The state does not depend on it, and the next snapshot replaces it.
                 Err(error) => {
                     tracing::warn!(error = error.chain(), "ignoring an unreadable snapshot")
                 }
@@ -80,7 +80,7 @@ impl Snapshots {
         self.list.lock().last().cloned()
     }
 
-    /// Makes a snapshot of the present state.
+    /// Creates a snapshot of the current state.
     pub(crate) fn build(&self, database: &Database) -> Result<Arc<SnapshotFiles>, StoreError> {
         let _making = self.making.lock();
         let path = self.directory.join(BUILDING);
@@ -89,14 +89,14 @@ impl Snapshots {
         Checkpoint::new(database.db())
             .and_then(|checkpoint| checkpoint.create_checkpoint(&path))
             .map_err(failed())?;
-        // From the checkpoint, not from the running state, which has moved on.
+        // Read from the checkpoint, because the live state may have advanced.
         let meta = meta_of(&path)?;
         let manifest = Manifest::of(&path, self.identity, &meta)?;
         manifest.write(&path)?;
         self.publish(&path, meta.last_log_id)
     }
 
-    /// Verifies a snapshot that was received or made here and keeps it among this node's own.
+    /// Verifies a received or local snapshot and adds it to this node's snapshots.
     pub(crate) fn adopt(
         &self,
         files: &SnapshotFiles,
@@ -121,19 +121,19 @@ impl Snapshots {
         self.publish(&path, meta.last_log_id)
     }
 
-    /// Begins to receive the snapshot that a manifest describes.
+    /// Starts receiving the snapshot that `manifest` describes.
     pub(crate) fn receive(&self, manifest: &[u8]) -> Result<SnapshotReceiver, StoreError> {
         let number = self.received.fetch_add(1, Ordering::Relaxed);
         let path = self.directory.join(format!("{RECEIVING}-{number}"));
         SnapshotReceiver::begin(path, manifest, self.identity.cluster_id)
     }
 
-    /// Removes all snapshots but one that nobody is reading.
+    /// Removes all snapshots except `kept` and those in use.
     pub(crate) fn keep_only(&self, kept: &Arc<SnapshotFiles>) -> Result<(), StoreError> {
         self.remove_where(|_, files| !Arc::ptr_eq(files, kept))
     }
 
-    /// Gives a complete directory its final name, durably.
+    /// Durably renames a complete directory to its final name.
     fn publish(
         &self,
         made: &Path,
@@ -141,7 +141,7 @@ impl Snapshots {
     ) -> Result<Arc<SnapshotFiles>, StoreError> {
         let path = self.directory.join(name_of(position));
         if let Some(same) = self.find(&path) {
-            // At one position there is one state: what exists already serves as well.
+            // The position determines the state, so the existing snapshot is equivalent.
             disk::remove_directory(made)?;
             return Ok(same);
         }
@@ -164,8 +164,8 @@ impl Snapshots {
         self.list.lock().iter().find(|files| files.path() == path).cloned()
     }
 
-    /// Removes the snapshots that nobody reads and for which `condition` holds, given how many
-    /// newer ones there are.
+    /// Removes the unused snapshots that match `condition`, which also receives the number of newer
+    /// snapshots.
     fn remove_where(
         &self,
         condition: impl Fn(usize, &Arc<SnapshotFiles>) -> bool,
@@ -186,7 +186,7 @@ impl Snapshots {
     }
 }
 
-/// Makes snapshots beside the state's writer.
+/// Builds snapshots concurrently with the state's writer.
 pub struct SnapshotBuilder {
     core: Arc<StateCore>,
 }
@@ -213,7 +213,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
     }
 }
 
-/// Name of the snapshot at a position; the one before the first entry sorts before all others.
+/// Returns the directory name of the snapshot at `position`. The name for `None` sorts first.
 fn name_of(position: Option<LogId>) -> String {
     let Some(position) = position else {
         return format!("{PREFIX}-empty");
@@ -222,7 +222,7 @@ fn name_of(position: Option<LogId>) -> String {
     format!("{PREFIX}{:020}-{:020}-{:020}", position.index(), leader.term, leader.node_id)
 }
 
-/// What the checkpoint in a directory covers.
+/// Reads the snapshot metadata from the checkpoint at `path`.
 fn meta_of(path: &Path) -> Result<SnapshotMeta, StoreError> {
     let checkpoint = open_checkpoint(path)?;
     let meta = checkpoint

@@ -1,11 +1,11 @@
-//! The state store: the ledger, folded from the log, and the position it was folded to.
+//! The state store: the ledger that results from applying the log, and the applied position.
 //!
-//! A chunk of entries becomes one write batch that holds the ledger's changes, the applied
-//! position and the membership together. It is not synced: after a crash the log applies again
-//! what is missing.
+//! Each chunk of entries becomes one write batch with the ledger's changes, the applied position
+//! and the membership. The batch is not synced, because lost changes are replayed from the log
+//! after a crash.
 //!
-//! `state/` holds one directory per generation of the database and the file `CURRENT`, which
-//! names the one in use. Installing a snapshot makes a new generation and replaces that file.
+//! `state/` holds one directory per database generation, and the file `CURRENT`, which names the
+//! active one. Installing a snapshot creates a new generation and replaces that file.
 
 mod apply;
 mod cache;
@@ -30,12 +30,12 @@ use crate::error::StoreError;
 use crate::snapshot::{SnapshotBuilder, SnapshotFiles, SnapshotReceiver};
 use crate::types::{Entry, LogId, SnapshotMeta, StoredMembership, TypeConfig};
 
-/// Entries applied in one batch at most.
+/// Maximum number of entries applied in one batch.
 const CHUNK_ENTRIES_MAX: usize = 256;
-/// Bytes of commands applied in one batch at most, one command aside.
+/// Maximum size of the commands applied in one batch. The last command may exceed it.
 const CHUNK_BYTES_MAX: usize = 4 << 20;
 
-/// The state of one node. Clones share it; openraft is the only writer.
+/// A node's state. Clones share the same state, and openraft is the only writer.
 #[derive(Clone)]
 pub struct StateStore {
     core: Arc<StateCore>,
@@ -46,16 +46,18 @@ impl StateStore {
         Self { core }
     }
 
-    /// Reads the state beside whoever writes it.
+    /// Returns a reader that can run concurrently with the writer.
     pub fn reader(&self) -> StateReader {
         StateReader::new(self.core.clone())
     }
 
-    /// Begins to receive a snapshot of another node, described by its manifest. Blocks, as do the
-    /// receiver's methods. A failure concerns what is received, not this node's state.
+    /// Starts receiving a peer's snapshot, given its manifest. Blocks, as do the receiver's
+    /// methods. A failure affects only the transfer, not this node's state.
     ///
     /// # Errors
-    /// When the manifest is damaged or of another cluster, or no directory can be made.
+    ///
+    /// Fails if the manifest is corrupt or from another cluster, or the directory cannot be
+    /// created.
     pub fn receive_snapshot(&self, manifest: &[u8]) -> Result<SnapshotReceiver, StoreError> {
         self.core.snapshots.receive(manifest)
     }
@@ -64,7 +66,7 @@ impl StateStore {
         &self.core
     }
 
-    /// Runs blocking work off the caller's thread; an error stops the store.
+    /// Runs `work` on a blocking thread. An error stops the store.
     async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce(&StateCore) -> Result<T, StoreError> + Send + 'static,
@@ -125,7 +127,7 @@ impl RaftStateMachine<TypeConfig> for StateStore {
     }
 }
 
-/// The next entries to apply together; empty at the end of the stream.
+/// Returns the next entries to apply as one batch. The chunk is empty at the end of the stream.
 async fn next_chunk<S>(
     entries: &mut S,
 ) -> io::Result<(Vec<Entry>, Vec<Option<ApplyResponder<TypeConfig>>>)>

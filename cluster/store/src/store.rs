@@ -1,4 +1,4 @@
-//! The data directory as a whole.
+//! Opens and closes a data directory.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -24,16 +24,17 @@ pub struct Store {
     log: LogStore,
     core: Arc<StateCore>,
     fail_stop: Arc<FailStop>,
-    /// Ends when no database is open any more.
+    /// Closes once no database is open.
     released: mpsc::Receiver<()>,
 }
 
 impl Store {
-    /// Opens a data directory, or makes a new one. Blocks.
+    /// Opens a data directory, creating it if necessary. Blocks.
     ///
     /// # Errors
-    /// When the directory is in use, belongs to another node or cluster, was written by a newer
-    /// program, or is damaged; each error says what was found and what to do.
+    ///
+    /// Fails if the directory is in use, belongs to another node or cluster, was written by a newer
+    /// binary, or is corrupt.
     pub fn open(options: &StoreOptions) -> Result<Self, StoreError> {
         let directory = &options.directory;
         files::create_directory(directory)?;
@@ -57,32 +58,33 @@ impl Store {
         Ok(Self { log, core: Arc::new(core), fail_stop, released })
     }
 
-    /// The log, for openraft.
+    /// Returns the log store for openraft.
     pub fn log(&self) -> LogStore {
         self.log.clone()
     }
 
-    /// The state, for openraft.
+    /// Returns the state machine for openraft.
     pub fn state(&self) -> StateStore {
         StateStore::new(self.core.clone())
     }
 
-    /// The state, for everyone else.
+    /// Returns a read-only handle to the state.
     pub fn reader(&self) -> StateReader {
         self.state().reader()
     }
 
-    /// Whether and why the store has stopped.
+    /// Returns the latch that records whether and why the store has stopped.
     pub fn fail_stop(&self) -> &Arc<FailStop> {
         &self.fail_stop
     }
 
-    /// Writes what is queued, ends the threads and lets go of both databases, so that the
-    /// directory can be opened again when this returns. What openraft was given must have been
-    /// dropped.
+    /// Writes the queued operations, stops the threads and closes both databases, so that the
+    /// directory can be reopened when this returns. The handles given to openraft must be dropped
+    /// first.
     ///
     /// # Errors
-    /// [`StoreError::NotReleased`] when somebody still holds a database after a while.
+    ///
+    /// Returns [`StoreError::NotReleased`] if a database is still in use after a timeout.
     pub async fn close(self) -> Result<(), StoreError> {
         let (log, core, mut released) = (self.log, self.core, self.released);
         let ended = tokio::task::spawn_blocking(move || {
@@ -100,7 +102,7 @@ impl Store {
     }
 }
 
-/// Names below a data directory: those of the store, and of the program around it.
+/// Names that the store and the rest of the node create in a data directory.
 const NAMES: [&str; 13] = [
     "FORMAT",
     "LOCK",
@@ -116,12 +118,12 @@ const NAMES: [&str; 13] = [
     "certificate.pem",
     "certificate.tmp",
 ];
-/// How the names of files begin that the program is about to rename.
+/// Prefix of temporary files that are about to be renamed.
 const TEMPORARY: &str = ".raftpool-";
 
-/// Takes the books away from everybody but their owner, where an older program or a generous umask has
-/// left them open. A directory that is somebody else's home as well keeps its own mode: what is in it
-/// is protected all the same.
+/// Restricts the data to its owner, in case an older version or a permissive umask left it
+/// accessible. A directory that also holds unrelated files keeps its mode, but the store's
+/// subdirectories are still restricted.
 fn keep_private(directory: &Path) -> Result<(), StoreError> {
     let names = files::names(directory)?;
     let is_ours = |name: &String| NAMES.contains(&name.as_str()) || name.starts_with(TEMPORARY);

@@ -1,4 +1,4 @@
-//! The types openraft is instantiated with, pinned in one place.
+//! Type configuration for openraft.
 
 use std::fmt;
 use std::sync::Arc;
@@ -8,8 +8,8 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command_name;
 
 openraft::declare_raft_types!(
-    /// Raft as this pool uses it: nodes by number, and commands, each of which is answered with its
-    /// place in the log. What came of it there is known to the state.
+    /// The pool's Raft types. A proposal's response is only its log position; the outcome is read
+    /// from the state.
     pub TypeConfig:
         D = Proposal,
         R = (),
@@ -17,50 +17,48 @@ openraft::declare_raft_types!(
         Node = PoolNode,
 );
 
-/// Position of an entry: term and node of the leader that wrote it, and its index.
+/// Position of an entry: its index, and the term and node ID of the leader that wrote it.
 pub type LogId = openraft::alias::LogIdOf<TypeConfig>;
-/// One entry of the log.
+/// A log entry.
 pub type Entry = openraft::alias::EntryOf<TypeConfig>;
-/// What this node has voted for.
+/// A node's Raft vote.
 pub type Vote = openraft::alias::VoteOf<TypeConfig>;
 /// Voters and learners.
 pub type Membership = openraft::Membership<u64, PoolNode>;
 /// A membership and the entry that set it.
 pub type StoredMembership = openraft::alias::StoredMembershipOf<TypeConfig>;
-/// What a snapshot covers.
+/// The log position and membership that a snapshot covers.
 pub type SnapshotMeta = openraft::alias::SnapshotMetaOf<TypeConfig>;
 
-/// How a member of the cluster is reached.
+/// Per-node data stored in the membership.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct PoolNode {
-    /// Host and port of its peer listener; empty in a cluster of one that never had one.
+    /// Host and port of the peer listener. Empty in a single-node cluster that never had one.
     pub peer_address: String,
-    /// The largest node id the cluster had ever seen when this was written, or 0; the largest of
-    /// all members counts. It outlives the node that had the id, so that no id is given twice.
+    /// Highest node ID that the cluster had used when this was written, or 0. The maximum over all
+    /// members applies. It outlives the node with that ID, so that no ID is reused.
     pub ids_up_to: u64,
-    /// Certificates of this node that were made before this time, in milliseconds since the Unix epoch,
-    /// are revoked; 0 when none are.
+    /// Certificates of this node that were issued before this time are revoked. In milliseconds
+    /// since the Unix epoch, or 0 if none are revoked.
     pub certificates_from_ms: u64,
 }
 
-/// A command on its way through the log. Cloning it shares the command.
+/// A command in the Raft log. Clones share the command.
 #[derive(Clone, PartialEq)]
 pub struct Proposal(Arc<Command>);
 
 impl Proposal {
-    /// Wraps a command.
     pub fn new(command: Command) -> Self {
         Self(Arc::new(command))
     }
 
-    /// The command.
     pub fn command(&self) -> &Command {
         &self.0
     }
 }
 
 impl fmt::Display for Proposal {
-    /// Names the kind and counts: what is inside is nobody's business in a log file.
+    /// Prints only the command's kind and counts, to keep its contents out of log files.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Some(body) = &self.0.body else {
             return write!(f, "no body");

@@ -1,4 +1,5 @@
-//! Backups share unchanged files, yet each one is complete, and silent damage is found and repaired.
+//! Backups share unchanged files yet are each complete, and silent corruption is detected and
+//! repaired.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt;
@@ -33,14 +34,14 @@ fn verify(path: &Path) -> Result<(), String> {
     verified.map(drop).map_err(|error| error.to_string())
 }
 
-/// The number of files that an incremental verification did not read.
+/// Returns the number of files that an incremental verification skipped.
 fn skipped(path: &Path, now_ms: u64) -> Option<usize> {
     let mut checks = Checks::of_backup(path, now_ms);
     let verified = verify_backup_with(path, &mut checks, &|_, _| {}, |_| Ok(()));
     verified.ok().map(|(_, skipped, ())| skipped)
 }
 
-/// Flips a bit as a disk does, without changing the modification time.
+/// Flips a bit without changing the modification time, as disk corruption would.
 fn corrupt(path: &Path) {
     let modified = fs::metadata(path).unwrap().modified().unwrap();
     let mut bytes = fs::read(path).unwrap();
@@ -62,7 +63,7 @@ async fn an_unchanged_file_is_stored_once_and_outlives_the_backup_that_stored_it
     let first = back_up(&store, root.path(), 1);
     let table = files_of(&first, "sst").remove(0);
     let (name, stored) = (table.file_name().unwrap(), inode(&table));
-    // Earlier releases read a backup without attachments.
+    // Earlier releases can read a backup without attachments.
     let about = fs::read_to_string(first.join("backup.json")).unwrap();
     assert!(about.contains("\"version\": 1") && !about.contains("attachments"));
 
@@ -157,7 +158,8 @@ async fn attachments_are_stored_once_verified_and_restored() {
     let two = "archive/journal/2.parquet";
     assert_eq!(fs::read(data.join(two)).unwrap(), b"two");
 
-    // The ledger does not record the file, so nothing shows that the backup's copy is the better one.
+    // The ledger does not record this file, so there is no evidence that the backup's copy is the
+    // correct one.
     fs::write(data.join(two), "other").unwrap();
     options.directory = root.path().join("again");
     restore_backup(&second, &options, &founding, &archive_in(&data), &|_, _| {}).unwrap();
@@ -180,7 +182,7 @@ async fn a_backup_reuses_the_directory_of_an_expired_one_and_corrects_it() {
         fs::write(archive.join(name), name).unwrap();
     }
     let first = back_up(&store, root.path(), 1);
-    // The open handle keeps the inode number from being given to a new directory.
+    // The open handle prevents a new directory from reusing the inode number.
     let reused = fs::File::open(first.join("archive/journal")).unwrap();
     back_up(&store, root.path(), 2);
     back_up(&store, root.path(), 3);

@@ -1,4 +1,4 @@
-//! What the tests of the store share.
+//! Helpers for the store tests.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use raftpool_store::{
 
 pub const IDENTITY: Identity = Identity { cluster_id: [0xc1; 16], node_id: 1 };
 
-/// Options of a small store, for which any failure is one of the test.
+/// Returns options for a small store that panics on a fatal error.
 pub fn options(directory: &Path) -> StoreOptions {
     let on_fatal: OnFatal = Arc::new(|reason| panic!("the store stopped: {reason}"));
     options_with(directory, on_fatal)
@@ -46,7 +46,7 @@ pub fn blank(term: u64, index: u64) -> Entry {
     Entry { log_id: log_id(term, index), payload: EntryPayload::Blank }
 }
 
-/// A command that leaves a trace of `text` in a pool that has settings.
+/// Returns a command that stores `text` in a ledger that has settings.
 pub fn command(term: u64, index: u64, text: &str) -> Entry {
     let body = Body::PausePayouts(PausePayouts {
         paused: true,
@@ -56,12 +56,13 @@ pub fn command(term: u64, index: u64, text: &str) -> Entry {
     entry_of(term, index, body)
 }
 
-/// What a pool begins with.
+/// Returns the command that sets the initial settings.
 pub fn settings(term: u64, index: u64) -> Entry {
     entry_of(term, index, change_settings(sample_settings()))
 }
 
-/// As in every log: the first entry sets the membership and is no command.
+/// Returns the entry at `index` of a typical log. As in a real log, the first entry is not a
+/// command.
 pub fn usual_entry(index: u64) -> Entry {
     match index {
         0 => blank(1, 0),
@@ -75,7 +76,7 @@ fn entry_of(term: u64, index: u64, body: Body) -> Entry {
     Entry { log_id: log_id(term, index), payload: EntryPayload::Normal(Proposal::new(command)) }
 }
 
-/// Appends and returns what tells that the entries are durable.
+/// Appends entries and returns a future that completes when they are durable.
 pub async fn append(
     log: &mut LogStore,
     entries: Vec<Entry>,
@@ -99,7 +100,7 @@ pub async fn apply_usual(store: &Store, indexes: std::ops::Range<u64>) {
     try_apply(store, entries).await.unwrap();
 }
 
-/// Applied index, digest and the reason the newest command left.
+/// Returns the applied index, the digest, and the pause reason stored by the latest command.
 pub fn contents(reader: &StateReader) -> (u64, [u8; 32], Option<String>) {
     let (mut digest, mut reason) = ([0; 32], None);
     let index = reader.read(&mut |state| {
@@ -110,7 +111,7 @@ pub fn contents(reader: &StateReader) -> (u64, [u8; 32], Option<String>) {
     (index.unwrap(), digest, reason)
 }
 
-/// The seed of a random test, printed so that the run can be repeated.
+/// Returns the seed for a randomized test, and prints it so that the run can be reproduced.
 pub fn seed() -> u64 {
     let given = std::env::var("RAFTPOOL_SEED").unwrap_or_default();
     let seed = given.parse().unwrap_or_else(|_| rand::random());
@@ -118,7 +119,7 @@ pub fn seed() -> u64 {
     seed
 }
 
-/// Sorted by name.
+/// Returns the paths in a directory, sorted by name.
 pub fn paths_in(directory: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(directory).unwrap();
     let mut paths: Vec<_> = entries.map(|entry| entry.unwrap().path()).collect();
@@ -126,7 +127,7 @@ pub fn paths_in(directory: &Path) -> Vec<PathBuf> {
     paths
 }
 
-/// A database's tables ("sst") or write-ahead files ("log"), oldest first.
+/// Returns a database's tables ("sst") or write-ahead files ("log"), oldest first.
 pub fn files_of(database: &Path, extension: &str) -> Vec<PathBuf> {
     let mut files = paths_in(database);
     files.retain(|path| path.extension() == Some(extension.as_ref()));
@@ -134,7 +135,8 @@ pub fn files_of(database: &Path, extension: &str) -> Vec<PathBuf> {
 }
 
 pub fn copy_directory(from: &Path, to: &Path) {
-    // A compaction in the background replaces files, and a copy made meanwhile can lack both sets.
+    // Background compaction replaces files, so a concurrent copy can miss both the old and the new
+    // ones.
     loop {
         let before = sizes_in(from);
         copy_files(from, to);
@@ -163,7 +165,7 @@ fn copy_files(from: &Path, to: &Path) {
         match path.is_dir() {
             true => copy_files(&path, &to),
             false => match fs::copy(path, to) {
-                // RocksDB removes files that nobody needs any more in the background.
+                // RocksDB deletes obsolete files in the background.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
                 copied => drop(copied.unwrap()),
             },

@@ -1,4 +1,4 @@
-//! openraft's own suite for storage.
+//! Runs openraft's storage conformance suite.
 
 use openraft::StorageError;
 use openraft::testing::log::{StoreBuilder, Suite};

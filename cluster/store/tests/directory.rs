@@ -1,4 +1,4 @@
-//! Which data directories are opened, and which are refused.
+//! Checks performed when a data directory is opened.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,7 +17,7 @@ fn refused(directory: &Path, identity: Identity) -> StoreError {
     Store::open(&options).err().expect("the directory is refused")
 }
 
-/// Fills a log whose newest write-ahead file holds all of it.
+/// Fills a log so that all entries are in its newest write-ahead file.
 async fn fill(directory: &Path, entries: u64) {
     let store = open(directory);
     let mut log = store.log();
@@ -126,8 +126,8 @@ async fn damage_inside_the_log_is_refused_instead_of_losing_what_follows() {
     assert!(matches!(error, OpenDatabase { .. }), "{error}");
 }
 
-/// A whole filter of a large file is larger than a shard of the cache and is never kept in it: each
-/// look-up then reads a megabyte and checks it.
+/// A large file's full filter exceeds a cache shard and is never cached, so each lookup would read
+/// and verify a megabyte.
 #[tokio::test(flavor = "multi_thread")]
 async fn filters_and_indexes_of_the_state_are_kept_in_parts() {
     let directory = tempfile::tempdir().unwrap();
@@ -144,7 +144,7 @@ async fn filters_and_indexes_of_the_state_are_kept_in_parts() {
     }
 }
 
-/// Everything below a directory: sizes, times of the last change, and modes.
+/// Returns the size, change time and mode of every path under a directory.
 fn below(directory: &Path) -> BTreeMap<PathBuf, (u64, i64, i64, u32)> {
     let mut found = BTreeMap::new();
     let mut open = vec![directory.to_owned()];
@@ -225,7 +225,8 @@ async fn books_and_backups_are_their_owners_alone_also_where_they_were_not() {
         assert_eq!(mode(path), 0o700, "{}", path.display());
     }
 
-    // Somebody else's files beside the books: the folder stays as it is, the books are closed.
+    // With unrelated files present, the directory keeps its mode but the store's subdirectories are
+    // restricted.
     wide();
     fs::write(data.join("notes.txt"), "x").unwrap();
     open(&data).close().await.unwrap();
@@ -233,7 +234,8 @@ async fn books_and_backups_are_their_owners_alone_also_where_they_were_not() {
     assert!(inner.iter().all(|path| mode(path) == 0o700));
 }
 
-/// RocksDB makes a database first and its write-ahead file then; a kill may come between.
+/// RocksDB creates a database before its write-ahead file, and the process may be killed in
+/// between.
 #[tokio::test(flavor = "multi_thread")]
 async fn state_without_any_write_ahead_file_is_opened_all_the_same() {
     let directory = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! Nothing is acknowledged before it is on the disk, and a failing disk stops the store.
+//! Writes are acknowledged only once durable, and a disk failure stops the store.
 
 use std::io;
 use std::path::Path;
@@ -91,7 +91,7 @@ async fn append_is_readable_at_once_but_acknowledged_only_after_the_sync() {
     let mut voter = store.log();
     let vote = Vote::new(2, 1);
     let mut voted = pin!(voter.save_vote(&vote));
-    // The sync thread is at the gate as soon as it reports a running sync.
+    // The sync thread has reached the gate once it reports a sync in progress.
     while log.status().sync_running_ms.is_none() {
         tokio::task::yield_now().await;
     }
@@ -122,7 +122,7 @@ async fn failed_sync_acknowledges_nothing_and_stops_the_store() {
     disk.fail_sync.store(true, Ordering::SeqCst);
     let refused = append(&mut log, vec![blank(1, 1)]).await.unwrap().await.unwrap_err();
     assert!(refused.to_string().contains("no space left"), "{refused}");
-    // The disk is well again, but what it lost nobody knows: only a restart helps.
+    // The disk has recovered, but may have lost data, so a restart is required.
     disk.fail_sync.store(false, Ordering::SeqCst);
     let later = append(&mut log, vec![blank(1, 2)]).await;
     assert!(later.is_err_and(|error| error.to_string().contains("has stopped")));

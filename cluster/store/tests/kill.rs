@@ -1,4 +1,4 @@
-//! A process that appends is killed at random moments; what it acknowledged must be there.
+//! Kills an appending process at random times and checks that all acknowledged writes survive.
 
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
@@ -17,7 +17,7 @@ const CHILD_DIRECTORY: &str = "RAFTPOOL_KILL_TEST_DIRECTORY";
 const CHILD_SEED: &str = "RAFTPOOL_KILL_TEST_SEED";
 const ROUNDS: usize = 24;
 
-/// What is known to be durable.
+/// The writes that the child reported as durable.
 #[derive(Debug, Default)]
 struct Acknowledged {
     index: Option<u64>,
@@ -27,7 +27,7 @@ struct Acknowledged {
 
 impl Acknowledged {
     fn note(&mut self, line: &str) {
-        // Without its end a line was cut, and its number may be another one.
+        // A line without its terminator was truncated, so its number may be wrong.
         let Some(line) = line.strip_suffix('.') else {
             return;
         };
@@ -57,7 +57,7 @@ fn killed_process_loses_nothing_it_acknowledged() {
     assert!(acknowledged.purged.is_some(), "{acknowledged:?}");
 }
 
-/// Runs a child until it has told `lines` things, kills it, and notes all it told.
+/// Runs a child until it has reported `lines` appends, kills it, and records all of its reports.
 fn kill_after(lines: usize, directory: &Path, random: &mut StdRng, noted: &mut Acknowledged) {
     let mut child: Child = Command::new(std::env::current_exe().unwrap())
         .args([
@@ -86,7 +86,7 @@ fn kill_after(lines: usize, directory: &Path, random: &mut StdRng, noted: &mut A
     }
     child.kill().unwrap();
     child.wait().unwrap();
-    // What is still in the pipe was acknowledged as well.
+    // Lines that are still in the pipe are acknowledgements too.
     output.map_while(Result::ok).for_each(|line| noted.note(&line));
 }
 
@@ -109,26 +109,27 @@ async fn check(directory: &Path, round: usize, acknowledged: &Acknowledged) {
     store.close().await.unwrap();
 }
 
-/// The entry at an index is always the same, so that a torn or misplaced one is noticed.
+/// Returns a deterministic entry for `index`, so that torn or misplaced entries are detected.
 fn entry(index: u64) -> Entry {
     let filler = "x".repeat(usize::try_from(index * 37 % 3000).unwrap());
     command(1, index, &format!("{index} {filler}"))
 }
 
-/// Not a test of its own: what the test above starts and kills. Does nothing otherwise.
+/// The child process that the test above starts and kills. Does nothing when run on its own.
 #[test]
 fn child_appends_until_it_is_killed() {
     let Ok(directory) = std::env::var(CHILD_DIRECTORY) else {
         return;
     };
     let seed = std::env::var(CHILD_SEED).unwrap().parse().unwrap();
-    // The test harness has begun a line.
+    // End the line that the test harness started.
     println!();
     TypeConfig::run(append_for_ever(Path::new(&directory), StdRng::seed_from_u64(seed)));
 }
 
 fn tell(kind: &str, number: u64) {
-    // One write per line, past the test harness: the parent reads whole lines.
+    // Write each line in one call, bypassing the harness's capture, because the parent reads whole
+    // lines.
     let line = format!("{kind} {number}.\n");
     std::io::stdout().lock().write_all(line.as_bytes()).unwrap();
     std::io::stdout().lock().flush().unwrap();

@@ -1,4 +1,4 @@
-//! Reading the log: across memory and disk, within limits, and while it changes.
+//! Log reads across memory and disk, with limits, and during concurrent changes.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use raftpool_store::{Entry, LogReader, Store, TypeConfig};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
-/// A store that keeps next to nothing in memory.
+/// Opens a store that keeps almost no entries in memory.
 fn open_without_memory(directory: &Path) -> Store {
     let mut options = options(directory);
     options.tail_bytes_max = 500;
@@ -81,7 +81,7 @@ fn readers_see_no_hole_and_no_old_entry_while_the_log_changes() {
     });
 }
 
-/// Appends, cuts the tail off and writes it anew in a higher term, and purges.
+/// Randomly appends, purges, and truncates the tail to rewrite it in a higher term.
 async fn change(log: &mut raftpool_store::LogStore, mut random: StdRng) {
     let (mut term, mut next, mut purged) = (1, 0_u64, 0);
     for _ in 0..400 {
@@ -116,7 +116,8 @@ async fn read_until(mut reader: LogReader, done: Arc<AtomicBool>, mut random: St
         let entries = reader.try_get_log_entries(start..start + 500).await.unwrap();
         for pair in entries.windows(2) {
             assert_eq!(index_of(&pair[0]) + 1, index_of(&pair[1]));
-            // An entry of an older term after one of a newer was cut off already.
+            // An entry with a lower term than its predecessor would be stale data from before a
+            // truncation.
             assert!(pair[0].log_id <= pair[1].log_id, "{pair:?}");
         }
         reads += 1;
@@ -135,7 +136,7 @@ async fn truncated_and_purged_log_is_the_same_after_reopening() {
     log.truncate_after(Some(log_id(1, 19))).await.unwrap();
     append_durably(&mut log, vec![blank(2, 20), blank(2, 21)]).await;
     log.purge(log_id(1, 9)).await.unwrap();
-    // An older purge changes nothing.
+    // Purging to an earlier position has no effect.
     log.purge(log_id(1, 4)).await.unwrap();
     let before = log.try_get_log_entries(..).await.unwrap();
     assert_eq!(before.iter().map(index_of).collect::<Vec<_>>(), (10..22).collect::<Vec<_>>());

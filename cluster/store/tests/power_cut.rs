@@ -1,6 +1,7 @@
-//! What a power cut leaves of two databases: whole files up to any point, and not all of them up to the
-//! same moment. Here the newest write-ahead file is there, and the one before it has lost its end
-//! without a trace.
+//! Recovery of both databases after a power failure.
+//!
+//! Each file may be cut off at any point, independently of the others. In these tests the newest
+//! write-ahead file survives, while the previous one has lost its tail undetectably.
 
 use std::fs;
 use std::path::Path;
@@ -9,10 +10,10 @@ use crate::common::*;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
 use raftpool_store::{Entry, Founding, Store, found_anew};
 
-/// Entries that are left of the older file.
+/// Number of entries that survive in the older file.
 const LEFT: u64 = 40;
 
-/// Large, so that a few fill the memtable and another write-ahead file is begun.
+/// Returns a large entry, so that a few fill the memtable and start a new write-ahead file.
 fn entry(index: u64) -> Entry {
     match index {
         0 => blank(1, 0),
@@ -21,9 +22,9 @@ fn entry(index: u64) -> Entry {
     }
 }
 
-/// Writes entries from [`LEFT`] on until `database`, a directory below `root`, has begun another
-/// write-ahead file with some of them, and puts that file into the copy that was made before. Returns
-/// the index behind the last one written.
+/// Writes entries starting at [`SURVIVING`] until `database`, a directory under `root`, has some of
+/// them in a new write-ahead file. Then adds that file to the earlier `copy`. Returns the index
+/// after the last entry written.
 async fn cut_the_power(
     store: &Store,
     root: &Path,
@@ -71,7 +72,7 @@ async fn state_without_the_end_of_an_older_write_ahead_file_goes_back_to_before_
 
     let store = open(&copy);
     assert_eq!(contents(&store.reader()), expected);
-    // The log brings back what is missing, and then it is as if nothing had happened.
+    // Replaying the missing entries from the log restores the same state.
     for index in LEFT..next {
         apply(&store, entry(index)).await;
     }
@@ -112,7 +113,7 @@ async fn log_without_the_end_of_an_older_write_ahead_file_ends_before_it_and_goe
     store.close().await.unwrap();
 }
 
-/// Others had committed what this node's log has lost, and its state has it.
+/// The state includes committed entries that this node's log has lost.
 #[tokio::test(flavor = "multi_thread")]
 async fn cluster_founded_anew_on_a_state_that_is_ahead_of_its_log_keeps_its_first_entries() {
     let directory = tempfile::tempdir().unwrap();

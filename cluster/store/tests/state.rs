@@ -1,4 +1,4 @@
-//! Applying, reading beside it, and snapshots.
+//! Applying entries, concurrent reads, and snapshots.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -46,7 +46,7 @@ async fn applied_entries_are_there_after_reopening() {
     let directory = tempfile::tempdir().unwrap();
     let store = open(directory.path());
     try_apply(&store, [blank(1, 0)]).await.unwrap();
-    // More than a chunk holds.
+    // More entries than fit into one chunk.
     apply_usual(&store, 1..600).await;
     let before = contents(&store.reader());
     assert_eq!((before.0, before.2.as_deref()), (599, Some("reason 599")));
@@ -111,7 +111,7 @@ async fn snapshot_carries_the_state_to_another_node() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (source, target) = (open(from.path()), open(to.path()));
     apply_usual(&source, 0..300).await;
-    // One by one, so that the writer has records of before the snapshot in its cache.
+    // Apply one at a time, so that the writer's cache holds records from before the snapshot.
     for index in 0..5 {
         apply_usual(&target, index..index + 1).await;
     }
@@ -125,7 +125,7 @@ async fn snapshot_carries_the_state_to_another_node() {
     assert_eq!(kept.meta, *taken.meta());
     assert!(kept.snapshot.path().starts_with(to.path()));
     drop(kept);
-    // Both go on from there to the same state.
+    // Both stores continue to the same state.
     apply_usual(&target, 300..310).await;
     assert_eq!(all_pairs(&reader), all_pairs(&source.reader()));
     let expected = contents(&reader);
@@ -163,7 +163,8 @@ async fn what_came_of_a_command_is_known_when_it_is_applied_and_not_behind_a_sna
     assert_eq!(open(to.path()).reader().outcome(300, 1), None);
 }
 
-/// RocksDB copies several column families while they are written: position and ledger must fit.
+/// RocksDB copies several column families during writes, and the position must still match the
+/// ledger.
 #[tokio::test(flavor = "multi_thread")]
 async fn what_is_copied_beside_the_writer_is_of_one_moment() {
     let (data, backups) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
@@ -205,7 +206,7 @@ async fn what_is_copied_beside_the_writer_is_of_one_moment() {
     store.close().await.unwrap();
 }
 
-/// The checkpoints of a node, by index.
+/// Returns a node's checkpoint digests by index.
 fn digests(reader: &StateReader) -> BTreeMap<u64, [u8; 32]> {
     let checkpoints = reader.checkpoints();
     assert!(checkpoints.is_sorted_by_key(|checkpoint| checkpoint.index));
@@ -227,7 +228,7 @@ async fn checkpoint_has_the_digest_of_its_index_however_the_entries_come() {
         apply_usual(&second, index..index + 1).await;
     }
     assert_eq!(digests(&reader), digests(&first.reader()));
-    // An entry without a command changes nothing, and has a checkpoint all the same.
+    // A blank entry changes nothing but still gets a checkpoint.
     apply_usual(&second, 300..320).await;
     try_apply(&second, [blank(1, 320)]).await.unwrap();
     assert_eq!(digests(&reader)[&320], contents(&reader).1);
@@ -259,7 +260,7 @@ async fn checkpoints_above_an_installed_snapshot_are_forgotten() {
     assert_eq!(digests(&target.reader()), digests(&source.reader()));
 }
 
-/// A memory that goes wrong with one entry.
+/// Corrupts the state when the entry at the given index is applied.
 struct Spoils(u64);
 
 impl Fault for Spoils {
@@ -302,7 +303,7 @@ async fn snapshot_with_a_damaged_file_is_refused_and_the_state_stays() {
     let table = files_of(taken.path(), "sst").remove(0);
     let mut bytes = fs::read(&table).unwrap();
     bytes[10] ^= 1;
-    // A new file: the old one is also a table of the sender's own state.
+    // Create a new file, because the old one is a hard link to a table of the sender's state.
     fs::remove_file(&table).unwrap();
     fs::write(&table, bytes).unwrap();
 

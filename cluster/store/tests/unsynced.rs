@@ -1,5 +1,5 @@
-//! A disk that loses what was not synced: whoever looks for lost data must find some here, and
-//! only here.
+//! Tests the fault that loses unsynced data. Data must be lost with the fault enabled, and only
+//! then.
 
 use std::os::unix::process::ExitStatusExt;
 use std::path::Path;
@@ -14,7 +14,8 @@ use raftpool_store::{Fault, Store, TypeConfig, Vote};
 const CHILD_DIRECTORY: &str = "RAFTPOOL_UNSYNCED_TEST_DIRECTORY";
 const CHILD_LOSES: &str = "RAFTPOOL_UNSYNCED_TEST_LOSES";
 
-/// Entries written and applied with a sound disk, and those that follow.
+/// Entries below `BEFORE` are written to a healthy disk, and those up to `AFTER` to the disk under
+/// test.
 const BEFORE: u64 = 5;
 const AFTER: u64 = 60;
 
@@ -34,7 +35,7 @@ fn open_with(directory: &Path, loses_unsynced: bool) -> Store {
     Store::open(&options).unwrap()
 }
 
-/// Appends and applies entries and votes in a term, and returns when all that is acknowledged.
+/// Appends entries, votes in `term` and applies the entries, waiting for each acknowledgement.
 async fn write(store: &Store, range: std::ops::Range<u64>, term: u64) {
     let entries: Vec<_> = range.map(usual_entry).collect();
     let mut log = store.log();
@@ -43,7 +44,7 @@ async fn write(store: &Store, range: std::ops::Range<u64>, term: u64) {
     try_apply(store, entries).await.unwrap();
 }
 
-/// What a next process finds: the last index, the term of the vote, and the applied index.
+/// Reopens the store and returns the last log index, the vote's term and the applied index.
 async fn found(directory: &Path) -> (u64, u64, u64) {
     let store = open(directory);
     let mut log = store.log();
@@ -88,7 +89,7 @@ fn aborted_process_loses_what_it_acknowledged_only_with_a_disk_that_loses() {
     }
 }
 
-/// Not a test of its own: what the test above starts. Does nothing otherwise.
+/// The child process that the test above starts. Does nothing when run on its own.
 #[test]
 fn child_writes_and_aborts() {
     let Ok(directory) = std::env::var(CHILD_DIRECTORY) else {
@@ -112,7 +113,8 @@ fn closing_does_not_save_what_was_not_synced() {
             let store = open_with(&directory, loses_unsynced);
             write(&store, BEFORE..AFTER, 2).await;
             store.close().await.unwrap();
-            // This process still has what it did not write; the copy has what the system knows.
+            // This process still buffers the unwritten data. The copy has only the data that
+            // reached the OS.
             copy_directory(&directory, &copy);
             assert_eq!(found(&copy).await, expected(loses_unsynced));
         }

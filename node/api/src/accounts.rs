@@ -1,12 +1,12 @@
-//! Accounts: registering, logging in, and all that lets somebody into one.
+//! User accounts: registration, login and credentials.
 //!
-//! A node checks what only it can check (a password, a code, a signature) and proposes what it found;
-//! the ledger judges at the command's place in the log whether that is enough and still true. Challenges
-//! and reset links carry a keyed hash instead of being stored, so any node takes them and strangers who ask
-//! for them write nothing.
+//! A node performs the checks that the ledger cannot (a password, a code, a signature) and proposes
+//! the result. The ledger then decides, at the command's log position, whether that proof is
+//! sufficient and still valid. Challenges and reset links carry a keyed hash instead of being
+//! stored, so any node accepts them and unauthenticated requests for them write nothing.
 //!
-//! `desk` is what a listener serves accounts from, `visit` and `caller` say who asks, `proof` checks
-//! factors, and the other modules are paths by subject.
+//! `service` holds a listener's account state, `request` and `caller` identify the client, and
+//! `proof` verifies authentication factors. The other modules contain the endpoints by subject.
 
 mod addresses;
 mod caller;
@@ -52,46 +52,48 @@ pub(crate) use desk::{Desk, Entrance, key_missing, refusal};
 pub use sealing::is_key_right;
 pub(crate) use visit::Visit;
 
-/// What the text of a session, of an API token and of a read-only link begins with.
+/// Prefixes of session secrets, API tokens and read-only links, in that order.
 pub const ACCOUNT_SECRET_PREFIXES: [&str; 3] = ["rpb_", "rpa_", "rpl_"];
 
-/// Longest time for a request that changes an account: a password is hashed when the processor has
-/// nothing better to do, and a mail takes its time.
+/// Timeout of a request that changes an account. It allows for low-priority password hashing and
+/// for sending email.
 pub(crate) const CHANGE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Most bytes of a body; a new passkey may come with certificates.
+/// Maximum size of a request body. A new passkey may include certificates.
 const BODY_BYTES_MAX: usize = 16_384;
 
-/// What accounts need beside what a listener has.
+/// Dependencies of accounts, in addition to those of the listener.
 pub struct AccountParts {
-    /// Seals what must not be in the books in clear text; the same on every node.
+    /// Encrypts values that the ledger must not store in plain text. Must be the same on every
+    /// node.
     pub keys: Arc<Keyring>,
-    /// What links in mails begin with, such as `https://pool.example`; none: no resets by mail.
+    /// Base URL of links in emails, such as `https://pool.example`. `None` disables password resets
+    /// by email.
     pub site_url: Option<String>,
-    /// What authenticator apps and passkeys call the pool; none: its host name.
+    /// The pool's name in authenticator apps and passkeys. Defaults to the host name.
     pub pool_name: Option<String>,
-    /// Sends confirmations, tests and resets.
+    /// Sends confirmation, test and password reset messages.
     pub courier: Arc<dyn Courier>,
     /// Onboards miners at the payment providers.
     pub gateways: Arc<dyn GatewayAccess>,
-    /// The process's metrics.
     pub registry: Registry,
-    /// Nice value of the thread that hashes passwords: 19 gives way to everything, 0 leaves it as it is.
+    /// Nice value of the password hashing thread. 19 is the lowest priority, and 0 leaves it
+    /// unchanged.
     pub hashing_nice: i32,
 }
 
-/// Why accounts did not start.
+/// Error returned when accounts fail to start.
 #[derive(Debug, thiserror::Error)]
 pub enum AccountsError {
-    /// The system gives no thread.
     #[error("cannot start the password hashing thread")]
     Thread(#[source] std::io::Error),
-    /// The registry has metrics of these names already.
+    /// Metrics with the same names are already registered.
     #[error("cannot register the account metrics")]
     RegisterMetrics(#[source] prometheus::Error),
 }
 
-/// What all listeners of a node share for accounts. The hashing thread ends with the last clone.
+/// Account state shared by all listeners of a node. The hashing thread exits when the last clone is
+/// dropped.
 #[derive(Clone)]
 pub struct Accounts {
     parts: Arc<AccountParts>,
@@ -101,10 +103,7 @@ pub struct Accounts {
 }
 
 impl Accounts {
-    /// Starts the thread that hashes passwords; once for a node.
-    ///
-    /// # Errors
-    /// When the system gives no thread, or the registry has these metrics already.
+    /// Starts the password hashing thread and registers the metrics. Call once per node.
     pub fn start(parts: AccountParts) -> Result<Self, AccountsError> {
         let (logins, hashes) = metrics(&parts.registry).map_err(AccountsError::RegisterMetrics)?;
         Ok(Self {
@@ -119,13 +118,13 @@ impl Accounts {
         &self.parts.courier
     }
 
-    /// What links begin with, without a slash at its end.
+    /// Returns the base URL of links, without a trailing slash.
     pub(crate) fn site_url(&self) -> Option<&str> {
         let url = self.parts.site_url.as_deref()?;
         Some(url.trim_end_matches('/'))
     }
 
-    /// What the books keep of a new password, if it will do.
+    /// Validates a new password, and returns its encrypted hash for storage in the ledger.
     pub(crate) async fn seal_password(
         &self,
         issuer: &dyn TokenIssuer,
@@ -141,23 +140,24 @@ impl Accounts {
     }
 }
 
-/// Whether a path is one of accounts, which pages of other sites may neither read nor ask.
+/// Returns whether `path` is an account endpoint. Other sites may neither call these nor read their
+/// responses.
 pub(crate) fn is_theirs(path: &str) -> bool {
     let rest = path.strip_prefix("/api/v1/account");
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
-/// The one spelling of an account's name.
+/// Returns the canonical form of an account name.
 pub(crate) fn name_of(typed: &str) -> Result<String, Problem> {
     user_name(typed).map_err(|rejection| refusal(&rejection))
 }
 
-/// An id as the ledger wants them: random, and not zero.
+/// Returns a random non-zero ID, as the ledger requires.
 pub(crate) fn random_id(issuer: &dyn TokenIssuer) -> u64 {
     short_id(&issuer.random()).max(1)
 }
 
-/// The paths of the public listener.
+/// Returns the account routes of the public listener.
 pub(crate) fn resources() -> OpenApiRouter<App> {
     OpenApiRouter::new()
         .routes(routes!(profile::register_account, profile::delete_account))
@@ -188,7 +188,7 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .merge(entrance())
 }
 
-/// The paths that the panel's listener has as well: logging in, factors and sessions.
+/// Returns the routes that the panel's listener also serves: login, factors and sessions.
 pub(crate) fn entrance<S: Clone + Send + Sync + 'static>() -> OpenApiRouter<S> {
     OpenApiRouter::new()
         .routes(routes!(profile::account_service))
@@ -228,7 +228,7 @@ fn bad_field(field: &str, why: impl std::fmt::Display) -> Problem {
     Problem::field(field, why)
 }
 
-/// 64 bits that stand for any number of bytes.
+/// Hashes `bytes` to a 64-bit ID.
 fn short_id(bytes: &[u8]) -> u64 {
     u64::from_be_bytes(first_bytes(Sha256::digest(bytes).into()))
 }

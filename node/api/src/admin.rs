@@ -1,12 +1,12 @@
-//! The operators' side: a listener of its own, on a Unix-domain socket.
+//! The operator API, served by its own listener on a Unix domain socket.
 //!
-//! Who may open the socket is decided by the file system: it belongs to the node's user and has
-//! mode 0600, and a peer of any other user but root is closed on. Everything about money that an
-//! operator changes is a command of the ledger, with an author and a reason. The [panel](crate::panel)
-//! serves some of the same handlers. Changes of the members are written into the log by consensus.
+//! The file system controls access: the socket belongs to the node's user and has mode 0600, and
+//! connections from any other user except root are closed. Every operator change that involves
+//! money is a ledger command with an author and a reason. The [panel](crate::panel) serves some of
+//! the same handlers. Membership changes are written to the log by Raft.
 //!
-//! What may surprise: the author is what the client says. The user id of the peer, which nobody
-//! can choose, is in the log beside it.
+//! The author is supplied by the client and is not verified. The peer's user ID, which cannot be
+//! forged, is logged next to it.
 
 mod backups;
 mod bans;
@@ -63,21 +63,21 @@ pub(crate) use routes::{BODY_BYTES_MAX, resources, wrong_method};
 pub use socket::AdminError;
 pub use verify::Verifier;
 
-/// Most open connections: operators are few.
+/// Maximum number of open connections.
 const CONNECTIONS_MAX: usize = 32;
-/// Pause after a failed accept, so that a lack of file descriptors is not a busy loop.
+/// Delay after a failed accept, so that running out of file descriptors does not cause a busy loop.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
-/// Longest time a shutdown waits for requests that are under way.
+/// Maximum time that shutdown waits for requests in progress.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 const PATIENCE: Patience = Patience {
     header_timeout: Duration::from_secs(10),
     connection_age_max: Duration::from_secs(300),
 };
 
-/// A running admin socket. Dropping it ends it at once and removes the file;
-/// [`AdminServer::shutdown`] lets requests that are under way finish before.
+/// A running admin socket. Dropping it stops the server immediately and removes the socket file.
+/// [`AdminServer::shutdown`] first lets requests in progress finish.
 pub struct AdminServer {
-    /// One for each coin, beginning with the default coin.
+    /// One per coin, starting with the default coin.
     pub(crate) admins: Vec<Admin>,
     path: PathBuf,
     stop: watch::Sender<bool>,
@@ -85,12 +85,13 @@ pub struct AdminServer {
 }
 
 impl AdminServer {
-    /// Makes the socket at `path`, in place of one that a dead process left, and serves it.
+    /// Creates and serves the socket at `path`, replacing a stale one.
     ///
     /// # Errors
-    /// When the directory does not exist, the path is too long for a socket, is taken by
-    /// something else or by a living process, or cannot be made private; and when the first coin is
-    /// not the default coin.
+    ///
+    /// Fails if the directory does not exist, or if the path is too long for a socket, is used by
+    /// another file or a running process, or cannot be made private. Also fails if the first coin
+    /// is not the default coin.
     pub async fn start(path: &Path, parts: AdminParts) -> Result<Self, AdminError> {
         let admins = Admin::for_each_coin(parts);
         let default = admins.first().filter(|admin| admin.coin_id.is_default());
@@ -104,10 +105,9 @@ impl AdminServer {
         Ok(Self { admins, path: path.into(), stop, accepting })
     }
 
-    /// Stops listening, lets the requests that are under way finish in time, and removes the
-    /// socket's file.
+    /// Stops listening, waits a limited time for requests in progress, and removes the socket file.
     pub async fn shutdown(mut self) {
-        // The receiver is gone only when the task has ended, which is what is wanted.
+        // Sending fails only if the task has already exited.
         let _ = self.stop.send(true);
         if let Err(error) = (&mut self.accepting).await {
             tracing::error!(%error, "admin listener failed");
@@ -151,8 +151,8 @@ async fn accept(socket: Socket, router: Router, mut stopped: watch::Receiver<boo
     end_all(tasks, SHUTDOWN_TIMEOUT).await;
 }
 
-/// Lets in the socket's owner and root. The file's mode says the same, but only from the moment
-/// it is set, which is after the socket can be connected to.
+/// Admits only the socket's owner and root. The file mode enforces the same, but is set only after
+/// the socket starts accepting connections.
 fn admitted(stream: &UnixStream, socket: &Socket) -> Option<Peer> {
     match stream.peer_cred() {
         Ok(peer) if peer.uid() == 0 || peer.uid() == socket.owner_id => {

@@ -1,4 +1,4 @@
-//! What handlers share. Those that need one part of it ask for that part alone.
+//! State shared by the handlers. A handler that needs only one part extracts just that part.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,10 +27,10 @@ use crate::site::Site;
 use crate::summary::PoolKept;
 use crate::weights::WeightsKept;
 
-/// Longest time that a page waits for the branding.
+/// Maximum time that a page waits for the branding.
 const BRANDING_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What the handlers of one coin share.
+/// State shared by the handlers of one coin.
 #[derive(Clone)]
 pub(crate) struct App {
     pub(crate) coin_id: CoinId,
@@ -41,15 +41,15 @@ pub(crate) struct App {
     pub(crate) control: Arc<dyn ClusterControl>,
     pub(crate) issuer: Arc<dyn TokenIssuer>,
     pub(crate) reader: Reader,
-    /// For what is of one owner alone, which others cannot keep waiting.
+    /// Reader for an owner's private data, which public reads cannot delay.
     pub(crate) private: Reader,
-    /// For tables to be downloaded, which read much and keep nobody but each other waiting.
+    /// Reader for downloads. They read many rows and delay only each other.
     pub(crate) downloads: Reader,
-    /// For miners' earnings, which read many rows and must not delay the rest of a page.
+    /// Reader for miner earnings, which read many rows and must not delay the rest of a page.
     pub(crate) earnings: Reader,
-    /// For the branding of pages, which are not rate-limited and must not delay the API.
+    /// Reader for page branding. Pages are not rate-limited and must not delay the API.
     pub(crate) pages: Reader,
-    /// None when accounts are off.
+    /// `None` if accounts are disabled.
     pub(crate) desk: Option<Desk>,
     pub(crate) scraped: Scraped,
     pub(crate) http_metrics: HttpMetrics,
@@ -59,10 +59,10 @@ pub(crate) struct App {
     pub(crate) census: Arc<Census>,
     pub(crate) weights: Arc<WeightsKept>,
     pub(crate) pool: Arc<PoolKept>,
-    /// None when requests are not limited.
+    /// `None` if rate limiting is disabled.
     pub(crate) rates: Option<Arc<Rates>>,
     pub(crate) origins: Origins,
-    /// Networks of the proxies in front, which say whose requests they pass on.
+    /// Networks of the trusted reverse proxies, which report the client's address.
     pub(crate) proxies: Arc<[IpNet]>,
     pub(crate) about: Arc<About>,
     pub(crate) request_timeout: Duration,
@@ -73,7 +73,8 @@ impl App {
         self.coins.get(self.coin_id)
     }
 
-    /// The branding, for responses that must also work while the ledger is slow or unreadable.
+    /// Returns the branding, or `None` if the ledger is slow or unreadable. For responses that must
+    /// work regardless.
     pub(crate) async fn branding_if_readable(&self) -> Option<Branding> {
         let read = self.pages.read(None, |view| view.branding());
         let read = tokio::time::timeout(BRANDING_TIMEOUT, read).await.ok()?;

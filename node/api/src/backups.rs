@@ -1,29 +1,29 @@
-//! Making backups, as the binary does it for an operator.
+//! Interface for on-demand backups, implemented by the node.
 
 use raftpool_ledger::cluster::BoxFuture;
 use serde::{Deserialize, Serialize};
 
-/// A backup that was made.
+/// A completed backup.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct BackupMade {
-    /// Name of its directory.
+    /// Name of the backup directory.
     pub name: String,
-    /// Where it is.
     pub path: String,
-    /// Log index up to which its books go.
+    /// Log index of the ledger in the backup.
     pub index: u64,
-    /// Bytes of its files.
+    /// Total size of the backup's files.
     pub size_bytes: u64,
-    /// The archive files that it lacks, because no intact copy was found.
+    /// Archive files omitted because no intact copy was found.
     #[serde(default)]
     pub missing: Vec<String>,
 }
 
-/// Makes backups of this node's books.
+/// Creates backups of this node's ledger.
 pub trait BackupControl: Send + Sync + 'static {
-    /// Makes one now; waits for one that is being made.
+    /// Creates a backup now. If one is already in progress, waits for it first.
     ///
     /// # Errors
-    /// A sentence for the operator, when none is configured or it failed.
+    ///
+    /// Returns a message for the operator if backups are not configured or the backup fails.
     fn back_up(&self) -> BoxFuture<'_, Result<BackupMade, String>>;
 }

@@ -1,20 +1,20 @@
-//! What one node refuses by itself, as the binary tells it to the API. What all nodes refuse is in
-//! the ledger.
+//! Interface to node-local bans, implemented by the node. Cluster-wide bans are in the ledger.
 
 use std::net::IpAddr;
 
 use crate::dto::ban::NodeBan;
 
-/// The bans that only this process knows.
+/// Bans known only to this process.
 ///
-/// Every method is called from the network runtime: it answers from memory and never waits.
+/// Methods are called on the network runtime, so they must respond from memory and never block.
 pub trait LocalBans: Send + Sync + 'static {
-    /// Who is refused by this node and by no other.
+    /// Returns the bans that apply only on this node.
     fn list(&self) -> Vec<NodeBan>;
 
-    /// Ends the ban of a worker that could not be stored; whether there was one.
+    /// Lifts a worker ban that could not be stored in the ledger. Returns whether it existed.
     fn lift_worker(&self, miner: &str, worker: &str) -> bool;
 
-    /// Ends the ban of an IP address, or of the /64 that begins with it; whether there was one.
+    /// Lifts the ban on an IP address, or on the /64 that starts with it. Returns whether it
+    /// existed.
     fn lift_ip(&self, ip: IpAddr) -> bool;
 }

@@ -1,7 +1,7 @@
-//! What the site derives from the branding: its colours, and the head of its page.
+//! Derives the site's colours and page head from the branding.
 
 pub(crate) mod page;
 pub(crate) mod palette;
 
-/// The pool's name if neither the branding nor the configuration has one.
+/// Pool name used if neither the branding nor the configuration sets one.
 pub(crate) const DEFAULT_NAME: &str = "Raftpool";

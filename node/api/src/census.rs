@@ -1,5 +1,5 @@
-//! Who works at the moment, counted now and then: it takes a look at every miner, which is too much
-//! for every visitor.
+//! Cached counts and rankings of miners. Computing them scans every miner, which is too expensive
+//! to do per request.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -16,49 +16,48 @@ use crate::dto::worker::{OfflineAfter, WorkerCounts};
 use crate::problem::Problem;
 use crate::reading::{At, Reader};
 
-/// How long a count is good for.
 const REUSE: Duration = Duration::from_secs(10);
 
-/// Miners read at a time.
+/// Number of miners per read.
 const CHUNK: usize = 1_000;
 
-/// Most miners of each order that are kept.
+/// Maximum number of miners in each ranking.
 pub(crate) const RANKED_MAX: usize = 100;
 
-/// A miner and its speed.
+/// A miner and its hashrate.
 type Row = (view::Miner, u64);
 
-/// What miners are ordered by: speed, work in the window, payments.
+/// Sort keys of the rankings: hashrate, work in the window, and amount paid.
 const VALUES: [fn(&Row) -> u128; 3] =
     [|row| row.1.into(), |row| row.0.window_score, |row| row.0.paid_atomic.into()];
 
-/// Counts once for all who ask.
+/// Shares one scan between all requests.
 #[derive(Default)]
 pub(crate) struct Census {
     newest: Mutex<Option<(Instant, Arc<At<Counted>>)>>,
 }
 
-/// What was counted.
+/// The result of a scan.
 #[derive(Debug)]
 pub(crate) struct Counted {
-    /// Who works.
+    /// Numbers of online miners and workers.
     pub(crate) active: Active,
-    /// The fastest miners, with their speed, the fastest first.
+    /// Top miners by hashrate, highest first.
     pub(crate) by_hashrate: Vec<Row>,
-    /// Those with most work in the window.
+    /// Top miners by work in the window.
     pub(crate) by_window: Vec<Row>,
-    /// Those that were paid most.
+    /// Top miners by amount paid.
     pub(crate) by_paid: Vec<Row>,
-    /// The fastest miners for operators, including hidden ones; `share_of_pool` is not set.
+    /// Top miners by hashrate for operators, including hidden miners. `share_of_pool` is not set.
     pub(crate) largest: Vec<LargestMiner>,
     /// Hashrate of all online miners.
     pub(crate) hashrate: u128,
-    /// Score of the whole window.
+    /// Total score of the window.
     pub(crate) window_score: u128,
 }
 
 impl Census {
-    /// The newest count, at most [`REUSE`] old.
+    /// Returns the statistics, recomputing them if they are older than [`CACHE_TTL`].
     pub(crate) async fn take(
         &self,
         reader: &Reader,
@@ -121,11 +120,11 @@ impl Counted {
         }
     }
 
-    /// Takes a miner into the orders of which it is among the first, unless it wants to be in none.
+    /// Inserts a miner into each ranking that it qualifies for, unless it is hidden.
     fn rank(&mut self, view: &LedgerView<'_>, row: Row) -> Result<(), StateError> {
         let orders = [&mut self.by_hashrate, &mut self.by_window, &mut self.by_paid];
         let places = [0, 1, 2].map(|order| place_in(orders[order], &row, VALUES[order]));
-        // That costs a read, and few get this far.
+        // `is_hidden` costs a read, so it is checked only for the few miners that qualify.
         if places.iter().all(Option::is_none) || view.is_hidden(&row.0.address)? {
             return Ok(());
         }
@@ -140,7 +139,7 @@ impl Counted {
 }
 
 impl Active {
-    /// Counts a miner and its workers; says how fast they are together.
+    /// Counts a miner and its workers, and returns their total hashrate.
     fn add(
         &mut self,
         view: &LedgerView<'_>,
@@ -160,7 +159,8 @@ impl Active {
     }
 }
 
-/// Where a row stands if it is among the first; of equal ones the one that came first.
+/// Returns a row's position in a ranking, or `None` if it does not qualify. On a tie, the earlier
+/// row ranks higher.
 fn place_in(rows: &[Row], row: &Row, value: fn(&Row) -> u128) -> Option<usize> {
     let own = value(row);
     let place = rows.partition_point(|other| Reverse(value(other)) <= Reverse(own));

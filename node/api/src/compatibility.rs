@@ -1,7 +1,8 @@
-//! The read APIs of Miningcore and xelis-pool, so that listings and apps keep working after a switch.
+//! Implements the read APIs of Miningcore and xelis-pool, so that pool listings and apps keep
+//! working after a migration.
 //!
-//! Field names and units are those of the originals. A value that Raftpool does not have is omitted.
-//! The paths are not in the OpenAPI document, because other projects define them.
+//! Field names and units match the originals. Values that Raftpool does not have are omitted. The
+//! paths are not in the OpenAPI document, because other projects define them.
 
 mod charts;
 mod history;
@@ -20,12 +21,13 @@ use axum::routing::MethodRouter;
 use crate::app::App;
 use crate::coins::Coins;
 
-/// The paths of both APIs: Miningcore's for all coins, and xelis-pool's for the router's own coin.
+/// Returns the routes of both APIs: Miningcore's for all coins, and xelis-pool's for the router's
+/// own coin.
 pub(crate) fn routes(coins: &Arc<Coins>, apps: &[App]) -> Router<App> {
     miningcore::routes(coins, apps).merge(router_of(xelis_pool::routes()))
 }
 
-/// The originals also accept each path with a trailing slash.
+/// Builds a router that also accepts each path with a trailing slash, as the originals do.
 fn router_of<S: Clone + Send + Sync + 'static>(
     routes: impl IntoIterator<Item = (String, MethodRouter<S>)>,
 ) -> Router<S> {
@@ -35,7 +37,7 @@ fn router_of<S: Clone + Send + Sync + 'static>(
     })
 }
 
-/// Whether a path belongs to xelis-pool's API, the only one that is not below `/api/`.
+/// Returns whether a path belongs to xelis-pool's API, the only one that is not under `/api/`.
 pub(crate) fn is_xelis_pool_path(path: &str) -> bool {
     let first_segment = path.split('/').nth(1);
     matches!(first_segment, Some("stats" | "ministats" | "info" | "ping"))

@@ -1,4 +1,4 @@
-//! The cluster as a whole, as the binary shows it and lets operators change it.
+//! Interface for cluster status and membership changes, implemented by the node.
 
 use std::collections::BTreeMap;
 
@@ -7,25 +7,23 @@ use raftpool_ledger::cluster::BoxFuture;
 use crate::dto::cluster::{ClusterStatus, MemberChange};
 use crate::dto::miner_admin::WorkerSource;
 
-/// What the API knows of the other nodes, and the only way to change who they are.
+/// The API's source of information about other nodes, and its only way to change the membership.
 pub trait ClusterControl: Send + Sync + 'static {
-    /// Every member with what is known of it. Asks the other nodes, or answers from an answer
-    /// that is about a second old: anybody may ask.
+    /// Returns the status of every member. Public endpoints call this, so the result of querying
+    /// the other nodes is cached for about a second.
     fn status(&self) -> BoxFuture<'_, ClusterStatus>;
 
-    /// The open connections of a miner's workers. Queries every node, and the result contains IP
-    /// addresses, so it is only for operators.
+    /// Returns the open connections of a miner's workers. For operators only, because it queries
+    /// every node and the result contains IP addresses.
     fn connections(&self, query: ConnectionsQuery) -> BoxFuture<'_, Connections>;
 
-    /// The longest share interval that any node has had lately. Silence is judged by it.
+    /// Returns the longest recent share interval of any node, which determines when a worker counts
+    /// as offline.
     fn share_interval_ms(&self) -> u64 {
         0
     }
 
-    /// Makes a change that somebody asks for, or says in words that it is made already.
-    ///
-    /// # Errors
-    /// See [`ChangeRefusal`].
+    /// Applies a membership change, or reports that it has already been applied.
     fn change(
         &self,
         change: MemberChange,
@@ -33,12 +31,12 @@ pub trait ClusterControl: Send + Sync + 'static {
     ) -> BoxFuture<'_, Result<MemberChanged, ChangeRefusal>>;
 }
 
-/// Selects the first connected workers of a miner, in order of name.
+/// Selects a page of a miner's connected workers, ordered by name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConnectionsQuery {
     /// The miner's canonical address.
     pub address: String,
-    /// Only workers whose name sorts after this one.
+    /// Return only workers whose name sorts after this one.
     pub after: Option<String>,
     /// Maximum number of workers from each node.
     pub workers_max: usize,
@@ -47,28 +45,26 @@ pub struct ConnectionsQuery {
 /// The open connections of a miner's workers on all nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Connections {
-    /// By worker name.
     pub by_worker: BTreeMap<String, Vec<WorkerSource>>,
     /// Nodes that are unreachable or too old to report their connections.
     pub unavailable_node_ids: Vec<u64>,
 }
 
-/// How far a change of the members has come.
+/// Progress of a membership change, with a description for the operator.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum MemberChanged {
-    /// It is made; in words.
     Done(String),
-    /// The first part is made, the rest waits for something; in words. Ask again.
+    /// The first step is complete and the next one is waiting. Repeat the request to continue.
     UnderWay(String),
 }
 
-/// A change of the members was not made, or may not be.
+/// A membership change that failed or whose outcome is unknown.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ChangeRefusal {
-    /// It was refused, and why.
+    /// The change was rejected for the given reason.
     Refused(String),
-    /// Nobody led it; it may be asked for again.
+    /// No leader handled the change. It is safe to retry.
     NotLed(String),
-    /// It may still happen: look at the status.
+    /// The change may still take effect. Check the cluster status.
     Unknown(String),
 }

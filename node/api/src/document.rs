@@ -1,8 +1,8 @@
-//! The OpenAPI document of the public API, made from the handlers and the types of their answers.
+//! The OpenAPI document of the public API, generated from the handlers and their response types.
 //!
-//! What holds for every path is added here and not at each handler, as `guard.rs` does it for the
-//! answers: the common parameter, the refusals, and the header with the log index. The document is
-//! the same on every node and for every configuration.
+//! Items common to all paths are added here rather than at each handler, as `guard.rs` does for
+//! responses: the `min_index` parameter, the error responses and the log index header. The document
+//! is the same on every node and for every configuration.
 
 pub(crate) mod tidy;
 
@@ -31,10 +31,9 @@ use crate::problem::{INDEX_HEADER, ProblemBody, ProblemCode};
 use crate::reading::At;
 use crate::routes;
 
-/// Where it is served.
 pub(crate) const PATH: &str = "/api/v1/openapi.json";
 
-/// Media type of refusals.
+/// Media type of error responses.
 const PROBLEM_TYPE: &str = "application/problem+json";
 
 const DESCRIPTION: &str = "\
@@ -60,13 +59,13 @@ Errors are returned as `application/problem+json` (RFC 9457) with a machine-read
 Unknown and repeated query parameters are rejected.";
 
 static TEXT: LazyLock<String> = LazyLock::new(|| {
-    // A document made of constants is written without an error, or the first test fails.
+    // The document is built from constants, so serialization cannot fail without failing the tests.
     let mut document = serde_json::to_value(document()).unwrap_or_default();
     tidy::tidy(&mut document);
     format!("{document:#}\n")
 });
 
-/// The document as text: sorted, indented, and the same for the same program.
+/// Returns the document as sorted, indented JSON. The output is deterministic for a given build.
 pub fn openapi_json() -> &'static str {
     &TEXT
 }
@@ -102,7 +101,8 @@ fn document() -> OpenApi {
     document
 }
 
-/// Schemas that no answer has as a whole: problems, rows of parts, and what events say.
+/// Returns the schemas that no response references directly: problems, rows of flattened pages, and
+/// event payloads.
 fn unnamed() -> Vec<(String, RefOr<Schema>)> {
     macro_rules! named {
         ($($kind:ty),*) => {
@@ -130,7 +130,6 @@ fn unnamed() -> Vec<(String, RefOr<Schema>)> {
     schemas
 }
 
-/// The ways to show who asks.
 fn schemes() -> [(&'static str, SecurityScheme); 3] {
     let bearer = |about| {
         let scheme = HttpBuilder::new().scheme(HttpAuthScheme::Bearer);
@@ -161,7 +160,7 @@ fn info() -> Info {
         .build()
 }
 
-/// Adds what holds for every path.
+/// Adds the parameter, header and error responses common to all `GET` operations.
 fn complete(operation: &mut Operation) {
     let parameters = operation.parameters.get_or_insert_default();
     let names_something =
@@ -191,7 +190,7 @@ fn complete(operation: &mut Operation) {
     }
 }
 
-/// Adds what holds for every path that changes something.
+/// Adds the error responses common to all mutating operations.
 fn complete_change(operation: &mut Operation) {
     let responses = &mut operation.responses.responses;
     for refusal in REFUSALS {
@@ -200,7 +199,7 @@ fn complete_change(operation: &mut Operation) {
     }
 }
 
-/// Whether an answer is read from the ledger, or only of the moment.
+/// Returns whether a response is read from the ledger and therefore has a log index.
 fn names_index(answer: &Described) -> bool {
     answer.content.iter().any(|(kind, content)| {
         let is_read = |schema: &RefOr<Schema>| match schema {
@@ -211,7 +210,7 @@ fn names_index(answer: &Described) -> bool {
     })
 }
 
-/// A refusal that any path may give.
+/// An error response shared between paths.
 struct Refusal {
     status: &'static str,
     name: &'static str,

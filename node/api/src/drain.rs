@@ -1,4 +1,4 @@
-//! Taking a node out of service for a while, as the binary does it.
+//! Interface for temporarily taking a node out of service, implemented by the node.
 
 use std::time::Duration;
 
@@ -6,22 +6,22 @@ use raftpool_ledger::cluster::BoxFuture;
 
 use crate::dto::drain::DrainStatus;
 
-/// How an operator has the node that is asked let go of its work, and take it up again.
+/// Drains and undrains the node that receives the request.
 pub trait DrainControl: Send + Sync + 'static {
-    /// Begins to drain, miners going over a time, and says at once how far it is. A node that
-    /// drains already goes on as it does.
+    /// Starts draining, spreading miner disconnects across the period `over`, and returns the
+    /// current status without waiting. A drain that is already in progress continues unchanged.
     ///
     /// # Errors
-    /// Why it is refused, in words.
+    ///
+    /// Returns the reason if the drain is rejected.
     fn drain(
         &self,
         over: Option<Duration>,
         is_forced: bool,
     ) -> BoxFuture<'_, Result<DrainStatus, String>>;
 
-    /// Takes up the work again; harmless when the node does not drain.
+    /// Resumes service. Does nothing if the node is not draining.
     fn undrain(&self) -> DrainStatus;
 
-    /// How far it is.
     fn status(&self) -> DrainStatus;
 }

@@ -1,10 +1,14 @@
-//! What the API says, field by field. These types are the API; the ledger's types never are.
+//! Request and response types. These define the API; ledger types are never exposed.
 //!
-//! Units: names ending in `_atomic` are decimal text in the coin's atomic units; work and
-//! difficulties are decimal text in expected hashes; names ending in `_ms` are numbers, in
-//! milliseconds (points in time since the Unix epoch); `_bps` are hundredths of a percent;
-//! hashes are 64 digits of lower-case hex; ratios are decimal text with six digits, rounded
-//! down. A time that has not come and a value that is not known are `null`.
+//! # Units
+//!
+//! - Fields ending in `_atomic` are decimal strings in the coin's atomic units.
+//! - Work and difficulty are decimal strings in expected hashes.
+//! - Fields ending in `_ms` are numbers in milliseconds. Timestamps count from the Unix epoch.
+//! - Fields ending in `_bps` are hundredths of a percent.
+//! - Hashes are 64 lower-case hex digits.
+//! - Ratios are decimal strings with six decimal places, rounded down.
+//! - Unknown values and times of events that have not happened yet are `null`.
 
 pub mod account;
 pub mod admin;
@@ -66,11 +70,11 @@ pub use crate::export::{self, selection};
 pub use crate::number::{Decimal, Hash};
 pub use page::{Page, PageBack};
 
-/// Counts of refused shares under the names of their reasons.
+/// Converts the ledger's rejected share counts to a map keyed by reason name.
 pub(crate) fn rejects(counts: &BTreeMap<i32, u64>) -> BTreeMap<&'static str, u64> {
     let mut named = BTreeMap::new();
     for (reason, count) in counts {
-        // A reason this release does not know is still a refusal: it is counted as "other".
+        // Reasons unknown to this release are counted as "other".
         let reason = RejectReason::try_from(*reason).unwrap_or(RejectReason::RejectUnspecified);
         let sum: &mut u64 = named.entry(reject_reason_name(reason)).or_default();
         *sum = sum.saturating_add(*count);
@@ -78,13 +82,12 @@ pub(crate) fn rejects(counts: &BTreeMap<i32, u64>) -> BTreeMap<&'static str, u64
     named
 }
 
-/// Counts of refused shares, as the process has them, under the names of their reasons.
+/// Converts in-memory rejected share counts to a map keyed by reason name.
 pub fn rejects_by_name(counts: BTreeMap<RejectReason, u64>) -> BTreeMap<&'static str, u64> {
     let counts = counts.into_iter();
     counts.map(|(reason, count)| (reject_reason_name(reason), count)).collect()
 }
 
-/// Counts as answers have them.
 pub(crate) fn texts<T>(named: BTreeMap<&'static str, T>) -> BTreeMap<String, T> {
     let named = named.into_iter();
     named.map(|(name, value)| (name.into(), value)).collect()

@@ -1,14 +1,15 @@
-//! The stream of events: what happens to blocks and payouts, once and in order, whichever node tells
-//! of it.
+//! The event stream. Block and payout events are delivered exactly once and in order, even if the
+//! client switches nodes.
 //!
-//! Blocks and payouts change by commands, and each change that moves money is an entry of the
-//! journal under the index of its command. Events are read from there and from nothing that one node
-//! happened to see: the id of an event is an index of the log, and whoever says up to which index he
-//! has read gets the rest from any node, nothing twice and nothing never. The pool, the nodes and
-//! miners are told as they are; there the newest word counts, and none needs to be repeated.
+//! Every block or payout change that moves money is a journal entry under the log index of its
+//! command. Events are read only from the journal, never from node-local observations, and an
+//! event's ID is its log index. A client can therefore resume from its last ID on any node, without
+//! duplicates or gaps. Pool, node and miner events are snapshots: each supersedes the previous one,
+//! so they are never replayed.
 //!
-//! One task reads for all streams ([`hub`]); a stream ([`stream`]) keeps only its place. What streams
-//! wait for is kept once, in a ring: who does not read for as long as that is told to ask anew.
+//! One task ([`hub`]) reads for all streams, and each stream ([`stream`]) keeps only its position.
+//! Pending updates are stored once, in a ring buffer. A client that falls behind the buffer
+//! receives a `reset` event and must fetch its data again.
 
 mod changes;
 mod hub;

@@ -1,11 +1,11 @@
-//! The books as lines that anybody can add up: the journal from its beginning, then what every
-//! account and every miner holds.
+//! Exports the ledger in a form that anyone can audit: the complete journal, followed by the
+//! balances of every account and miner.
 //!
-//! Each line is one JSON object. Whoever adds up the entries gets the accounts, and whoever adds up
-//! the lines of a miner gets that miner's accounts; `raftpool ledger replay` does both.
+//! Each line is one JSON object. Summing the entries gives the account balances, and summing a
+//! miner's lines gives that miner's balances; `raftpool ledger replay` does both.
 //!
-//! A pool that has ever had incentives also writes their rules before the journal, and after the accounts
-//! what each bonus and credit was computed from.
+//! If the pool has ever had incentives, their rules precede the journal, and the inputs of each
+//! bonus and credit follow the accounts.
 
 pub mod incentives;
 pub mod selection;
@@ -28,20 +28,21 @@ use incentives::{BonusPartRow, BonusRow, CreditRow, RulesRow};
 use selection::Selection;
 use work::{MovedDays, WorkRow};
 
-/// Entries, lines and miners read at a time.
+/// Number of entries, lines or miners per read.
 const CHUNK: usize = 1_000;
 
-/// The form of these lines; it changes when a reader has to know.
+/// Base version of the export format. The version changes when readers must adapt.
 pub const EXPORT_FORMAT: u32 = 1;
-/// The form with the lines of incentives, which only a pool that has ever had any writes.
+/// Format version with incentive rows, written only by a pool that has ever had incentives.
 pub const EXPORT_FORMAT_INCENTIVES: u32 = 2;
-/// The form of a full export of such a pool, which also has the daily work.
+/// Format version of such a pool's full export, which also includes daily work.
 pub const EXPORT_FORMAT_WORK: u32 = 3;
 
-/// Atomic units by name of the account, as decimal text with a sign.
+/// Signed decimal strings in atomic units, by account name.
 pub type Amounts = BTreeMap<String, String>;
 
-/// Accounts of which every unit is a miner's: an entry's changes of them are in its lines as well.
+/// Returns the accounts that belong entirely to miners. An entry's changes to them also appear in
+/// its lines.
 pub fn miners_accounts() -> [&'static str; 7] {
     MINERS_ACCOUNTS.map(account_name)
 }
@@ -50,55 +51,52 @@ pub fn miners_accounts() -> [&'static str; 7] {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "row", rename_all = "snake_case")]
 pub enum ExportRow {
-    /// The first line: what the rest is.
+    /// The first line, which describes the export.
     Head {
         /// [`EXPORT_FORMAT`], [`EXPORT_FORMAT_INCENTIVES`] or [`EXPORT_FORMAT_WORK`].
         format: u32,
-        /// Name of the chain's network.
         network: String,
-        /// The address blocks pay to.
+        /// The address that receives block rewards.
         pool_address: String,
-        /// Log index of the books.
+        /// Log index at which the ledger was read.
         index: u64,
-        /// Digest of the books at that index, hexadecimal.
+        /// Hex-encoded ledger digest at that index.
         digest: String,
-        /// Whether only a part of the journal follows, without the balances at the end.
+        /// Whether the export contains only part of the journal, without the final balances.
         #[serde(default)]
         is_selection: bool,
-        /// The day whose daily run is under way.
+        /// The day whose daily run is in progress.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         unfinished_day: Option<u64>,
         /// The coin of all amounts; absent for the default coin.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         coin: Option<ExportCoin>,
     },
-    /// A change of the rules of incentives.
+    /// A change to the incentive rules.
     Rules(RulesRow),
-    /// A balanced change of accounts.
+    /// A balanced (double-entry) journal entry.
     Entry {
-        /// Log index of its command; of the first one, where an hour's paid work is gathered.
+        /// Log index of the command, or of the first command if the entry aggregates an hour of
+        /// paid work.
         index: u64,
-        /// What it is about.
         kind: String,
         /// Ledger time.
         time_ms: u64,
-        /// Whose command; empty for an hour's paid work.
+        /// Author of the command; empty for aggregated paid work.
         author: String,
-        /// Why, where the command says so.
+        /// The command's reason, if it has one.
         reason: String,
-        /// The block it is about.
         block_number: Option<u64>,
-        /// The payout it is about.
         payout_id: Option<u64>,
-        /// The day that it credits, or the last one of the period of its bonus.
+        /// The credited day, or the last day of the bonus period.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         day: Option<u64>,
         /// Changes by account.
         amounts: Amounts,
     },
-    /// One miner's part of the entry before it.
+    /// One miner's part of the preceding entry.
     Line {
-        /// Log index and kind of the entry.
+        /// Log index of the entry.
         index: u64,
         /// Kind of the entry.
         kind: String,
@@ -106,33 +104,32 @@ pub enum ExportRow {
         miner: String,
         /// Changes by account.
         amounts: Amounts,
-        /// Shares that were paid at once.
+        /// Number of shares that were credited immediately.
         shares: u64,
-        /// Their score, in 2^-64 of the expected work of a block; decimal text.
+        /// Score of those shares as a decimal string, in units of 2^-64 of the expected work of a
+        /// block.
         #[serde(default)]
         score: String,
-        /// The fee that counts for the miner's next credit.
+        /// The fee that counts towards the miner's next credit.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         fee_atomic: Option<Decimal>,
     },
-    /// What every account holds in the end.
+    /// The final balance of every account.
     Accounts {
-        /// Amounts by account; those from outside are below zero.
+        /// External sources have negative balances.
         amounts: Amounts,
     },
-    /// The bonus of a period.
     Bonus(BonusRow),
-    /// One miner's part of the bonus before it.
+    /// One miner's part of the preceding bonus.
     BonusPart(BonusPartRow),
-    /// A day of a miner's work; all of them precede the credits.
+    /// One day of a miner's work. All work rows precede the credits.
     Work(WorkRow),
-    /// What came of one day for the miner that follows.
+    /// One day's incentive credits for the miner whose `Miner` row follows.
     Credit(CreditRow),
-    /// What one miner has in the end.
+    /// A miner's final balances.
     Miner {
         /// The miner's address.
         miner: String,
-        /// Amounts by account.
         amounts: Amounts,
     },
 }
@@ -140,16 +137,16 @@ pub enum ExportRow {
 /// The coin of an export.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExportCoin {
-    /// Its name in paths and options.
+    /// Name of the coin in paths and CLI options.
     pub name: String,
-    /// Its ticker symbol.
+    /// Ticker symbol.
     pub symbol: String,
     /// One coin is 10^decimals atomic units.
     pub decimals: u32,
 }
 
 impl ExportCoin {
-    /// `None` for the default coin, whose exports do not name it.
+    /// Returns `None` for the default coin, which exports do not name.
     pub(crate) fn of(coin: &Coin) -> Option<Self> {
         (!coin.params.id.is_default()).then(|| Self {
             name: coin.name.clone(),
@@ -159,11 +156,8 @@ impl ExportCoin {
     }
 }
 
-/// Gives the lines of the books to `emit`, until it breaks: all of them with what everybody holds
-/// in the end, or the selected ones of the journal.
-///
-/// # Errors
-/// When the state cannot be read.
+/// Passes each row to `emit` until it returns `Break`. Exports the whole ledger with final
+/// balances, or only the selected part of the journal.
 pub fn export(
     view: &LedgerView<'_>,
     selection: &Selection,
@@ -214,7 +208,8 @@ fn export_journal(
     let mut query = selection.first_query();
     loop {
         let is_about_one = matches!(query, JournalQuery::Block(_) | JournalQuery::Payout(_));
-        // A block of very many miners has some hundreds of entries.
+        // No limit is needed: even a block shared by very many miners has only a few hundred
+        // entries.
         let limit = if is_about_one { usize::MAX } else { CHUNK };
         let entries = view.journal(query, limit)?;
         let Some(last) = entries.last() else {
@@ -337,7 +332,7 @@ fn accounts(accounts: &view::Accounts) -> Amounts {
     signed.map(|(account, amount)| (name(account), amount.to_string())).collect()
 }
 
-/// Amounts by name.
+/// Converts amounts to strings, keyed by account name.
 pub(crate) fn named(amounts: &BTreeMap<Account, i64>) -> Amounts {
     let amounts = amounts.iter();
     amounts.map(|(account, amount)| (name(*account), amount.to_string())).collect()

@@ -1,32 +1,32 @@
-//! What the API needs from the payment providers. Payments themselves are the leader's job.
+//! The API's interface to the payment providers. The payments themselves are sent by the leader.
 
 use raftpool_ledger::cluster::BoxFuture;
 
-/// A Stripe connected account and the link to its form. It has no `Debug`, so that it is never logged.
+/// A Stripe connected account and the link to its onboarding form. No `Debug`, to keep it out of
+/// logs.
 pub struct Onboarding {
     /// ID of the connected account.
     pub account: String,
-    /// The link, which works once and for a few minutes; never store or mail it.
+    /// A single-use link that expires after a few minutes. Never store or email it.
     pub url: String,
 }
 
-/// Why onboarding cannot start.
+/// An error while starting onboarding.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum OnboardingError {
     /// The pool's Stripe account cannot pay the miner's country.
     UnsupportedCountry,
-    /// The pool cannot use Stripe; a message for the miner.
+    /// Stripe is unavailable to the pool. Contains a message for the miner.
     Unavailable(String),
 }
 
-/// The providers that this node is configured for.
+/// Access to the providers that are configured on this node.
 pub trait GatewayAccess: Send + Sync + 'static {
-    /// Creates a Stripe connected account unless `account` names one, and returns a link to Stripe's
-    /// form. `country` is an ISO 3166 alpha-2 code, or empty for the platform's country. Stripe sends
-    /// the browser to `return_url` when the form is left or the link has expired.
+    /// Returns a link to Stripe's onboarding form, first creating a connected account if `account`
+    /// is `None`.
     ///
-    /// # Errors
-    /// See [`OnboardingError`].
+    /// `country` is an ISO 3166 alpha-2 code, or empty for the platform's country. Stripe redirects
+    /// the browser to `return_url` when the user leaves the form or the link has expired.
     fn stripe_onboarding<'a>(
         &'a self,
         account: Option<&'a str>,
@@ -34,10 +34,11 @@ pub trait GatewayAccess: Send + Sync + 'static {
         return_url: &'a str,
     ) -> BoxFuture<'a, Result<Onboarding, OnboardingError>>;
 
-    /// Whether a connected account can receive transfers.
+    /// Returns whether a connected account can receive transfers.
     ///
     /// # Errors
-    /// A message without secrets, when Stripe is not configured or does not respond.
+    ///
+    /// Returns a message without secrets if Stripe is not configured or does not respond.
     fn is_stripe_account_ready<'a>(
         &'a self,
         account: &'a str,

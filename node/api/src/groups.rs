@@ -1,11 +1,12 @@
-//! Workers as an account sees them: in groups over all its addresses, under private names, and
-//! without the machines it has cleared away.
+//! An account's view of its workers: groups across all its addresses, private names and hidden
+//! workers.
 //!
-//! `reads` and `changes` are the paths. The ledger keeps only who is in which group; `roster`,
-//! `series` and `earnings` add its figures up from those of its workers, and `listing` pages them.
-//! `overview` has the same totals for whole addresses.
+//! The handlers are in `reads` and `changes`. The ledger stores only group membership;
+//! `worker_list`, `series` and `earnings` aggregate a group's figures from its workers, and
+//! `listing` paginates the workers. `overview` has the same totals for whole addresses.
 //!
-//! Groups are shared by all coins; every figure covers only the addresses of the request's coin.
+//! Groups are shared by all coins, but every figure covers only the addresses of the request's
+//! coin.
 
 mod changes;
 mod earnings;
@@ -26,10 +27,10 @@ use utoipa_axum::routes;
 use crate::app::App;
 use crate::dto::group::GroupPrefix;
 
-/// Room for 1,000 workers with their addresses, indented.
+/// Enough for 1,000 workers with their addresses, as indented JSON.
 const BODY_BYTES_MAX: usize = 256 * 1_024;
 
-/// The paths, with what the document says of them.
+/// Returns the routes with their OpenAPI descriptions.
 pub(crate) fn resources() -> OpenApiRouter<App> {
     OpenApiRouter::new()
         .routes(routes!(reads::groups, changes::make_group))
@@ -44,7 +45,7 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
 }
 
-/// All that an account has chosen about its workers in any coin, for the export of its data.
+/// Returns an account's groups and worker settings in all coins, for the account export.
 pub(crate) fn exported(view: &LedgerView<'_>, user: &User) -> Result<Value, StateError> {
     let groups = view.groups(user.id)?.into_iter().map(|group| {
         let prefixes: Vec<GroupPrefix> = group.prefixes.into_iter().map(Into::into).collect();

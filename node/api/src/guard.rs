@@ -1,4 +1,5 @@
-//! What holds for every request: no body but where one is taken, a deadline, a rate, tags, headers for browsers, a metric.
+//! Middleware for every request: rejection of unexpected bodies, timeouts, rate limiting, ETags,
+//! CORS and security headers, and metrics.
 
 use std::net::SocketAddr;
 
@@ -15,10 +16,10 @@ use crate::rates::Left;
 use crate::routes::asking::methods_of;
 use crate::{accounts, compatibility, visitor};
 
-/// Added to every answer that has not set the header itself.
+/// Default headers, added to every response that does not set them.
 ///
-/// Nearly everything served is public. Nothing may be framed, and nothing but the pages
-/// (which bring their own policy) runs scripts.
+/// Almost everything served is public. Nothing may be framed, and only the pages, which set their
+/// own policy, may run scripts.
 pub(crate) const HEADERS: [(HeaderName, HeaderValue); 6] = [
     (
         header::ACCESS_CONTROL_EXPOSE_HEADERS,
@@ -36,7 +37,6 @@ pub(crate) const HEADERS: [(HeaderName, HeaderValue); 6] = [
     ),
 ];
 
-/// Wraps every request.
 pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Next) -> Response {
     if let Some(desk) = &app.desk {
         desk.admit(&mut request);
@@ -102,7 +102,8 @@ async fn answer(app: &App, request: Request, next: Next) -> Response {
     }
 }
 
-/// Pages, metrics, health and the paths of miners have limits of their own, or none.
+/// Applies the API rate limit. Pages, metrics, health checks and mining endpoints have their own
+/// limits, or none.
 fn rate(app: &App, request: &Request) -> (Option<Left>, Option<Problem>) {
     let path = request.uri().path();
     let is_limited = path.starts_with("/api/") || compatibility::is_xelis_pool_path(path);
@@ -116,7 +117,7 @@ fn rate(app: &App, request: &Request) -> (Option<Left>, Option<Problem>) {
     }
 }
 
-/// Whoever has an answer with the same tag is told so, and not given it again.
+/// Turns the response into `304 Not Modified` if its ETag matches `If-None-Match`.
 fn leave_out_what_is_known(response: &mut Response, known: &HeaderValue) {
     let Some(tag) = response.headers().get(header::ETAG) else {
         return;
@@ -142,7 +143,7 @@ fn has_body(headers: &HeaderMap) -> bool {
     !is_empty || headers.contains_key(header::TRANSFER_ENCODING)
 }
 
-/// The body is never read: the connection ends after the answer.
+/// Rejects the request without reading its body, and closes the connection.
 fn refuse_body() -> Response {
     let problem = Problem::new(
         problem::BODY_NOT_ALLOWED,
@@ -156,8 +157,8 @@ fn is_preflight(request: &Request) -> bool {
         && request.headers().contains_key(header::ACCESS_CONTROL_REQUEST_METHOD)
 }
 
-/// An owner's session is given as a header, so any page that may read may also ask for changes. Cookies
-/// are allowed to none.
+/// Responds to a CORS preflight. An owner's session is sent in a header, so any origin that may
+/// read may also request changes. Cookies are never allowed.
 fn preflight(methods: &'static str) -> Response {
     let headers = [
         (header::ACCESS_CONTROL_ALLOW_METHODS, methods),

@@ -1,7 +1,7 @@
-//! Is the process well (`/livez`), and should anybody be sent to it (`/readyz`)?
+//! Liveness (`/livez`) and readiness (`/readyz`) probes.
 //!
-//! The same answers come from two listeners: that of the API, and one of its own for probes
-//! (`server`), which serves nothing else and so answers also when the API is full.
+//! Both are served by the API listener and by a dedicated probe listener (`server`), which keeps
+//! responding when the API is saturated.
 
 mod checks;
 mod server;
@@ -42,7 +42,7 @@ pub(crate) async fn readyz(
     Ok(readiness_response(conditions, is_verbose))
 }
 
-/// Answers from memory alone.
+/// Responds from memory only.
 fn answer_livez(checks: &Arc<Checks>, uri: &Uri) -> Result<Response, Problem> {
     let parameters = Parameters::of(uri, &["verbose"])?;
     let liveness = checks.liveness();
@@ -59,7 +59,7 @@ async fn answer_readyz(checks: &Arc<Checks>, uri: &Uri) -> Result<Response, Prob
     Ok(readiness_response(conditions, is_verbose))
 }
 
-/// The requested conditions of the ledger, the cluster and the daemons, and whether `verbose` is set.
+/// Evaluates the requested readiness conditions. Also returns whether `verbose` is set.
 async fn check_readiness(checks: &Checks, uri: &Uri) -> Result<(Vec<Condition>, bool), Problem> {
     let parameters = Parameters::of(uri, &["for", "verbose"])?;
     let purpose: Option<Purpose> = parameters.read("for")?;

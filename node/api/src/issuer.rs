@@ -1,56 +1,55 @@
-//! What making and checking secrets takes that only the program has: randomness, and the coin's
-//! addresses and signatures.
+//! Node-provided primitives for creating and verifying secrets: randomness, and the coin's address
+//! and signature rules.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use raftpool_ledger::tokens::{TOKEN_ENDING_BYTES_MAX, TOKEN_PREFIX, token_hash, token_id};
 
-/// Gives tokens their bits and addresses their one spelling, and checks who has signed what.
+/// Provides randomness for tokens, canonicalizes addresses and verifies signatures.
 pub trait TokenIssuer: Send + Sync + 'static {
-    /// 256 bits that nobody can foresee.
+    /// Returns 256 cryptographically secure random bits.
     fn random(&self) -> [u8; 32];
 
-    /// The one spelling of an address that miners are known under.
+    /// Returns the canonical form of an address, which identifies the miner in the ledger.
     ///
     /// # Errors
-    /// A sentence for whoever typed it, when it is no address of the pool's network.
+    ///
+    /// Returns a user-facing message if `text` is not an address on the pool's network.
     fn canonical_address(&self, text: &str) -> Result<String, String>;
 
-    /// A network and an address that receives block rewards on it, as the ledger stores them.
+    /// Returns the canonical forms of a network and of an address that receives block rewards on
+    /// it.
     ///
     /// # Errors
-    /// When the coin has no such network, or blocks cannot pay to the address.
+    ///
+    /// Fails if the coin has no such network, or blocks cannot pay to the address.
     fn pool_address(&self, network: &str, text: &str) -> Result<(String, String), String> {
         Ok((network.to_owned(), self.canonical_address(text)?))
     }
 
-    /// Checks that a canonical address may be credited in the pool with this address.
-    ///
-    /// # Errors
-    /// When the pool cannot pay it, with the reason.
+    /// Checks that the pool whose wallet is `pool_address` can pay the canonical `address`.
     fn check_payee(&self, address: &str, pool_address: &str) -> Result<(), String>;
 
-    /// Checks that the key of an address has signed a text. `signature` is what the coin's wallet
-    /// prints, without blanks.
+    /// Verifies that `text` was signed with the key of `address`. `signature` is the output of the
+    /// coin's wallet, without whitespace.
     ///
     /// # Errors
-    /// A sentence for whoever sent the signature, when it has not.
+    ///
+    /// Returns a user-facing message if verification fails.
     fn check_signature(&self, address: &str, text: &str, signature: &str) -> Result<(), String>;
 
-    /// Checks that a text has the form of a signature, if the coin reports that apart from a mismatch.
-    ///
-    /// # Errors
-    /// When it has not.
+    /// Checks that a signature is well-formed, for coins that report this separately from a
+    /// mismatch.
     fn check_signature_form(&self, _signature: &str) -> Result<(), String> {
         Ok(())
     }
 }
 
-/// A token that was just made: its text is here and nowhere else.
+/// A newly generated token. This is the only copy of its plaintext.
 pub(crate) struct NewToken {
-    /// 256 bits as text that needs no quoting anywhere: letters, digits, `-` and `_`.
+    /// Encodes 256 bits with characters that never need quoting: letters, digits, `-` and `_`.
     pub(crate) text: String,
-    /// What the ledger knows it by.
+    /// The hash that the ledger stores.
     pub(crate) hash: [u8; 32],
 }
 
@@ -61,12 +60,12 @@ impl NewToken {
         Self { text, hash }
     }
 
-    /// Its last characters, by which people tell their tokens apart.
+    /// Returns the last characters, which help users tell their tokens apart.
     pub(crate) fn ending(&self) -> &str {
         &self.text[self.text.len() - TOKEN_ENDING_BYTES_MAX..]
     }
 
-    /// What people call it by: 16 hex digits.
+    /// Returns the token's public ID: 16 hex digits.
     pub(crate) fn id(&self) -> String {
         hex::encode(token_id(&self.hash))
     }

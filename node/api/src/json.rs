@@ -1,8 +1,8 @@
-//! JSON as it leaves: what strangers and people have written is in it as one line that one can see.
+//! JSON serialization for responses, which reduces every string to one line of visible text.
 //!
-//! Books may hold labels, names and reasons from before there was a rule for them
-//! ([`raftpool_ledger::text`]). They are made plain here, where all answers pass, so that no field can
-//! be forgotten.
+//! The ledger may contain labels, names and reasons that predate their validation
+//! ([`raftpool_ledger::text`]). All responses pass through this module, so sanitizing here cannot
+//! miss a field.
 
 use std::io::{self, Write};
 
@@ -12,17 +12,14 @@ use raftpool_ledger::text;
 use serde::Serialize;
 use serde_json::ser::{CharEscape, Formatter, Serializer};
 
-/// Writes a value.
-///
-/// # Errors
-/// When the value cannot be written as JSON.
+/// Serializes a value as compact JSON with sanitized strings.
 pub(crate) fn to_text(value: &impl Serialize) -> Result<String, serde_json::Error> {
     let mut bytes = Vec::with_capacity(1_024);
     value.serialize(&mut Serializer::with_formatter(&mut bytes, PlainTexts))?;
     String::from_utf8(bytes).map_err(serde::ser::Error::custom)
 }
 
-/// An answer that is a value and nothing else.
+/// A response whose body is the value alone, without a log index.
 pub(crate) struct Plain<T>(pub(crate) T);
 
 impl<T: Serialize> IntoResponse for Plain<T> {
@@ -38,7 +35,7 @@ impl<T: Serialize> IntoResponse for Plain<T> {
     }
 }
 
-/// Nothing between the parts, and plain texts.
+/// Writes compact JSON and sanitizes strings.
 struct PlainTexts;
 
 impl Formatter for PlainTexts {

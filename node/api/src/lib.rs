@@ -1,16 +1,15 @@
 //! The HTTP server: the REST API under `/api/v1`, an event stream, metrics, health checks and the
-//! dashboard's files.
+//! dashboard's files. Start reading at [`server`].
 //!
-//! Operators use [`admin`], on a Unix domain socket, and the [`panel`].
-//! The crate knows the cluster only as the [`raftpool_ledger::Cluster`] handle.
-//! The state of the running process comes through [`LiveFacts`], and that of the other nodes through
-//! [`ClusterControl`].
+//! Operators use [`admin`], on a Unix domain socket, and the [`panel`]. The crate accesses the
+//! cluster only through the [`raftpool_ledger::Cluster`] handle. The state of the running process
+//! comes from [`NodeInfoSource`], and that of the other nodes from [`ClusterControl`].
 //!
 //! # Requests
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | [`dto`] | The response types. An enumerated value that only a newer node knows is preserved (`dto::word`) |
+//! | [`dto`] | The response types. An enumerated value that only a newer node knows is preserved (`dto::open_enum`) |
 //! | `readers`, `reading` | Build responses from the ledger, in a single read per request |
 //! | `parameters` | The request parameters |
 //! | `routes`, [`admin`], `router` | The handlers, and the mapping from paths to handlers |
@@ -20,7 +19,7 @@
 //! | [`panel`] | Exposes the admin socket's handlers to the roles in `panel::rights` |
 //! | `panel::health` | The source of all health reports |
 //! | `compatibility` | The read APIs of Miningcore and xelis-pool, over the same readers |
-//! | `document` | Generates the OpenAPI document from the code |
+//! | `openapi` | Generates the OpenAPI document from the code |
 //!
 //! # Serving
 //!
@@ -35,15 +34,15 @@
 //!
 //! # Invariants
 //!
-//! - Each response comes from one consistent read and includes its log index, so a client that moves to
-//!   another node can request a state that is at least as recent.
+//! - Each response comes from one consistent read and includes its log index, so a client that
+//!   moves to another node can request a state that is at least as recent.
 //! - The public listener proposes only logins and the changes that address owners and users make to
-//!   their own data.
-//!   Every other change comes through the admin socket or the admin panel, with an author and a reason.
+//!   their own data. Every other change comes through the admin socket or the admin panel, with an
+//!   author and a reason.
 //! - The ledger checks sessions and roles at the command's position in the log.
 //! - Ledger types are never serialized, and amounts and work are returned as decimal strings.
-//! - `/livez` queries neither the cluster nor a daemon, so a node is not restarted while it waits for a
-//!   quorum.
+//! - `/livez` queries neither the cluster nor a daemon, so a node is not restarted while it waits
+//!   for a quorum.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

@@ -1,4 +1,4 @@
-//! Prometheus text: what the ledger says at the moment of the scrape, and counts of requests.
+//! Prometheus metrics: ledger values read at scrape time, and HTTP request counts.
 
 mod collector;
 mod families;
@@ -19,10 +19,11 @@ use crate::problem::Problem;
 pub(crate) use collector::PoolCollector;
 pub(crate) use scrape::Scraped;
 
-/// Bounds of the request histogram in seconds: a read from memory to the deadline.
+/// Buckets of the request histogram in seconds, from an in-memory read up to the request timeout.
 const DURATION_BUCKETS: [f64; 9] = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.05, 0.25, 1.0, 5.0];
 
-/// Counts of requests by route template, never by path: addresses must not become labels.
+/// Request metrics, labelled by route template. Paths are never used, because addresses must not
+/// become labels.
 #[derive(Clone)]
 pub(crate) struct HttpMetrics {
     requests: IntCounterVec,
@@ -30,7 +31,6 @@ pub(crate) struct HttpMetrics {
 }
 
 impl HttpMetrics {
-    /// Registers the metrics.
     pub(crate) fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
         let requests = IntCounterVec::new(
             Opts::new("raftpool_http_requests_total", "HTTP requests served, by route and status."),
@@ -49,7 +49,7 @@ impl HttpMetrics {
         Ok(Self { requests, seconds })
     }
 
-    /// Counts one answer.
+    /// Records one response.
     pub(crate) fn observe(&self, route: &str, status: StatusCode, elapsed: Duration) {
         self.requests.with_label_values(&[route, status_class(status)]).inc();
         self.seconds.with_label_values(&[route]).observe(elapsed.as_secs_f64());

@@ -1,14 +1,15 @@
-//! What people call things, as it is taken from a request.
+//! Validation of labels and worker names in requests.
 //!
-//! The ledger judges it by the same rule ([`raftpool_ledger::text`]) once all nodes know that; here it
-//! is taken as people type it, and whoever has to correct something is told what.
+//! The ledger enforces the same rules ([`raftpool_ledger::text`]) once all nodes support them. This
+//! module also normalizes user input and explains how to correct it.
 
 use raftpool_ledger::text::{self, WORKER_CHARS_MAX, is_of_worker};
 
 use crate::problem::Problem;
 use crate::typed::shorten;
 
-/// A label: without blanks around it, and without what a keyboard or a copied text adds unseen.
+/// Parses a label, removing surrounding whitespace and the invisible characters that keyboards and
+/// copied text add.
 pub(crate) fn label(given: &str) -> Result<String, Problem> {
     if given.trim().chars().any(is_break) {
         let problem = "must be a single line without control characters";
@@ -17,13 +18,12 @@ pub(crate) fn label(given: &str) -> Result<String, Problem> {
     Ok(text::shown(given).trim().to_owned())
 }
 
-/// Whether a character makes more than a line of text.
 pub(crate) fn is_break(character: char) -> bool {
     character.is_control() || matches!(character, '\u{2028}' | '\u{2029}')
 }
 
-/// The name of a worker that a token is for; a name no worker can have is refused, because the token
-/// would let nobody in.
+/// Parses the worker name for a token. Invalid names are rejected, because no worker could use such
+/// a token.
 pub(crate) fn worker(given: &str) -> Result<String, Problem> {
     let name = given.trim();
     if (1..=WORKER_CHARS_MAX).contains(&name.len()) && name.chars().all(is_of_worker) {

@@ -1,8 +1,9 @@
-//! The account's side of notices: where they go (`contacts`), which are wanted (`rules`) and when
-//! (`hours`), what became of them (`history`), and the link that stops them (`unsubscribe`).
+//! Notification endpoints for accounts: recipients (`contacts`), subscriptions (`rules`), quiet
+//! hours (`hours`), delivery history (`history`) and the unsubscribe link (`unsubscribe`).
 //!
-//! Notices themselves leave by the ledger's outbox. Only codes and tests are sent from here, by the
-//! [`Courier`], and only after the ledger has counted them, so that their bounds hold over all nodes.
+//! Regular notifications are delivered through the ledger's outbox. This module sends only
+//! verification codes and test messages, through the [`DirectSender`]. The ledger counts each one
+//! before it is sent, so the limits apply across all nodes.
 
 mod confirmation;
 mod contacts;
@@ -30,10 +31,10 @@ pub(crate) use hours::known_zone;
 pub(crate) use receivers::{fingerprints, shown_contact};
 pub use unsubscribe::unsubscribe_url;
 
-/// Room for all the rules that an account can have.
+/// Large enough for the maximum number of rules of an account.
 const BODY_BYTES_MAX: usize = 64 * 1_024;
 
-/// The paths, with what the document says of them.
+/// Returns the routes with their OpenAPI descriptions.
 pub(crate) fn resources() -> OpenApiRouter<App> {
     OpenApiRouter::new()
         .routes(routes!(contacts::contacts, contacts::add_contact))
@@ -50,11 +51,11 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
 }
 
-/// All about an account's notices, for the export of its data; contacts are without their text.
+/// Returns an account's notification data for the data export. Contact addresses are omitted.
 pub(crate) fn exported(view: &LedgerView<'_>, user: &User) -> Result<Value, StateError> {
     let contacts = view.notice_settings(user.id)?.contacts;
     let contacts = contacts.iter().filter_map(|known| Contact::new(known, None));
-    // The ledger bounds the notices of a day, and the days.
+    // The ledger limits both the notifications per day and the days retained.
     let history = view.user_notices(user.id, None, usize::MAX)?.into_iter();
     let coins = view.coins()?;
     Ok(json!({

@@ -1,17 +1,17 @@
-//! Numbers as they leave the pool: exact, and never larger than a reader can hold.
+//! Lossless encoding of numbers in API responses.
 //!
-//! Browsers keep numbers exact up to 2^53 only, so amounts, work and difficulties are decimal
-//! text. Ratios are decimal text as well: six digits, always rounded down.
+//! JavaScript numbers are exact only up to 2^53, so amounts, work and difficulties are decimal
+//! strings. Ratios are also decimal strings, rounded down to six decimal places.
 
 use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use utoipa::ToSchema;
 
-/// One unit of a score: scores are kept in 2^-64 of the expected work of a block.
+/// The score of one block's expected work. Scores are stored in units of 2^-64 of that work.
 const SCORE_ONE: u128 = 1 << 64;
 
-/// Digits after the point of a ratio.
+/// Number of decimal places in a ratio.
 const RATIO_DIGITS: u32 = 6;
 
 /// A whole number, encoded as a decimal string.
@@ -77,29 +77,29 @@ impl<'de> Deserialize<'de> for Hash {
     }
 }
 
-/// Reads 64 digits of hex, in either case.
+/// Parses 64 hex digits, ignoring case.
 pub(crate) fn parse_hash(text: &str) -> Option<[u8; 32]> {
     let mut bytes = [0; 32];
     hex::decode_to_slice(text, &mut bytes).ok()?;
     Some(bytes)
 }
 
-/// A score in units of the expected work of one block: "1.000000" is the mean block.
+/// Formats a score as a multiple of one block's expected work, so "1.000000" is an average block.
 pub(crate) fn blocks_of_work(score: u128) -> String {
     decimal_ratio(score, SCORE_ONE)
 }
 
-/// `part / whole` with six digits, rounded down; nothing when there is no whole.
+/// Formats `part / whole`, rounded down to six decimal places. Returns `None` if `whole` is zero.
 pub(crate) fn ratio(part: u128, whole: u128) -> Option<String> {
     (whole > 0).then(|| decimal_ratio(part, whole))
 }
 
-/// Difference of two ledger times that stays sensible when a clock stands behind the ledger.
+/// Returns the elapsed time, or zero if the clock is behind the ledger.
 pub(crate) fn age_ms(now_ms: u64, then_ms: u64) -> u64 {
     now_ms.saturating_sub(then_ms)
 }
 
-/// The ledger writes 0 for a time that has not come; the wire writes null.
+/// Maps 0, the ledger's value for an unset time, to `None`.
 pub(crate) fn time_ms(time_ms: u64) -> Option<u64> {
     (time_ms > 0).then_some(time_ms)
 }
@@ -107,7 +107,7 @@ pub(crate) fn time_ms(time_ms: u64) -> Option<u64> {
 fn decimal_ratio(numerator: u128, denominator: u128) -> String {
     let (whole, mut rest, mut divisor) =
         (numerator / denominator, numerator % denominator, denominator);
-    // Ten times the rest must fit; what is shifted out lies far below the last digit.
+    // Ten times the remainder must not overflow. The bits shifted out are far below the last digit.
     while divisor > u128::MAX / 10 {
         divisor >>= 1;
         rest >>= 1;

@@ -1,10 +1,10 @@
-//! Sites whose pages may read the answers.
+//! The CORS allowlist.
 
 use std::sync::Arc;
 
 use axum::http::{HeaderMap, HeaderValue, header};
 
-/// Whose pages may read the answers.
+/// Origins that may read API responses.
 #[derive(Clone)]
 pub(crate) struct Origins(Arc<Vec<String>>);
 
@@ -13,7 +13,7 @@ impl Origins {
         Self(Arc::new(origins))
     }
 
-    /// Those that are named.
+    /// Returns the listed origins, without the wildcard.
     pub(crate) fn named(&self) -> impl Iterator<Item = &str> {
         let named = self.0.iter().filter(|origin| *origin != "*");
         named.map(String::as_str)
@@ -23,7 +23,7 @@ impl Origins {
         self.0.iter().any(|origin| origin == "*")
     }
 
-    /// What is said to a page of the origin that a request names.
+    /// Returns the `Access-Control-Allow-Origin` value for a request, if its origin is allowed.
     pub(crate) fn allowed(&self, headers: &HeaderMap) -> Option<HeaderValue> {
         if self.are_all() {
             return Some(HeaderValue::from_static("*"));

@@ -1,16 +1,16 @@
-//! Owners of addresses: how they prove it, and what they change.
+//! Proof of address ownership, and changes made by owners.
 //!
-//! An owner signs a text of the pool with the key of the address and gets a session for it. The text
-//! says everything that makes it good: for whom, for which pool, when it was made, and a number that
-//! is used once. So any node takes it, also one that did not make it, and whoever made the text up
-//! himself has won nothing: only the signature counts. The session is known to the ledger by its
-//! hash, so any node takes that as well.
+//! An owner signs a challenge with the address's key and receives a session. The challenge is
+//! self-contained: it names the address, the pool, its creation time and a nonce. Any node can
+//! therefore verify it, including one that did not issue it. Forging a challenge gains nothing,
+//! because only the signature grants access. The ledger stores the session's hash, so every node
+//! accepts the session too.
 //!
-//! Each command names its session, or that of the account which owns the address, and the
-//! ledger judges that at its place in the log. Before, it is asked here what it would say: only what can
-//! succeed becomes an entry, so that nobody fills the log with refusals. Whatever concerns an owner alone
-//! is asked of a node only while a majority confirms that it is up to date, because a session may have
-//! been closed elsewhere.
+//! Each command carries its session, or that of the account that owns the address, and the ledger
+//! checks it when the command is applied. Commands are dry-run here first and proposed only if they
+//! would succeed, so that clients cannot fill the log with rejected commands. A node serves an
+//! owner's private data only after a majority confirms that it is up to date, because the session
+//! may have been closed on another node.
 
 mod challenge;
 mod site;
@@ -40,37 +40,36 @@ use challenge::{Challenge, Here, Place};
 
 pub(crate) use challenge::Aim;
 
-/// How long a session lasts.
 pub(crate) const SESSION_TIME_MS: u64 = 1_800_000;
-/// Characters of a session: its beginning and 256 bits.
+/// Length of a session token: the prefix and 256 bits in base64.
 const SESSION_CHARS: usize = SESSION_PREFIX.len() + 43;
-/// Longest signature that is passed to a coin for verification.
+/// Maximum length of a signature that is passed to a coin for verification.
 const SIGNATURE_BYTES_MAX: usize = 512;
-/// Since this version of the commands every node takes texts that name their site.
+/// First command version in which all nodes accept challenges that name a site.
 const SITES_SINCE_VERSION: u32 = 3;
 
-/// That the owner has signed a text which is good here and now.
+/// Evidence that the owner signed a challenge that is currently valid for this pool.
 #[derive(Clone, Copy)]
 pub(crate) struct Signed {
     now_ms: u64,
-    /// By which the text is used once.
+    /// Makes the challenge single-use.
     nonce: [u8; challenge::NONCE_BYTES],
 }
 
-/// An open session of an address, as a request proves it.
+/// An authenticated session for an address.
 pub(crate) struct Session {
     pub(crate) miner: String,
     pub(crate) hash: [u8; 32],
     pub(crate) expires_at_ms: u64,
 }
 
-/// The pool as texts name it.
+/// How challenges identify the pool.
 struct Pool {
     address: String,
     names_sites: bool,
 }
 
-/// A text for the owner of an address to sign.
+/// Creates a challenge for the owner of an address to sign.
 pub(crate) async fn text_to_sign(
     app: &App,
     miner: &str,
@@ -95,22 +94,22 @@ pub(crate) async fn text_to_sign(
     }))
 }
 
-/// Opens a session for whoever has signed a text of the pool; gives the log index, the session's
-/// text, and when it ends.
+/// Opens a session from a signed challenge. Returns the log index, the session token and its expiry
+/// time.
 pub(crate) async fn open(
     app: &App,
     miner: &str,
     proof: &OpenSession,
 ) -> Result<(u64, String, u64), Problem> {
     let signed = check_signed(app, miner, Aim::Settings, &proof.text, &proof.signature).await?;
-    // The text may have been used at another node.
+    // The challenge may have been used on another node.
     proposing::confirm(&*app.cluster).await?;
     let session = format!("{SESSION_PREFIX}{}", URL_SAFE_NO_PAD.encode(app.issuer.random()));
     let expires_at_ms = signed.now_ms + SESSION_TIME_MS;
     let body = opening(miner, &session_hash(&session), signed);
     if proof.end_others {
         let refusal = refusal_of(app, &command_of(app, miner, body.clone())).await?;
-        // A text that was used before must end nothing.
+        // A replayed challenge must not close any session.
         if let None | Some(Rejection::TooManyOwnerSessions { .. }) = refusal.value {
             end_all(app, miner).await?;
         }
@@ -119,9 +118,10 @@ pub(crate) async fn open(
     Ok((index, session, expires_at_ms))
 }
 
-/// Uses a signed text up for one command of an account, which `by_account` proposes; gives its log index.
+/// Consumes a signed challenge for one account command, which `by_account` proposes, and returns
+/// that command's log index.
 ///
-/// The ledger learns of the signature as a session, for which no text exists.
+/// The signature is recorded in the ledger as a session that has no token.
 pub(crate) async fn spend<F: Future<Output = Result<u64, Problem>>>(
     app: &App,
     miner: &str,
@@ -133,13 +133,13 @@ pub(crate) async fn spend<F: Future<Output = Result<u64, Problem>>>(
     let proof = AddressProof { miner: miner.to_owned(), owner_session_hash: hash.to_vec() };
     let done = by_account(proof).await;
     if done.is_err() {
-        // Else it would keep one of the address's few places until it ends.
+        // Otherwise it would occupy one of the address's few session slots until it expires.
         let _ = propose(app, miner, "session closed", closing(miner, &hash)).await;
     }
     done
 }
 
-/// Confirms a destination with a text that was signed for it; returns the log index.
+/// Confirms a destination with a challenge signed for it. Returns the log index.
 pub(crate) async fn sign_destination(
     app: &App,
     miner: &str,
@@ -154,7 +154,7 @@ pub(crate) async fn sign_destination(
     propose(app, miner, "destination signed", body).await
 }
 
-/// Confirms an account's commission address with a text that was signed for it; returns the log index.
+/// Confirms an account's commission address with a challenge signed for it. Returns the log index.
 pub(crate) async fn sign_payee(
     app: &App,
     signer: &str,
@@ -180,7 +180,8 @@ fn opening(miner: &str, session_hash: &[u8; 32], signed: Signed) -> Body {
     })
 }
 
-/// Whether the owner has signed a text for this aim that is good here and now.
+/// Verifies that the owner signed a challenge for this purpose that is currently valid for this
+/// pool.
 pub(crate) async fn check_signed(
     app: &App,
     miner: &str,
@@ -198,8 +199,7 @@ pub(crate) async fn check_signed(
     let refused = |detail| Problem::new(problem::CHALLENGE_REFUSED, detail);
     let challenge = Challenge::read_for(text, aim, miner).map_err(refused)?;
     let pool = pool_of(app, miner).await?;
-    // The ledger's time is the one by which sessions end and used texts are forgotten; it may be ahead
-    // of this node's.
+    // Sessions and used challenges expire by ledger time, which may be ahead of this node's clock.
     let now_ms = later(app, pool.ledger_time_ms);
     let cluster_id = match challenge.place {
         Place::Site { .. } => cluster_id(app).await?,
@@ -220,15 +220,14 @@ pub(crate) async fn check_signed(
     Ok(Signed { now_ms, nonce: challenge.nonce })
 }
 
-/// Ends a session.
 pub(crate) async fn close(app: &App, session: &Session) -> Result<u64, Problem> {
     let body = closing(&session.miner, &session.hash);
     propose(app, &session.miner, "session closed", body).await
 }
 
-/// Ends every session of an address.
+/// Closes all sessions of an address.
 ///
-/// One after the other, which every version of the commands can do; they are few.
+/// There are few sessions, so they are closed one at a time, which every command version supports.
 pub(crate) async fn end_all(app: &App, miner: &str) -> Result<u64, Problem> {
     let wanted = miner.to_owned();
     let now_ms = app.clock.now_ms();
@@ -238,7 +237,7 @@ pub(crate) async fn end_all(app: &App, miner: &str) -> Result<u64, Problem> {
     let At { mut index, value, .. } = open.await?;
     for hash in value {
         let command = command_of(app, miner, closing(miner, &hash));
-        // One that has ended meanwhile is no reason to leave the others open.
+        // Skip a session that has ended in the meantime, so that the others are still closed.
         if refusal_of(app, &command).await?.value.is_none() {
             index = proposing::propose(&*app.cluster, command, Audience::Public).await?;
         }
@@ -254,7 +253,7 @@ fn closing(miner: &str, session_hash: &[u8; 32]) -> Body {
     })
 }
 
-/// Proposes what `change` says for the owner who has the session; gives the log index.
+/// Proposes `change` on behalf of the session's owner. Returns the log index.
 pub(crate) async fn change(
     app: &App,
     session: &Session,
@@ -268,7 +267,7 @@ pub(crate) async fn change(
     propose(app, &session.miner, "changed", body).await
 }
 
-/// Proposes a command, unless it is known to be refused.
+/// Proposes a command unless a dry run rejects it.
 async fn propose(app: &App, miner: &str, what: &'static str, body: Body) -> Result<u64, Problem> {
     let command = command_of(app, miner, body);
     let refusal = refusal_of(app, &command).await?;
@@ -284,19 +283,19 @@ async fn propose(app: &App, miner: &str, what: &'static str, body: Body) -> Resu
     Ok(index)
 }
 
-/// Whose command it is follows from the session or the signature, never from what a request says.
+/// Builds a command whose author comes from the session or signature, never from the request body.
 fn command_of(app: &App, miner: &str, body: Body) -> Command {
     compose(format!("miner {miner}"), app.clock.now_ms(), body)
 }
 
-/// What the ledger would say, as far as this node knows it.
+/// Returns the rejection that the command would get on this node's current state, if any.
 async fn refusal_of(app: &App, command: &Command) -> Result<At<Option<Rejection>>, Problem> {
     let command = command.clone();
     let asked = app.private.read(None, move |view| view.refusal_of(&command));
     asked.await
 }
 
-/// The later of this node's clock and the ledger's time: one of them may be slow.
+/// Returns the later of this node's clock and the ledger time, since either may lag.
 fn later(app: &App, ledger_time_ms: u64) -> u64 {
     app.clock.now_ms().max(ledger_time_ms)
 }
@@ -306,7 +305,7 @@ async fn cluster_id(app: &App) -> Result<String, Problem> {
     id.ok_or_else(|| Problem::new(problem::BUSY, "this node is shutting down; try another node"))
 }
 
-/// The session of the account that owns the address, or else that which [`session_of`] finds.
+/// Returns the session of the account that owns the address, or else falls back to [`session_of`].
 pub(crate) async fn owner_of(
     app: &App,
     miner: String,
@@ -327,7 +326,8 @@ pub(crate) async fn owner_of(
     session_of(app, miner, &request.headers).await
 }
 
-/// The session that a request's `Authorization` header names, if it is open and of this address.
+/// Returns the session in the request's `Authorization` header, if it is open and belongs to this
+/// address.
 pub(crate) async fn session_of(
     app: &App,
     miner: String,
@@ -344,7 +344,7 @@ pub(crate) async fn session_of(
         required("the Authorization header does not contain a valid session bearer token")
     })?;
     let hash = session_hash(text);
-    // It may have been opened or closed at another node a moment ago.
+    // The session may have just been opened or closed on another node.
     proposing::confirm(&*app.cluster).await?;
     let expires_at_ms = look(app, &miner, hash).await?;
     let over =
@@ -368,7 +368,7 @@ fn bearer(header: &str) -> Option<&str> {
     (scheme.eq_ignore_ascii_case("bearer") && token.starts_with(SESSION_PREFIX)).then_some(token)
 }
 
-/// How texts name this pool; a refusal when the miner never worked for it.
+/// Returns the pool's identity for challenges. Fails if the miner is unknown to the pool.
 async fn pool_of(app: &App, miner: &str) -> Result<At<Pool>, Problem> {
     let wanted = miner.to_owned();
     let found = app.private.read(None, move |view| {

@@ -1,11 +1,12 @@
-//! The admin panel: the operators' side in a browser, on a listener of its own.
+//! The admin panel: a browser interface for operators, on its own listener.
 //!
-//! It serves the handlers of the [admin socket](crate::admin) that `rights` lists, to accounts with a
-//! role. `guard` has what holds before anybody is logged in. A change has the session's account as its
-//! author, and the ledger judges session and role once more at its place in the log.
+//! It serves the [admin socket](crate::admin) handlers that `permissions` lists to accounts with a
+//! role. `guard` contains the checks that precede authentication. The session's account is the
+//! author of each change, and the ledger checks the session and role again when it applies the
+//! command.
 //!
-//! What may surprise: without a majority nobody can tell whether a session has ended, so the panel
-//! shows nothing then. The socket does.
+//! Without a majority, a node cannot tell whether a session has ended, so the panel is unavailable.
+//! The admin socket keeps working.
 
 mod coin_health;
 mod config;
@@ -41,39 +42,41 @@ pub(crate) use health::public_health;
 pub use health::{JOBS_FAULT, PRICE_FAULT, PRICE_SOURCE_FAULT, TEST_MODE_FAULT, findings, judge};
 pub use runbooks::ALERTS;
 
-/// Most open connections, and those of one address.
+/// Maximum number of open connections, in total and per IP address.
 const CONNECTIONS_MAX: usize = 256;
 const CONNECTIONS_PER_IP_MAX: usize = 64;
-/// Most reads at the same time for operators, and as many for whoever tries to log in.
+/// Maximum number of concurrent reads for operators. Login attempts have a separate limit of the
+/// same size.
 const READS_MAX: usize = 8;
-/// Longest time a shutdown waits for requests that are under way.
+/// Maximum time that a shutdown waits for in-flight requests.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 const PATIENCE: Patience = Patience {
     header_timeout: Duration::from_secs(10),
     connection_age_max: Duration::from_secs(300),
 };
 
-/// What the panel serves from.
+/// The panel's dependencies.
 pub struct PanelParts<'a> {
-    /// The admin socket, whose handlers it shares.
+    /// The admin socket, whose handlers the panel shares.
     pub admin: &'a AdminServer,
-    /// The files of the dashboard.
+    /// The dashboard's files.
     pub site: Vec<SiteFile>,
-    /// How it speaks TLS; `None`: it does not.
+    /// TLS settings, or `None` for plain HTTP.
     pub tls: Option<ApiTls>,
 }
 
-/// A running panel. Dropping it ends it at once; [`PanelServer::shutdown`] ends it gently.
+/// A running panel. Dropping it aborts it; [`PanelServer::shutdown`] stops it gracefully.
 pub struct PanelServer {
     listening: Listening,
 }
 
 impl PanelServer {
-    /// Starts to listen and serve.
+    /// Binds the listener and starts serving.
     ///
     /// # Errors
-    /// When the configuration does not pass [`PanelConfig::check`], accounts are off, or the address
-    /// cannot be listened on.
+    ///
+    /// Fails if the configuration does not pass [`PanelConfig::check`], accounts are disabled, or
+    /// the address cannot be bound.
     pub async fn start(config: PanelConfig, parts: PanelParts<'_>) -> Result<Self, PanelError> {
         config.check(parts.tls.is_some())?;
         let router = make_router(&config, &parts)?;
@@ -94,22 +97,21 @@ impl PanelServer {
         Ok(Self { listening })
     }
 
-    /// Where it listens.
     pub fn local_addr(&self) -> SocketAddr {
         self.listening.local_addr()
     }
 
-    /// Stops listening, lets the requests that are under way finish in time, and ends.
+    /// Stops listening and waits a limited time for in-flight requests to finish.
     pub async fn shutdown(self) {
         self.listening.shutdown().await;
     }
 }
 
-/// The coins share the rate limit, the login throttles and the read turns.
+/// Builds the router. All coins share the rate limit, the login throttles and the read permits.
 fn make_router(config: &PanelConfig, parts: &PanelParts<'_>) -> Result<Router, PanelError> {
     let admins = &parts.admin.admins;
     let default = admins.first().ok_or(PanelError::AccountsOff)?;
-    // Browsers must not keep the command line waiting.
+    // A separate lane keeps browsers from delaying the command line.
     let reader = default.reader.lane(READS_MAX);
     let desk = Desk::new(
         default.accounts.clone().ok_or(PanelError::AccountsOff)?,

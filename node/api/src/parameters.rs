@@ -1,8 +1,8 @@
-//! Query parameters: known ones only, each at most once, with errors that name the way out.
+//! Query parameter parsing. Unknown and duplicate parameters are rejected with an explanation.
 //!
-//! What a path takes is declared once, as a type beside its handler ([`takes`]) or, where several
-//! paths take the same, in [`shared`]: the names that are accepted, what each may be, and what the
-//! document says of it all come from there.
+//! An endpoint's parameters are declared once, as a type next to its handler ([`query_params`]) or,
+//! if several endpoints use them, in [`shared`]. The accepted names, their validation and their
+//! OpenAPI descriptions all derive from that declaration.
 
 mod kinds;
 pub(crate) mod places;
@@ -19,32 +19,30 @@ use crate::typed::shorten;
 
 pub(crate) use kinds::{Address, Cursor, Kind, Rows, TEXT_LENGTH_MAX, Year, text_like};
 
-/// What a request asks for beside its path.
+/// Extractor for a request's query parameters.
 pub(crate) struct Asked<T = ()> {
-    /// The index the answer must contain at least.
+    /// The minimum log index of the response.
     pub(crate) min_index: Option<u64>,
-    /// What else the path takes.
+    /// The endpoint's own parameters.
     pub(crate) by: T,
 }
 
-/// What a path takes in its query.
+/// The set of query parameters that an endpoint accepts.
 pub(crate) trait Takes: Sized {
-    /// Names of all.
     fn names() -> Vec<&'static str>;
 
-    /// Reads them.
     fn read(given: &Parameters) -> Result<Self, Problem>;
 
-    /// What the document says of them.
+    /// Returns the OpenAPI descriptions of the parameters.
     fn document() -> Vec<Described>;
 }
 
-/// One parameter, which may be missing.
+/// A query parameter that may be absent.
 pub(crate) trait Parameter: Sized {
-    /// What the document says it may be.
+    /// Returns the parameter's OpenAPI schema.
     fn form() -> Object;
 
-    /// Reads what was given under the name.
+    /// Parses the value of the parameter `name`, or handles its absence.
     fn read(name: &str, given: Option<&str>) -> Result<Self, Problem>;
 }
 
@@ -58,8 +56,8 @@ impl<T: Kind> Parameter for Option<T> {
     }
 }
 
-/// Declares what a path takes in its query: a type with a field for each parameter, and at the end
-/// perhaps a group of them that other paths take as well.
+/// Declares an endpoint's query parameters as a struct with one field per parameter, optionally
+/// followed by a group shared with other endpoints.
 macro_rules! takes {
     (
         $(#[doc = $doc:literal])+
@@ -127,7 +125,7 @@ impl Takes for () {
 }
 
 impl<T: Takes> Asked<T> {
-    /// What the query of `uri` asks for.
+    /// Parses the query string of `uri`.
     pub(crate) fn of(uri: &Uri) -> Result<Self, Problem> {
         let given = Parameters::of(uri, &T::names())?;
         Ok(Self { min_index: given.read(MIN_INDEX)?, by: T::read(&given)? })
@@ -142,17 +140,17 @@ impl<S: Sync, T: Takes> FromRequestParts<S> for Asked<T> {
     }
 }
 
-/// Every path knows this one.
+/// Accepted by every endpoint.
 const MIN_INDEX: &str = "min_index";
 
-/// What the document says of the parameter that every path knows.
+/// Returns the OpenAPI description of `min_index`.
 pub(crate) fn min_index() -> Described {
     let about = "Minimum log index of the response. The node waits briefly to reach this index, \
                  and returns 503 `index_not_reached` if it does not.";
     described(MIN_INDEX, ParameterIn::Query, about, u64::form())
 }
 
-/// A parameter as the document has it.
+/// Builds a parameter's OpenAPI description.
 pub(crate) fn described(name: &str, place: ParameterIn, about: &str, form: Object) -> Described {
     let required = match place {
         ParameterIn::Path => Required::True,
@@ -167,14 +165,14 @@ pub(crate) fn described(name: &str, place: ParameterIn, about: &str, form: Objec
         .build()
 }
 
-/// The query parameters of one request.
+/// The unparsed query parameters of a request.
 #[derive(Debug)]
 pub(crate) struct Parameters {
     pairs: Vec<(String, String)>,
 }
 
 impl Parameters {
-    /// Reads the parameters of `uri`; every path knows `min_index` besides the `known` ones.
+    /// Splits the query string of `uri`, accepting `min_index` and the `known` names.
     pub(crate) fn of(uri: &Uri, known: &[&str]) -> Result<Self, Problem> {
         let Query(pairs) = Query::<Vec<(String, String)>>::try_from_uri(uri).map_err(|_| {
             Problem::parameter("", "invalid query string: expected name=value&name=value")
@@ -193,17 +191,16 @@ impl Parameters {
             }
         }
         let parameters = Self { pairs };
-        // Every path knows it, also one that has no use for it.
+        // Validate it even on endpoints that ignore it.
         parameters.read::<Option<u64>>(MIN_INDEX)?;
         Ok(parameters)
     }
 
-    /// Whether there is such a parameter.
     pub(crate) fn has(&self, name: &str) -> bool {
         self.text_of(name).is_some()
     }
 
-    /// The parameter of this name.
+    /// Parses the parameter `name`.
     pub(crate) fn read<T: Parameter>(&self, name: &str) -> Result<T, Problem> {
         T::read(name, self.text_of(name))
     }

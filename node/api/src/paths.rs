@@ -1,7 +1,8 @@
-//! What can be asked over the admin socket, and what programs of the pool ask of the public API: each
-//! path once, with what is sent there and what is answered.
+//! Typed endpoints of the admin socket, and those of the public API that the pool's own programs
+//! use.
 //!
-//! The node serves these paths and the command line asks for them, so that both mean the same by them.
+//! Each path is declared once, with its request and response types. The node and the command line
+//! share these declarations, so they cannot disagree.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -55,27 +56,27 @@ use crate::dto::token::{
 };
 use crate::reading::At;
 
-/// The paths after which a coin's prefix is inserted.
+/// The roots after which a coin's prefix is inserted.
 pub(crate) const API_ROOTS: [&str; 2] = ["/api/v1", "/admin/v1"];
-/// What precedes a coin's name in a path.
+/// The segment that precedes a coin's name in a path.
 pub(crate) const COIN_PREFIX: &str = "/coins/";
 
-/// The path of an endpoint or of a page for the coin of this name. Releases without coins do not
-/// serve it, not even for the default coin.
+/// Returns the path of an endpoint or page for the named coin. Single-coin releases do not serve
+/// such paths, even for the default coin.
 pub fn for_coin(path: &str, coin_name: &str) -> String {
     let root = API_ROOTS.into_iter().find(|root| path.starts_with(*root));
     let (root, rest) = path.split_at(root.map_or(0, str::len));
     format!("{root}{COIN_PREFIX}{coin_name}{rest}")
 }
 
-/// Something to read, which is answered with a `T`.
+/// A GET endpoint with response type `T`.
 pub struct Get<T> {
     path: Cow<'static, str>,
     parameters: Vec<(&'static str, String)>,
     answer: PhantomData<fn() -> T>,
 }
 
-/// Something to ask for with a `B`, which is answered with a `T`.
+/// A POST endpoint with request body `B` and response type `T`.
 pub struct Post<B, T> {
     path: Cow<'static, str>,
     about: PhantomData<fn(B) -> T>,
@@ -86,22 +87,21 @@ impl<T> Get<T> {
         Self { path: Cow::Borrowed(path), parameters: Vec::new(), answer: PhantomData }
     }
 
-    /// The path, as routers and clients have it.
     pub fn path(&self) -> &str {
         &self.path
     }
 
-    /// The parameters of the query.
+    /// Returns the query parameters.
     pub fn parameters(&self) -> &[(&'static str, String)] {
         &self.parameters
     }
 
-    /// The same with this in place of the part in braces.
+    /// Replaces the path's `{placeholder}`.
     pub fn of(self, part: &str) -> Self {
         Self { path: filled(&self.path, part).into(), ..self }
     }
 
-    /// The same with a parameter.
+    /// Adds a query parameter.
     pub fn with(mut self, name: &'static str, value: impl fmt::Display) -> Self {
         self.parameters.push((name, value.to_string()));
         self
@@ -113,18 +113,16 @@ impl<B, T> Post<B, T> {
         Self { path: Cow::Borrowed(path), about: PhantomData }
     }
 
-    /// The path, as routers and clients have it.
     pub fn path(&self) -> &str {
         &self.path
     }
 
-    /// The same with this in place of the part in braces.
+    /// Replaces the path's `{placeholder}`.
     pub fn of(self, part: &str) -> Self {
         Self { path: filled(&self.path, part).into(), ..self }
     }
 }
 
-/// A path with `part` in place of what stands in braces.
 fn filled(path: &str, part: &str) -> String {
     let parts = path.split_once('{');
     let parts = parts.and_then(|(before, rest)| Some((before, rest.split_once('}')?.1)));
@@ -132,7 +130,7 @@ fn filled(path: &str, part: &str) -> String {
     format!("{before}{part}{after}")
 }
 
-/// Declares paths with what is read there, or sent and answered.
+/// Declares endpoints with their request and response types.
 macro_rules! paths {
     ($($(#[doc = $doc:literal])+ $name:ident: $kind:ident<$($type:ty),+> = $path:literal;)+) => {
         $($(#[doc = $doc])+ pub const $name: $kind<$($type),+> = $kind::new($path);)+
@@ -331,7 +329,7 @@ paths! {
     BACK_UP: Post<(), BackupMade> = "/admin/v1/backups";
 }
 
-// What only the panel serves.
+// Endpoints that only the panel serves.
 paths! {
     /// Who is logged in, and what the role allows.
     OPERATOR: Get<Operator> = "/admin/v1/operator";
@@ -349,7 +347,7 @@ paths! {
     REVOKE_INVITATION: Post<UserRequest, Changed> = "/admin/v1/invitations/revoke";
 }
 
-/// Paths of the public API that programs of the pool ask for; the document of the API has all.
+/// The public endpoints that the pool's own programs use. The OpenAPI document lists all of them.
 pub mod public {
     use super::{
         At, Block, CoinList, Get, MinerDetail, Nodes, PageBack, PayoutSummary, PoolAndNode,

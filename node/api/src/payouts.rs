@@ -1,5 +1,5 @@
-//! What only the process knows of payouts, as the binary tells it to the API: what the chain says
-//! of the open one, and what a run would do now. What has happened is in the ledger.
+//! Live payout state that the binary provides to the API: the chain's view of open payouts, and
+//! what a payout run would do now. Payout history is in the ledger.
 
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::command::ExecutedSpend;
@@ -8,47 +8,48 @@ use crate::dto::import::PastPayments;
 use crate::dto::reconcile::{StatedTransfer, UncertainTransfer};
 use crate::dto::rules::{NonceInsight, Simulation};
 
-/// What stands between the books and the chain, before it is booked.
+/// The differences between the ledger and the chain, before they are recorded.
 #[derive(Debug, Clone, Default)]
 pub struct Finding {
-    /// Why it cannot be booked now; empty when it can.
+    /// Reasons that the differences cannot be recorded now. Empty if they can.
     pub problems: Vec<String>,
-    /// Transactions that the books do not have, by rising nonce.
+    /// Transactions that are missing from the ledger, in ascending nonce order.
     pub spends: Vec<ExecutedSpend>,
-    /// Their transfers whose payees are guessed or unknown, each with the hash of its transaction.
+    /// Transfers of those transactions whose payees are guessed or unknown, each with its
+    /// transaction hash.
     pub uncertain: Vec<(Vec<u8>, UncertainTransfer)>,
-    /// What is missing or wrong in the operator's statements; nothing may be recorded unless it is empty.
+    /// Errors and omissions in the operator's statements. Nothing may be recorded unless this is
+    /// empty.
     pub payee_problems: Vec<String>,
-    /// What used a nonce without paying anybody, in words.
+    /// Descriptions of transactions that used a nonce without paying anyone.
     pub unbooked: Vec<String>,
-    /// The first nonce that the books do not know as used.
+    /// The first nonce that the ledger considers unused.
     pub books_nonce: u64,
-    /// The account's next nonce where the chain is stable.
+    /// The account's next nonce at the stable height.
     pub stable_nonce: u64,
-    /// The same at the top.
+    /// The account's next nonce at the chain tip.
     pub top_nonce: u64,
-    /// Up to this height the chain does not change.
+    /// The height up to which the chain is final.
     pub stable_height: u64,
-    /// The same as a topoheight.
+    /// The topoheight up to which the chain is final.
     pub stable_topoheight: u64,
-    /// What the wallet holds, in atomic units.
+    /// The wallet's balance.
     pub wallet_atomic: u64,
-    /// What the books owe to miners, in atomic units.
+    /// The total that the ledger owes to miners.
     pub owed_atomic: u128,
 }
 
-/// What the chain pays for a found block, as this node's daemons say.
+/// The chain's payment for a found block, according to this node's daemons.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BlockPayment {
-    /// Reward and fees, in atomic units.
+    /// The reward plus fees.
     pub amount_atomic: u64,
-    /// The fees of it.
+    /// The fee portion of the amount.
     pub fees_atomic: u64,
-    /// Where the block lies in the chain's order.
     pub topoheight: u64,
 }
 
-/// When and against what difficulty a block was mined, as this node's daemons say.
+/// A block's mining time and network difficulty, according to this node's daemons.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BlockOrigin {
     /// The block's timestamp.
@@ -57,72 +58,78 @@ pub struct BlockOrigin {
     pub network_difficulty: Vec<u8>,
 }
 
-/// Answers that take the payout duty of this node.
+/// Queries that are served by this node's payout task.
 pub trait PayoutInsight: Send + Sync + 'static {
-    /// What the chain says of the nonce of the open payout; nothing unless this node leads and has
-    /// looked at a signed payout. Answers from memory.
+    /// Returns the on-chain status of the open payout's nonce, from memory. Returns `None` unless
+    /// this node is the leader and has checked a signed payout.
     fn nonce(&self) -> Option<NonceInsight>;
 
-    /// The same for any open payout.
+    /// Like [`Self::nonce`], but for the given open payout.
     fn nonce_of(&self, payout_id: u64) -> Option<NonceInsight> {
         self.nonce().filter(|seen| seen.payout_id == payout_id)
     }
 
-    /// What a payout run would do now; nothing is proposed.
+    /// Simulates a payout run without proposing anything.
     ///
     /// # Errors
-    /// A sentence for the operator, when it cannot be said.
+    ///
+    /// Returns a message for the operator if the run cannot be simulated.
     fn simulate(&self) -> BoxFuture<'_, Result<Simulation, String>>;
 
-    /// Compares the ledger with the chain and the wallet, and applies what the operator has stated about
-    /// payees; nothing is proposed.
+    /// Compares the ledger with the chain and the wallet, applying the operator's statements about
+    /// payees. Proposes nothing.
     ///
     /// # Errors
-    /// A sentence for the operator, when it cannot be said.
+    ///
+    /// Returns a message for the operator if the comparison is not possible.
     fn reconciliation(
         &self,
         paid: Vec<StatedTransfer>,
         write_off: Vec<String>,
     ) -> BoxFuture<'_, Result<Finding, String>>;
 
-    /// What the chain pays for good for a recorded block; nothing is proposed.
+    /// Returns the chain's final payment for a recorded block. Proposes nothing.
     ///
     /// # Errors
-    /// A sentence for the operator, when that is not known: the block is not stable, or daemons say
-    /// different things.
+    ///
+    /// Returns a message for the operator if the block is not stable or the daemons disagree.
     fn block_payment(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<BlockPayment, String>>;
 
-    /// The origin of any block of the chain.
+    /// Returns the origin of any block on the chain.
     ///
     /// # Errors
-    /// A sentence for the operator, when no daemon shows the block.
+    ///
+    /// Returns a message for the operator if no daemon has the block.
     fn block_origin(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<BlockOrigin, String>>;
 
-    /// What the wallet holds beyond the ledger's accounts and open stray blocks, in atomic units; below
-    /// zero when it holds less.
+    /// Returns the wallet's balance beyond the ledger's accounts and open stray blocks. A shortfall
+    /// is negative.
     ///
     /// # Errors
-    /// A sentence for the operator, when no wallet can be asked.
+    ///
+    /// Returns a message for the operator if no wallet is available.
     fn wallet_surplus_atomic(&self) -> BoxFuture<'_, Result<i128, String>>;
 
-    /// What this node's wallet sent before the pool's first payout.
+    /// Returns the payments that this node's wallet sent before the pool's first payout.
     ///
     /// # Errors
-    /// A message for the operator, when the node has no wallet or it is not ready.
+    ///
+    /// Returns a message for the operator if the node has no wallet or it is not ready.
     fn past_recipients(&self) -> BoxFuture<'_, Result<PastPayments, String>>;
 
-    /// The payouts that were abandoned by force and can no longer execute.
+    /// Returns the payouts that were abandoned by force and can no longer execute.
     ///
     /// # Errors
-    /// A message for the operator, when the daemons cannot tell.
+    ///
+    /// Returns a message for the operator if the daemons cannot determine this.
     fn defunct_payout_ids(&self) -> BoxFuture<'_, Result<Vec<u64>, String>> {
         Box::pin(async { Ok(Vec::new()) })
     }
 
-    /// The topoheight up to which this node has looked for blocks of the pool that the books do not
-    /// have; none unless it leads and has looked. Answers from memory.
+    /// Returns the topoheight up to which this node has scanned for stray blocks, from memory.
+    /// Returns `None` unless it is the leader and has scanned.
     fn looked_up_to(&self) -> Option<u64>;
 
-    /// The topoheight up to which the chain is stable; none when no daemon answers.
+    /// Returns the stable topoheight, or `None` if no daemon responds.
     fn stable_topoheight(&self) -> BoxFuture<'_, Option<u64>>;
 }

@@ -22,7 +22,7 @@ pub(crate) enum Selection {
 }
 
 impl Selection {
-    /// Narrows the selection to the miner that a request names, if any.
+    /// Narrows the selection to the requested miner, if any.
     pub(crate) fn or_named(self, miner: Option<&str>) -> Self {
         miner.map_or(self, |miner| Self::One(miner.to_owned()))
     }
@@ -35,8 +35,8 @@ impl Selection {
         })
     }
 
-    /// At least `wanted` selected parts after the miner number `after`, or all that there are. `read`
-    /// returns a number of parts after a miner number.
+    /// Returns at least `wanted` selected parts after the miner number `after`, or all remaining
+    /// ones. `read(after, count)` fetches the next parts.
     pub(crate) fn parts(
         &self,
         view: &LedgerView<'_>,
@@ -68,7 +68,7 @@ impl Selection {
     }
 }
 
-/// The items whose address is not hidden.
+/// Returns the items whose address is not hidden.
 pub(crate) fn listed<T>(
     view: &LedgerView<'_>,
     items: Vec<T>,
@@ -102,7 +102,7 @@ pub(crate) fn redact(view: &LedgerView<'_>, text: &mut String) -> Result<(), Sta
     Ok(())
 }
 
-/// A payout with a redacted reason. It keeps all payees, because its totals depend on them.
+/// Redacts a payout's reason. All payees are kept, because the totals depend on them.
 pub(crate) fn redact_payout(
     view: &LedgerView<'_>,
     mut payout: Payout,

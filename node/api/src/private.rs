@@ -1,4 +1,4 @@
-//! Bodies and answers of paths that are for one reader: an owner, or an account.
+//! Request bodies and responses of the endpoints that are private to an owner or account.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -56,7 +56,7 @@ pub(crate) fn done(index: u64) -> Response {
     (StatusCode::NO_CONTENT, headers).into_response()
 }
 
-/// What is for one reader is kept by nobody, and has no tag that would let it be.
+/// Builds a response that must not be cached, with `Cache-Control: no-store` and no ETag.
 pub(crate) fn not_kept<T: Serialize>(answer: At<T>) -> Response {
     let mut response = answer.into_response();
     let headers = response.headers_mut();

@@ -1,4 +1,5 @@
-//! Errors as `application/problem+json` (RFC 9457): what was wrong, and what would be right.
+//! Error responses as `application/problem+json` (RFC 9457), which say what was wrong and how to
+//! correct it.
 
 use std::fmt::Display;
 
@@ -14,10 +15,10 @@ use crate::dto::names::{ProblemReason, ProblemReasonName};
 use crate::dto::word::one_of;
 use crate::json::Plain;
 
-/// Carries the log index an answer was read at.
+/// The log index at which a response was read.
 pub(crate) const INDEX_HEADER: HeaderName = HeaderName::from_static("x-raftpool-index");
 
-/// One kind of problem; the table below is all there are.
+/// A kind of problem. All kinds are declared below.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Kind {
     status: StatusCode,
@@ -25,7 +26,7 @@ pub(crate) struct Kind {
     title: &'static str,
 }
 
-/// Declares kinds of problems, and a list of them that has their order; `_` for none.
+/// Declares problem kinds and an ordered list of them. Pass `_` if the list is not needed.
 macro_rules! kinds {
     ($all:tt: $($(#[doc = $doc:literal])+ $name:ident = $status:ident $code:literal: $title:literal;)+) => {
         $($(#[doc = $doc])+ pub(crate) const $name: Kind = Kind {
@@ -37,7 +38,7 @@ macro_rules! kinds {
     };
 }
 
-// What the public API refuses with.
+// Errors of the public API.
 kinds! {
     PUBLIC:
     /// A query parameter is unknown, repeated, or has a value that cannot be used.
@@ -109,7 +110,7 @@ kinds! {
     ONBOARDING_INCOMPLETE = CONFLICT "onboarding_incomplete": "Onboarding not complete";
 }
 
-// What only operators meet.
+// Errors that only operators see.
 kinds! {
     _:
     /// The resource is read with GET, or changed with POST, and not the other way.
@@ -132,7 +133,7 @@ kinds! {
     MEMBERS_REFUSED = CONFLICT "members_refused": "Membership change rejected";
 }
 
-/// A refusal of one request.
+/// An error response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Problem {
     kind: Kind,
@@ -144,7 +145,7 @@ pub(crate) struct Problem {
 }
 
 impl Problem {
-    /// A problem of a kind, with what was wrong and what would be right.
+    /// Creates a problem. `detail` says what was wrong and how to correct it.
     pub(crate) fn new(kind: Kind, detail: impl Into<String>) -> Self {
         Self {
             kind,
@@ -156,17 +157,17 @@ impl Problem {
         }
     }
 
-    /// A query parameter that cannot be used.
+    /// Creates a problem for an invalid query parameter.
     pub(crate) fn parameter(name: &str, detail: impl Into<String>) -> Self {
         Self::new(BAD_PARAMETER, detail).about(name)
     }
 
-    /// An invalid field of the request body.
+    /// Creates a problem for an invalid field of the request body.
     pub(crate) fn field(name: &str, problem: impl Display) -> Self {
         Self::new(BAD_BODY, format!("{name}: {problem}")).about(name)
     }
 
-    /// A rejection by the ledger, with its field and reason if it has them.
+    /// Creates a problem from a ledger rejection, with its field and reason if it has them.
     pub(crate) fn rejected(kind: Kind, rejection: &Rejection) -> Self {
         let problem =
             Self { reason: reason_of(rejection), ..Self::new(kind, rejection.to_string()) };
@@ -183,22 +184,20 @@ impl Problem {
         Self { parameter: Some(name.into()), ..self }
     }
 
-    /// What was wrong, and what would be right.
     pub(crate) fn detail(&self) -> &str {
         &self.detail
     }
 
-    /// Whether it is of this kind.
     pub(crate) fn is(&self, kind: Kind) -> bool {
         self.kind == kind
     }
 
-    /// Says after how many seconds to ask again.
+    /// Sets the `Retry-After` header.
     pub(crate) fn retry_after(self, seconds: u64) -> Self {
         Self { retry_after_s: Some(seconds), ..self }
     }
 
-    /// Says which state the answer was read from.
+    /// Sets the log index of the state that the response refers to.
     pub(crate) fn at(self, index: u64) -> Self {
         Self { index: Some(index), ..self }
     }
@@ -258,7 +257,7 @@ pub struct ProblemBody {
     pub index: Option<u64>,
 }
 
-/// Kinds of problems of the public API.
+/// The OpenAPI schema of the public API's error codes.
 pub(crate) enum ProblemCode {}
 
 impl PartialSchema for ProblemCode {

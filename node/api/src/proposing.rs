@@ -1,4 +1,4 @@
-//! Proposing a change, and what is known of its fate.
+//! Proposes commands and maps their outcomes to API errors.
 
 use std::time::Duration;
 
@@ -9,10 +9,11 @@ use raftpool_ledger::{Cluster, Outcome, Rejection};
 use crate::accounts::refusal;
 use crate::problem::{self, Problem};
 
-/// Longest time a proposal is waited for, should the cluster itself know no bound.
+/// Maximum wait for a proposal, in case the cluster has no timeout of its own.
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Who reads an error. The cluster's causes name its nodes' internal addresses.
+/// The recipient of an error message. The cluster's errors contain the internal addresses of its
+/// nodes.
 #[derive(Clone, Copy)]
 pub(crate) enum Audience {
     /// Anyone but an authenticated operator; the cause is logged instead.
@@ -21,11 +22,12 @@ pub(crate) enum Audience {
     Operator,
 }
 
-/// Proposes a command and waits until it is applied; gives the log index it stands at.
+/// Proposes a command, waits until it is applied, and returns its log index.
 ///
 /// # Errors
-/// When the ledger refuses it, or it was not committed; the problem says which of both, and whether
-/// the command may still take effect.
+///
+/// Fails if the ledger rejects the command or it is not committed. The problem distinguishes these
+/// cases and says whether the command may still take effect.
 pub(crate) async fn propose(
     cluster: &dyn Cluster,
     command: Command,
@@ -41,7 +43,7 @@ pub(crate) async fn propose(
     }
 }
 
-/// The same, with a refusal of the ledger beside its log index instead of as an error.
+/// Like [`propose`], but returns a ledger rejection with its log index instead of as an error.
 pub(crate) async fn commit(
     cluster: &dyn Cluster,
     command: Command,
@@ -61,8 +63,8 @@ pub(crate) async fn commit(
     }
 }
 
-/// Waits until this node knows everything that was committed before: what is of one person alone is
-/// told to nobody whose session may be over.
+/// Waits until this node has applied everything that was committed before the call, so that private
+/// data is never served to a session that has ended.
 pub(crate) async fn confirm(cluster: &dyn Cluster) -> Result<(), Problem> {
     let confirmed = cluster.linearize().await;
     confirmed.map(drop).map_err(|error| {

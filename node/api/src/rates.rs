@@ -1,4 +1,4 @@
-//! How often one address may ask, and the headers that say how much of that is left.
+//! Per-IP rate limiting, and the headers that report the remaining quota.
 
 use std::net::IpAddr;
 use std::num::NonZeroU32;
@@ -19,19 +19,18 @@ use crate::visitor::network_of;
 const POLICY: HeaderName = HeaderName::from_static("ratelimit-policy");
 const LEFT: HeaderName = HeaderName::from_static("ratelimit");
 
-/// Seconds of the window that the headers name.
+/// The window that the headers report.
 const WINDOW_S: u32 = 60;
 
-/// Addresses that are remembered before those that have been quiet are forgotten.
+/// Number of tracked addresses above which idle ones are pruned.
 const ADDRESSES_KEPT: usize = 20_000;
 
-/// Between two times of forgetting.
+/// Minimum time between two prunes.
 const TIDY_EVERY: Duration = Duration::from_secs(10);
 
 type Limiter =
     RateLimiter<IpAddr, DefaultKeyedStateStore<IpAddr>, DefaultClock, StateInformationMiddleware>;
 
-/// The requests of every address, as far as they are limited.
 pub(crate) struct Rates {
     limiter: Limiter,
     at_once: u32,
@@ -40,7 +39,7 @@ pub(crate) struct Rates {
     tidied_at: Mutex<Instant>,
 }
 
-/// What an address has left.
+/// The remaining quota of an IP address.
 pub(crate) struct Left {
     per_minute: u32,
     remaining: u32,
@@ -48,7 +47,8 @@ pub(crate) struct Left {
 }
 
 impl Rates {
-    /// Half of a minute's requests may come at once; nothing when there is no limit.
+    /// Creates a limiter that allows a burst of half the per-minute quota. Returns `None` if
+    /// `per_minute` is 0, which means unlimited.
     pub(crate) fn new(per_minute: u32) -> Option<Self> {
         let per_minute = NonZeroU32::new(per_minute)?;
         let at_once = NonZeroU32::new(per_minute.get().div_ceil(2))?;
@@ -62,7 +62,7 @@ impl Rates {
         })
     }
 
-    /// Counts a request; gives what is left, and a refusal when the address has asked too often.
+    /// Counts a request. Returns the remaining quota, and an error if the limit is exceeded.
     pub(crate) fn count(&self, ip: IpAddr) -> (Left, Option<Problem>) {
         self.tidy();
         let left = |remaining, reset_s| Left { per_minute: self.per_minute, remaining, reset_s };
@@ -87,7 +87,7 @@ impl Rates {
         }
     }
 
-    /// Forgets who has been quiet, when there are many, and not for every request.
+    /// Periodically removes idle addresses once many are tracked.
     fn tidy(&self) {
         if self.limiter.len() <= ADDRESSES_KEPT {
             return;
@@ -101,7 +101,7 @@ impl Rates {
 }
 
 impl Left {
-    /// Says it, in the words of the HTTP working group's draft on rate limits.
+    /// Writes the headers defined by the IETF draft on rate limit fields.
     pub(crate) fn write(&self, headers: &mut HeaderMap) {
         let policy = format!("\"address\";q={};w={WINDOW_S}", self.per_minute);
         let left = format!("\"address\";r={};t={}", self.remaining, self.reset_s);

@@ -1,6 +1,6 @@
-//! How answers are read from the ledger: what they look like, [`dto`](crate::dto) says.
+//! Builds the [`dto`](crate::dto) response types from the ledger.
 //!
-//! Each answer is read as of one moment, by a function of its own type.
+//! Each type has a function that reads it from one consistent snapshot.
 
 mod blocks;
 mod books;

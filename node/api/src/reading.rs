@@ -1,8 +1,8 @@
-//! One consistent read per request, within bounds of time and number.
+//! One consistent ledger read per request, with limits on time and concurrency.
 //!
-//! Reads take turns, and each lane has turns of its own: what many may ask for at length must not keep
-//! an owner from signing in. A read ends with its request: when nobody waits for the answer any more,
-//! the next look into the ledger fails.
+//! Each read needs a permit, and each lane has its own permits, so that slow public queries cannot
+//! keep an owner from signing in. A read is cancelled with its request: once the caller stops
+//! waiting, the next ledger access fails.
 
 use std::borrow::Cow;
 use std::ops::ControlFlow;
@@ -27,13 +27,13 @@ use utoipa::ToSchema;
 use crate::json;
 use crate::problem::{self, INDEX_HEADER, Problem};
 
-/// How long a request waits for its turn before it is told that the node is busy.
+/// How long a request waits for a permit before it fails as busy.
 const TURN_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Reads the ledger for the handlers.
+/// Reads the ledger for handlers.
 ///
-/// Reads touch the disk, so they run beside the network runtime; their number is bounded,
-/// because a visitor must not be able to keep the disk from the miners.
+/// Reads access the disk, so they run on blocking threads. Their concurrency is limited, so that
+/// API clients cannot starve miners of disk access.
 #[derive(Clone)]
 pub(crate) struct Reader {
     cluster: Arc<dyn Cluster>,
@@ -54,7 +54,7 @@ pub struct At<T> {
 }
 
 impl<T> At<T> {
-    /// The same moment with another value.
+    /// Maps the value, keeping the log index and ledger time.
     pub(crate) fn map<U>(self, change: impl FnOnce(T) -> U) -> At<U> {
         let Self { index, ledger_time_ms, value } = self;
         At { index, ledger_time_ms, value: change(value) }
@@ -62,7 +62,7 @@ impl<T> At<T> {
 }
 
 impl<T> At<Option<T>> {
-    /// The value, or a "not found" that says at which index it was missing.
+    /// Returns the value, or a "not found" error with the log index of the read.
     pub(crate) fn or_not_found(self, detail: impl FnOnce() -> String) -> Result<At<T>, Problem> {
         let Self { index, ledger_time_ms, value } = self;
         match value {
@@ -85,8 +85,8 @@ impl<T: Serialize> IntoResponse for At<T> {
     }
 }
 
-/// An answer, with a tag for its value alone: while shares come the index rises every second, and a
-/// list that stays the same need not be sent again for it.
+/// Builds a response whose ETag covers only the value. The index rises every second while shares
+/// arrive, and that alone should not invalidate an unchanged list.
 fn of_text(index: u64, ledger_time_ms: u64, value: &str) -> Response {
     let tag = entity_tag(value.as_bytes());
     let fields = value.strip_prefix('{').unwrap_or("}");
@@ -101,7 +101,7 @@ fn of_text(index: u64, ledger_time_ms: u64, value: &str) -> Response {
     (headers, body).into_response()
 }
 
-/// A weak tag: equal ones are answers that say the same.
+/// Returns a weak ETag: responses with equal tags are semantically equivalent.
 pub(crate) fn entity_tag(bytes: &[u8]) -> HeaderValue {
     let digest = Sha256::digest(bytes);
     let tag = format!("W/\"{}\"", hex::encode(&digest[..16]));
@@ -109,7 +109,7 @@ pub(crate) fn entity_tag(bytes: &[u8]) -> HeaderValue {
 }
 
 impl Reader {
-    /// A reader that runs at most `reads_max` reads at once.
+    /// Creates a reader that runs at most `reads_max` reads at once.
     pub(crate) fn new(
         cluster: Arc<dyn Cluster>,
         reads_max: usize,
@@ -118,17 +118,17 @@ impl Reader {
         Self { cluster, turns: Arc::new(Semaphore::new(reads_max)), min_index_timeout }
     }
 
-    /// The same ledger, read in turns of their own.
+    /// Returns a reader of the same ledger with its own permits.
     pub(crate) fn lane(&self, reads_max: usize) -> Self {
         Self { turns: Arc::new(Semaphore::new(reads_max)), ..self.clone() }
     }
 
-    /// Another coin's ledger, read in the same turns.
+    /// Returns a reader of another coin's ledger that shares this reader's permits.
     pub(crate) fn over(&self, cluster: &Arc<dyn Cluster>) -> Self {
         Self { cluster: Arc::clone(cluster), ..self.clone() }
     }
 
-    /// Runs `query` over the ledger as of one moment, at `min_index` or later.
+    /// Runs `query` on a consistent snapshot of the ledger at `min_index` or later.
     pub(crate) async fn read<T: Send + 'static>(
         &self,
         min_index: Option<u64>,
@@ -138,7 +138,7 @@ impl Reader {
             self.wait_for(min_index).await?;
         }
         let cluster = Arc::clone(&self.cluster);
-        // Dropped with this future, whatever ends it: a deadline, or a client that has gone.
+        // Dropped with this future, whether it ends by a timeout or a client disconnect.
         let waiting = Waiting::default();
         let is_over = Arc::clone(&waiting.is_over);
         let answer = self.run(move || read_while(&*cluster, &is_over, query));
@@ -158,13 +158,13 @@ impl Reader {
         })
     }
 
-    /// Runs blocking work when it is its turn.
+    /// Runs blocking work once a permit is available.
     pub(crate) async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Problem> {
         let turn = self.turn().await?;
-        // The turn ends with the work and not with the request, which may give up earlier.
+        // Hold the permit until the work ends, which may be after the request is cancelled.
         let done = tokio::task::spawn_blocking(move || {
             let value = work();
             drop(turn);
@@ -184,12 +184,12 @@ impl Reader {
         }
     }
 
-    /// What is applied, beginning with the present state.
+    /// Subscribes to cluster events, starting with the current state.
     pub(crate) fn events(&self) -> BoxStream<ClusterEvent> {
         self.cluster.watch()
     }
 
-    /// Waits a moment until this node has come to an index.
+    /// Waits briefly for this node to apply `min_index`.
     pub(crate) async fn wait_for(&self, min_index: u64) -> Result<(), Problem> {
         let mut events = self.events();
         let mut newest = 0;
@@ -216,7 +216,7 @@ impl Reader {
     }
 }
 
-/// Somebody who waits for an answer.
+/// Cancels a read when dropped.
 #[derive(Default)]
 struct Waiting {
     is_over: Arc<AtomicBool>,
@@ -228,7 +228,7 @@ impl Drop for Waiting {
     }
 }
 
-/// A state that can be read only while somebody waits.
+/// A state whose reads fail once the request is cancelled.
 struct Awaited<'a> {
     state: &'a dyn StateRead,
     is_over: &'a AtomicBool,
@@ -276,7 +276,7 @@ impl StateRead for Awaited<'_> {
     }
 }
 
-/// Runs `query` over the ledger as of one moment.
+/// Runs `query` on a consistent snapshot of the ledger.
 pub(crate) fn read_at<T: Send>(
     cluster: &dyn Cluster,
     query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,

@@ -1,23 +1,23 @@
-//! Referral codes: made at random, and read as people pass them on.
+//! Generation and parsing of referral codes.
 
 use crate::accounts::random_id;
 use crate::issuer::TokenIssuer;
 use crate::problem::Problem;
 use crate::typed::{shorten, trimmed, without_blanks};
 
-/// Without 0, o, 1, i and l, which are taken for each other.
+/// Excludes 0, o, 1, i and l, which are easily confused.
 const LETTERS: &[u8] = b"23456789abcdefghjkmnpqrstuvwxyz";
-/// Letters of a new code: 49 bits.
+/// Length of a new code, which gives 49 bits.
 const LENGTH: u32 = 10;
 
-/// A new code, which says nothing of its account.
+/// Generates a random code, which reveals nothing about its account.
 pub(crate) fn make(issuer: &dyn TokenIssuer) -> String {
     let (number, base) = (random_id(issuer), LETTERS.len() as u64);
     let digits = (0..LENGTH).map(|place| (number / base.pow(place) % base) as usize);
     digits.map(|digit| char::from(LETTERS[digit])).collect()
 }
 
-/// The code in what was typed, or in a link that was pasted with the punctuation around it.
+/// Extracts the code from user input, which may be a pasted link with surrounding punctuation.
 pub(crate) fn read(typed: &str) -> Result<String, Problem> {
     let text = without_blanks(typed).to_ascii_lowercase().replace('-', "");
     let mut parts = text.split(['?', '&', '#']);

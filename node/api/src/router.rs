@@ -1,4 +1,4 @@
-//! Which path leads to which handler.
+//! The public API's router.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::app::App;
 use crate::coins::{Coins, by_coin};
 use crate::{compatibility, document, guard, health, metrics, routes, site};
 
-/// All paths of all coins. Those that have no coin prefix belong to the default coin's router.
+/// Builds the router for all coins. Paths without a coin prefix go to the default coin.
 pub(crate) fn router(coins: Arc<Coins>, apps: Vec<App>, miners: &Router) -> Router {
     let routers = apps.iter().map(|app| {
         let (compatible, miners) = match app.coin_id.is_default() {
@@ -24,7 +24,7 @@ pub(crate) fn router(coins: Arc<Coins>, apps: Vec<App>, miners: &Router) -> Rout
     by_coin(coins, routers)
 }
 
-/// One coin's paths, behind the guard.
+/// Builds one coin's router, wrapped in the guard middleware.
 fn of_coin(app: App, compatible: Router<App>, miners: Router) -> Router {
     let (resources, _) = routes::resources().split_for_parts();
     Router::new()

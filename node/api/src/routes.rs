@@ -1,6 +1,6 @@
-//! The resources under `/api/v1`: each is one read of the ledger and one conversion.
+//! The endpoints under `/api/v1`. Each performs one ledger read and converts the result.
 //!
-//! A handler is registered once, for its path and for the document of the API.
+//! A handler is registered once, for both routing and the OpenAPI document.
 
 pub(crate) mod asking;
 mod blocks;
@@ -32,7 +32,7 @@ pub(crate) use books::simulate_block;
 #[cfg(test)]
 pub(crate) use miners::rewards_of;
 
-/// Every resource, with what the document says of it.
+/// Returns all routes with their OpenAPI descriptions.
 pub(crate) fn resources() -> OpenApiRouter<App> {
     OpenApiRouter::new()
         .routes(routes!(coins::coins))

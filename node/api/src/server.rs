@@ -1,4 +1,4 @@
-//! The listener: accepts connections within limits, serves them, and ends them in time.
+//! The API server: accepts connections within limits, serves them and shuts down gracefully.
 
 pub(crate) mod accept;
 mod apps;
@@ -34,49 +34,49 @@ use tls::TlsPort;
 
 pub use tls::ApiTls;
 
-/// Limits of the API; none of them changes what is answered.
+/// The API's listen addresses and limits. None of them affects the content of responses.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ApiConfig {
-    /// Where to listen; port 0 picks a free one.
+    /// Listen address. Port 0 picks a free port.
     pub listen: SocketAddr,
-    /// Further addresses for the same.
+    /// Additional listen addresses.
     pub listen_also: Vec<SocketAddr>,
-    /// Most open connections; more are closed at once.
+    /// Maximum number of open connections. Excess connections are closed immediately.
     pub connections_max: usize,
-    /// Most open connections of one address; a proxy in front needs as many as it opens.
+    /// Maximum number of open connections per IP address. An unlisted proxy counts as one address.
     pub connections_per_ip_max: usize,
-    /// Most reads of the ledger at the same time.
+    /// Maximum number of concurrent ledger reads.
     pub reads_max: usize,
-    /// Most tables that are made at the same time, beside those reads.
+    /// Maximum number of concurrent CSV downloads, in addition to `reads_max`.
     pub downloads_max: usize,
-    /// Longest time for one request.
+    /// Maximum duration of a request.
     pub request_timeout_ms: u64,
-    /// Longest time a client may take to send the head of a request.
+    /// Maximum time for a client to send the request headers.
     pub header_timeout_ms: u64,
-    /// Longest life of a connection; it is closed after the request it is in.
+    /// Maximum age of a connection. It is closed after its current request.
     pub connection_age_ms_max: u64,
-    /// Longest time `min_index` waits.
+    /// Maximum time to wait for `min_index`.
     pub min_index_timeout_ms: u64,
-    /// Sites whose pages may read the API: origins, or "*" for all.
+    /// Origins that may read the API, or "*" for all.
     pub cors_origins: Vec<String>,
-    /// Networks of the proxies in front: the visitor's address is what they say it is
-    /// (`X-Forwarded-For`), and they may open as many connections as there may be.
+    /// Networks of trusted proxies. Their `X-Forwarded-For` header determines the client's address,
+    /// and the per-IP connection limit does not apply to them.
     pub proxied_from: Vec<IpNet>,
-    /// Most requests under `/api` of one address in a minute, half of which may come at once; 0: no
-    /// limit.
+    /// Maximum requests per minute under `/api` from one IP address, with a burst of half that. 0
+    /// means unlimited.
     pub requests_per_minute_per_ip_max: u32,
-    /// Most open streams of events; each is a connection as well.
+    /// Maximum number of open event streams. Each also counts as a connection.
     pub event_streams_max: usize,
-    /// Most open streams of events of one address.
+    /// Maximum number of open event streams per IP address.
     pub event_streams_per_ip_max: usize,
-    /// Longest life of a stream of events.
+    /// Maximum age of an event stream.
     pub event_stream_age_ms_max: u64,
-    /// Longest time a shutdown waits for requests that are under way.
+    /// Maximum time that a shutdown waits for in-flight requests.
     pub shutdown_timeout_ms: u64,
 }
 
 impl ApiConfig {
-    /// The limits for a public listener on a small machine.
+    /// Returns the default limits, which suit a public listener on a small machine.
     pub fn new(listen: SocketAddr) -> Self {
         Self {
             listen,
@@ -113,78 +113,76 @@ impl ApiConfig {
     }
 }
 
-/// What the API serves from.
+/// The API's dependencies.
 pub struct ApiParts {
-    /// The cluster; read, and asked to book what owners of addresses change.
+    /// Used for reads and to propose owners' changes.
     pub cluster: Arc<dyn Cluster>,
-    /// Wall-clock time, for ages.
+    /// Wall-clock time, used to compute ages.
     pub clock: Arc<dyn Clock>,
-    /// The coins, beginning with the default coin. Each is served from the moment the ledger has it.
+    /// The coins, starting with the default coin. Each is served as soon as it is in the ledger.
     pub coins: Vec<CoinParts>,
-    /// The files of the dashboard, with their paths; none when it was not built.
+    /// The dashboard's files. Empty if the dashboard was not built.
     pub site: Vec<SiteFile>,
-    /// Paths for miners, which are served beside the API's own. A handler finds the remote
-    /// address as `ConnectInfo<SocketAddr>`, and `Scheme::HTTPS` among the extensions of what came
-    /// over TLS; a connection it upgrades is its own from then on: neither the limits of the API nor
-    /// its shutdown concern it.
+    /// Routes for miners, served alongside the API's own.
+    ///
+    /// The request extensions contain the remote address as `ConnectInfo<SocketAddr>`, and
+    /// `Scheme::HTTPS` if the request used TLS. A handler owns any connection that it upgrades: the
+    /// API's limits and shutdown no longer apply to it.
     pub miners: Router,
-    /// How it speaks TLS, beside plain HTTP on the same port; `None`: it does not.
+    /// TLS settings, or `None` to disable TLS. Plain HTTP is still served on the same port.
     pub tls: Option<ApiTls>,
-    /// What accounts are served with; `None`: they are off.
+    /// Account support, or `None` to disable accounts.
     pub accounts: Option<Accounts>,
 }
 
-/// What the API serves one coin from.
+/// The API's dependencies for one coin.
 pub struct CoinParts {
-    /// The coin.
     pub id: CoinId,
-    /// What only the running process knows.
+    /// Live state of the running process.
     pub live: Arc<dyn LiveFacts>,
-    /// What is known of the other nodes, as far as it concerns this coin.
+    /// The other nodes' status for this coin.
     pub control: Arc<dyn ClusterControl>,
-    /// Randomness, addresses and signatures.
+    /// Provides randomness and validates addresses and signatures.
     pub issuer: Arc<dyn TokenIssuer>,
-    /// What the operator says of the pool.
+    /// The operator's description of the pool.
     pub about: About,
-    /// The coin's metrics, to which the API adds its own. The default coin's are those of the process.
+    /// The coin's metrics, to which the API adds its own. The default coin's registry also holds
+    /// the process metrics.
     pub registry: Registry,
 }
 
-/// Why the API did not start.
+/// An error while starting the API.
 #[derive(Debug, thiserror::Error)]
 pub enum ApiError {
-    /// The list of coins is wrong.
     #[error("cannot start the API: the first coin must be the default coin")]
     NoDefaultCoin,
-    /// The address cannot be listened on.
     #[error("cannot listen on {address} for the API")]
     Listen {
-        /// The address.
         address: SocketAddr,
-        /// What the system said.
         #[source]
         source: std::io::Error,
     },
-    /// The registry has metrics of these names already.
+    /// The registry already has metrics with these names.
     #[error("cannot register the API metrics")]
     RegisterMetrics(#[source] prometheus::Error),
-    /// The cryptographic library does not do what TLS needs.
+    /// The crypto provider does not support the required TLS versions.
     #[error("cannot set up TLS")]
     Tls(#[source] tokio_rustls::rustls::Error),
 }
 
-/// A running API. Dropping it ends it at once; [`ApiServer::shutdown`] ends it gently.
+/// A running API server. Dropping it aborts it; [`ApiServer::shutdown`] stops it gracefully.
 pub struct ApiServer {
     first: Listening,
     others: Vec<Listening>,
 }
 
 impl ApiServer {
-    /// Starts to listen and serve.
+    /// Binds the listeners and starts serving.
     ///
     /// # Errors
-    /// When the address cannot be listened on, the first coin is not the default coin, or a registry
-    /// has these metrics already.
+    ///
+    /// Fails if an address cannot be bound, the first coin is not the default coin, or a registry
+    /// already has the API's metrics.
     pub async fn start(config: ApiConfig, mut parts: ApiParts) -> Result<Self, ApiError> {
         let (stop, stopped) = watch::channel(false);
         let tls = parts.tls.take();
@@ -209,20 +207,19 @@ impl ApiServer {
         Ok(Self { first, others })
     }
 
-    /// Where it listens first of all.
+    /// Returns the primary listen address.
     pub fn local_addr(&self) -> SocketAddr {
         self.first.local_addr()
     }
 
-    /// Where it listens as well.
     pub fn further_addresses(&self) -> Vec<SocketAddr> {
         self.others.iter().map(Listening::local_addr).collect()
     }
 
-    /// Stops listening, lets the requests that are under way finish within the configured time,
-    /// and ends. After that nothing here holds on to the facts.
+    /// Stops listening and waits up to the configured timeout for in-flight requests. Afterwards
+    /// the server holds no references to its dependencies.
     pub async fn shutdown(self) {
-        // Told to one, it is told to all; so they end at the same time.
+        // The listeners share one stop signal, so they all shut down concurrently.
         self.first.shutdown().await;
         for other in self.others {
             other.shutdown().await;

@@ -1,7 +1,7 @@
-//! The dashboard: files that were built beside the program and handed in, and the page for every
-//! path that no file and no resource has.
+//! Serves the dashboard's prebuilt files, and its page for every path that is neither a file nor an
+//! endpoint.
 //!
-//! A program that was built without them shows one small page instead, which says so.
+//! A binary built without the dashboard serves a small placeholder page instead.
 
 use std::collections::HashMap;
 use std::io::Write;
@@ -28,14 +28,13 @@ use crate::routes::asking::unknown_path;
 
 const UNBUILT: &str = include_str!("site/unbuilt.html");
 
-/// Paths below it have names that change with their content.
+/// Files under this prefix have content hashes in their names.
 const HASHED: &str = "/assets/";
 
-/// Beginnings of paths that are never a page.
 const NO_PAGES: [&str; 7] =
     ["/admin/", "/api/", "/assets/", "/getwork", "/livez", "/metrics", "/readyz"];
 
-/// Where a wallet on the visitor's own machine takes requests to sign.
+/// The signing endpoint of a wallet on the user's own machine.
 const XSWD: &str = "ws://127.0.0.1:44325";
 
 /// Smaller files are not worth compressing.
@@ -44,17 +43,16 @@ const COMPRESSED_BYTES_MIN: usize = 1_024;
 /// A file of the dashboard.
 #[derive(Debug, Clone, Copy)]
 pub struct SiteFile {
-    /// Its path, such as `assets/index-D3x.js`.
+    /// The file's path, such as `assets/index-D3x.js`.
     pub path: &'static str,
-    /// What is in it.
     pub bytes: &'static [u8],
 }
 
-/// Every file, ready to be sent.
+/// The dashboard's files, prepared for serving.
 pub(crate) struct Site {
     files: HashMap<String, Asset>,
     page: Asset,
-    /// What the page may run, as far as it is the same for all nodes.
+    /// The part of the content security policy that is the same on all nodes.
     policy: String,
 }
 
@@ -67,7 +65,7 @@ struct Asset {
 }
 
 impl Site {
-    /// Compresses the files once, and computes the page's policy from the page itself.
+    /// Prepares the files and derives the content security policy from the page.
     pub(crate) fn new(files: Vec<SiteFile>) -> Self {
         let page = files.iter().find(|file| file.path == "index.html");
         let html = page.map_or(UNBUILT.as_bytes(), |page| page.bytes);
@@ -89,7 +87,8 @@ impl Site {
         }
     }
 
-    /// A file, the page, or a refusal. The page may also ask the nodes at `urls`.
+    /// Responds with a file, the page or an error. The page's policy also allows connections to the
+    /// nodes at `urls`.
     pub(crate) async fn answer(
         &self,
         method: &Method,
@@ -133,14 +132,14 @@ impl Site {
         Some(Asset::new("index.html", html.as_bytes()))
     }
 
-    /// Changes with the page.
+    /// Returns an identifier that changes whenever the page does.
     pub(crate) fn version(&self) -> String {
         let tag = self.page.tag.to_str().unwrap_or_default();
         tag.chars().filter(char::is_ascii_hexdigit).take(12).collect()
     }
 }
 
-/// Every path that nothing else is served at: a file, the page, or a refusal.
+/// Fallback handler that responds with a file, the page or an error.
 pub(crate) async fn show(
     State(app): State<App>,
     method: Method,
@@ -163,7 +162,7 @@ pub(crate) async fn show(
     app.site.answer(&method, uri, &headers, &urls, branding.as_ref()).await
 }
 
-/// Whether the page is shown here, and not a file, an answer for programs, or nothing.
+/// Returns whether the path serves the page, rather than a file, an API response or an error.
 pub(crate) fn is_page(uri: &Uri) -> bool {
     let path = uri.path();
     !NO_PAGES.iter().any(|start| path.starts_with(start))
@@ -171,7 +170,7 @@ pub(crate) fn is_page(uri: &Uri) -> bool {
         && !is_xelis_pool_path(path)
 }
 
-/// Whether the last part of a path has a name like a file's; no page has.
+/// Returns whether the last path segment looks like a file name, which no page's does.
 fn is_file(path: &str) -> bool {
     let last = path.rsplit('/').next().unwrap_or_default();
     last.contains('.') && path != "/index.html"
@@ -216,7 +215,7 @@ impl Asset {
     }
 }
 
-/// Whether a list of encodings has gzip in it, and not only to refuse it.
+/// Returns whether an `Accept-Encoding` value lists gzip with a non-zero weight.
 fn takes_gzip(encodings: &str) -> bool {
     encodings.split(',').any(|encoding| {
         let (name, weight) = encoding.split_once(';').unwrap_or((encoding, ""));
@@ -248,8 +247,8 @@ fn kind_of(path: &str) -> &'static str {
     }
 }
 
-/// Sources of the page's own elements of this name, by the digest of what is in them: nothing else
-/// of it may run. Elements that only refer to a file are empty.
+/// Returns the hash sources that allow the page's inline `name` elements and no others. Elements
+/// that only reference a file are empty and are skipped.
 fn hashes_of(html: &str, name: &str) -> String {
     let (open, close) = (format!("<{name}"), format!("</{name}>"));
     let mut hashes = Vec::new();

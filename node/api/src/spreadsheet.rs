@@ -1,32 +1,28 @@
-//! Tables that spreadsheets open without computing what is in them.
+//! CSV output that is safe from formula injection.
 //!
-//! A spreadsheet takes a cell for a formula when it begins with one of a few characters, also when it
-//! is quoted. Reasons, authors and names are what people wrote, so such a cell gets an apostrophe in
-//! front, which spreadsheets take for "this is text". Numbers stay numbers.
+//! Spreadsheets treat a cell as a formula if it starts with certain characters, even if it is
+//! quoted. Reasons, authors and names are user input, so such cells are prefixed with an
+//! apostrophe, which marks them as text. Numbers are left unchanged.
 
 use std::io::Write;
 
 use csv::{ReaderBuilder, Writer};
 
-/// What a formula begins with, in the letters of wide scripts as well.
+/// Characters that start a formula, including their full-width forms.
 const FORMULA_STARTS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 
-/// What most rows fit into.
+/// A buffer size that fits most rows.
 const ROW_BYTES: usize = 1_024;
 
-/// Writes comma-separated rows.
+/// Writes CSV rows, escaping formulas.
 pub struct TableWriter<W: Write>(Writer<W>);
 
 impl<W: Write> TableWriter<W> {
-    /// Writes to `out`.
     pub fn new(out: W) -> Self {
         Self(Writer::from_writer(out))
     }
 
     /// Writes a row of cells.
-    ///
-    /// # Errors
-    /// When `out` does not take it.
     pub fn write_record<'a>(
         &mut self,
         cells: impl IntoIterator<Item = &'a str>,
@@ -42,9 +38,6 @@ impl<W: Write> TableWriter<W> {
     }
 
     /// Writes the fields of a value as a row.
-    ///
-    /// # Errors
-    /// When they are no row, or `out` does not take it.
     pub(crate) fn serialize(&mut self, row: &impl serde::Serialize) -> Result<(), csv::Error> {
         let mut plain = csv::WriterBuilder::new()
             .has_headers(false)
@@ -61,24 +54,17 @@ impl<W: Write> TableWriter<W> {
         self.write_record(&cells)
     }
 
-    /// Hands on what is still here, and gives the writer back.
-    ///
-    /// # Errors
-    /// When `out` does not take it.
+    /// Flushes the buffer and returns the underlying writer.
     pub fn finish(self) -> std::io::Result<W> {
         self.0.into_inner().map_err(csv::IntoInnerError::into_error)
     }
 
-    /// Hands on what is still here.
-    ///
-    /// # Errors
-    /// When `out` does not take it.
     pub fn flush(&mut self) -> std::io::Result<()> {
         self.0.flush()
     }
 }
 
-/// Blanks in front do not keep every spreadsheet from computing.
+/// Ignores leading whitespace, because some spreadsheets do.
 fn is_formula(cell: &str) -> bool {
     let begins = cell.trim_start().starts_with(FORMULA_STARTS);
     begins && cell.parse::<f64>().is_err()

@@ -1,8 +1,8 @@
-//! The pool as a whole, kept for all who ask: a page asks for it whenever something happens.
+//! A cache of the pool summary, which dashboards request on every event.
 //!
-//! Nothing of the ledger changes without its index, so that what was read at an index is good as long
-//! as that is the newest one. Who waits to be paid is not counted again with every share, because that
-//! takes a look at each of them.
+//! The ledger changes only when its index does, so a summary stays valid while its index is the
+//! latest. The payout queue is not recounted for every share, because that reads every miner in the
+//! queue.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -13,10 +13,10 @@ use tokio::time::Instant;
 
 use crate::dto::pool::{PayoutQueue, Pool};
 
-/// How long a count of who waits to be paid is good for while the ledger goes on.
+/// How long a payout queue count is reused while the ledger advances.
 const QUEUE_REUSE: Duration = Duration::from_secs(1);
 
-/// What was read last.
+/// The most recently read summary.
 #[derive(Default)]
 pub(crate) struct PoolKept {
     newest: Mutex<Option<Kept>>,
@@ -30,7 +30,7 @@ struct Kept {
 }
 
 impl PoolKept {
-    /// The pool as of the view, with a count of who waits to be paid that is of `min_index` or newer.
+    /// Returns the summary as of `view`, with a payout queue counted at `min_index` or later.
     pub(crate) fn read(
         &self,
         view: &LedgerView<'_>,
@@ -58,7 +58,7 @@ impl Kept {
     fn is_queue_good(&self, index: u64, min_index: Option<u64>) -> bool {
         let counted_at = self.pool.payouts.queue.index;
         let is_new = self.queue_counted.elapsed() < QUEUE_REUSE;
-        // A count of a later moment would be the future of this view.
+        // A count from a later index would be ahead of this view.
         let is_of_view = counted_at == index;
         is_of_view || (is_new && counted_at < index && counted_at >= min_index.unwrap_or(0))
     }

@@ -1,81 +1,78 @@
-//! What people type and paste: names, addresses and numbers.
+//! Parsing of user input: names, addresses and numbers.
 //!
-//! Blanks and invisible characters around a text do not count. Numbers may be grouped, and have a
-//! point or a comma; one that can be read in two ways is refused with both, because a thousand times
-//! too much is worse than a question. The pages read numbers in the same way, by the same examples
-//! (`testdata/typed-numbers.json`).
+//! Surrounding whitespace and invisible characters are ignored. Numbers may have group separators
+//! and a decimal point or comma. An ambiguous number is rejected with both interpretations, because
+//! a wrong guess would be off by a factor of 1,000. The dashboard parses numbers the same way and
+//! is tested with the same examples (`testdata/typed-numbers.json`).
 
 use raftpool_ledger::settings::ADDRESS_BYTES_MAX;
 use raftpool_ledger::text::is_hidden;
 
-/// Most digits on either side of a number's point: more than any amount has.
+/// Maximum number of digits on either side of the decimal point, which is more than any amount has.
 const DIGITS_MAX: usize = 38;
-/// Digits of a group.
 const GROUP: usize = 3;
 
-/// The text without what surrounds it unseen.
+/// Trims whitespace and invisible characters.
 pub fn trimmed(text: &str) -> &str {
     text.trim_matches(|character: char| character.is_whitespace() || is_hidden(character))
 }
 
-/// The text without blanks and invisible characters anywhere, for what has none, such as an address
-/// that was broken into two lines.
+/// Removes all whitespace and invisible characters, for values that cannot contain any, such as an
+/// address that was wrapped over two lines.
 pub fn without_blanks(text: &str) -> String {
     let is_seen = |character: &char| !character.is_whitespace() && !is_hidden(*character);
     text.chars().filter(is_seen).collect()
 }
 
-/// Whether a text could be an address; what it is of, the ledger knows.
+/// Returns whether a text is syntactically plausible as an address. The ledger determines whose it
+/// is.
 pub(crate) fn is_address(text: &str) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b':';
     (1..=ADDRESS_BYTES_MAX).contains(&text.len()) && text.bytes().all(is_plain)
 }
 
-/// What a requester wrote, short enough to be repeated to him.
+/// Truncates user input so that it can be quoted in an error message.
 pub(crate) fn shorten(text: &str) -> String {
     const SHOWN_MAX: usize = 60;
     let shown: String = text.chars().take(SHOWN_MAX).collect();
     if shown.len() < text.len() { format!("{shown}…") } else { shown }
 }
 
-/// The name of the first character within a text that nobody can see, such as "U+200B". A blank is
-/// seen.
+/// Returns the code point of the first invisible character, such as "U+200B". Spaces count as
+/// visible.
 pub fn invisible_in(text: &str) -> Option<String> {
     let found = text.chars().find(|character| is_hidden(*character));
     found.map(|character| format!("U+{:04X}", u32::from(character)))
 }
 
-/// A number that was typed, in digits.
+/// The digits of a parsed number.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TypedNumber {
-    /// Before the point; never empty.
+    /// The digits before the decimal point. Never empty.
     pub whole: String,
-    /// Behind it; empty when there is no point.
+    /// The digits after the decimal point. Empty if there is none.
     pub fraction: String,
 }
 
-/// Why a text is no number.
+/// An error while parsing a number.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NumberError {
-    /// It has something else in it, or separators that group nothing.
+    /// The text has other characters or misplaced separators.
     #[error("invalid number `{0}`: expected a number such as 1500 or 0.5")]
     NoNumber(String),
-    /// Some countries group by commas and some by points.
+    /// Some locales group digits with commas and others with points.
     #[error("ambiguous number `{text}`: write {whole} or {decimal}")]
     Ambiguous {
-        /// What was typed.
+        /// The input.
         text: String,
-        /// The larger reading, as it can only be read so.
+        /// The larger interpretation, written unambiguously.
         whole: String,
-        /// The smaller one.
+        /// The smaller interpretation, written unambiguously.
         decimal: String,
     },
 }
 
-/// Reads a number of 0 or more.
-///
-/// # Errors
-/// When it is none, or could be two.
+/// Parses a non-negative number.
 pub fn number(typed: &str) -> Result<TypedNumber, NumberError> {
     let text = trimmed(typed);
     let no_number = || NumberError::NoNumber(text.to_owned());
@@ -122,7 +119,8 @@ fn is_grouping(mark: char) -> bool {
     matches!(mark, '.' | ',' | '\'' | '’' | '_') || mark.is_whitespace()
 }
 
-/// Three digits each, but for the first, which has at least one and no zero at its start.
+/// Returns whether all groups have three digits, except the first, which has one to three and no
+/// leading zero.
 fn are_grouped(groups: &[&str]) -> bool {
     let [first, rest @ ..] = groups else {
         return false;
@@ -132,7 +130,7 @@ fn are_grouped(groups: &[&str]) -> bool {
         && rest.iter().all(|group| group.len() == GROUP)
 }
 
-/// The digits behind a point so that they are no group.
+/// Rewrites fractional digits so that they cannot be mistaken for a group of three.
 fn in_one_way(fraction: &str) -> String {
     let digits = fraction.trim_end_matches('0');
     match digits.len() {

@@ -1,8 +1,8 @@
-//! Whose request it is, when a proxy of the operator stands in front.
+//! Determines the client's IP address behind the operator's proxies.
 //!
-//! Only proxies that the configuration names are believed, because anybody can send the header. Each
-//! proxy adds the address it was asked from at the end, so the last one that is no proxy is the
-//! visitor's; what stands before it is what the visitor said himself.
+//! Anyone can send `X-Forwarded-For`, so only configured proxies are trusted. Each proxy appends
+//! its peer's address, so the last entry that is not a proxy is the client. Earlier entries come
+//! from the client itself.
 
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
@@ -12,13 +12,13 @@ use ipnet::IpNet;
 
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
-/// Whether an address is one of these networks'.
 pub(crate) fn is_among(networks: &[IpNet], ip: IpAddr) -> bool {
     let ip = ip.to_canonical();
     networks.iter().any(|network| network.contains(&ip))
 }
 
-/// Whoever has one address of IPv6 has all of its /64.
+/// Returns the /64 network of an IPv6 address, because one client controls all of it. IPv4
+/// addresses are unchanged.
 pub(crate) fn network_of(ip: IpAddr) -> IpAddr {
     match ip.to_canonical() {
         IpAddr::V6(ip) => {
@@ -29,7 +29,7 @@ pub(crate) fn network_of(ip: IpAddr) -> IpAddr {
     }
 }
 
-/// Puts the visitor's address in place of his proxy's, for everything behind.
+/// Replaces a trusted proxy's address in the request's `ConnectInfo` with the client's.
 pub(crate) fn unveil(request: &mut Request, proxies: &[IpNet]) {
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
     let Some(ConnectInfo(peer)) = peer.copied().filter(|_| !proxies.is_empty()) else {
@@ -39,7 +39,7 @@ pub(crate) fn unveil(request: &mut Request, proxies: &[IpNet]) {
         return;
     }
     if let Some(visitor) = forwarded_for(request.headers(), proxies) {
-        // The port is the proxy's own affair.
+        // The client's port is unknown.
         let visitor = SocketAddr::new(visitor, 0);
         request.extensions_mut().insert(ConnectInfo(visitor));
     }
@@ -53,7 +53,7 @@ fn forwarded_for(headers: &HeaderMap, proxies: &[IpNet]) -> Option<IpAddr> {
         .collect();
     let named = lines.iter().rev().flat_map(|line| line.rsplit(','));
     for text in named {
-        // What cannot be read was written by the proxy behind it, and hides everything before.
+        // An unparsable entry was written by the next proxy, so nothing before it can be trusted.
         let ip = address_in(text)?;
         if !is_among(proxies, ip) {
             return Some(ip);
@@ -62,7 +62,7 @@ fn forwarded_for(headers: &HeaderMap, proxies: &[IpNet]) -> Option<IpAddr> {
     None
 }
 
-/// An address as proxies write it: alone, or with a port.
+/// Parses an address with or without a port.
 fn address_in(text: &str) -> Option<IpAddr> {
     let text = text.trim().trim_matches('"');
     let alone = text.trim_start_matches('[').trim_end_matches(']').parse();
@@ -98,16 +98,16 @@ mod tests {
             (proxy, &["[2001:db8::1]:5000"], "2001:db8::1"),
             (proxy, &["2001:db8::1"], "2001:db8::1"),
             ("[::ffff:10.0.0.1]:1", &["192.0.2.7"], "192.0.2.7"),
-            // Two proxies in a row, in one line or two.
+            // Two chained proxies, in one header line or two.
             (proxy, &["192.0.2.7, 10.0.0.2"], "192.0.2.7"),
             (proxy, &["192.0.2.7", "10.0.0.2"], "192.0.2.7"),
-            // What the visitor says himself stands before what the proxy adds.
+            // Entries sent by the client precede the one that the proxy appends.
             (proxy, &["198.51.100.1, 192.0.2.7"], "192.0.2.7"),
             (proxy, &["198.51.100.1", "192.0.2.7"], "192.0.2.7"),
             (proxy, &["198.51.100.1, unknown"], "10.0.0.1"),
             (proxy, &[], "10.0.0.1"),
             (proxy, &["10.0.0.9"], "10.0.0.1"),
-            // Anybody can send the header.
+            // The header is ignored from an untrusted peer.
             ("203.0.113.5:1", &["192.0.2.7"], "203.0.113.5"),
         ] {
             assert_eq!(visitor(peer, lines), seen, "{peer} {lines:?}");

@@ -1,5 +1,5 @@
-//! Frozen weights of the newest blocks, kept in memory: a page of rewards needs those of each block,
-//! and everybody's page those of the same blocks.
+//! An in-memory cache of the frozen weights of recent blocks. A page of rewards needs the weights
+//! of each block, and all miners' pages use the same blocks.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -7,17 +7,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{FrozenWeights, LedgerView};
 
-/// Of how many of the newest blocks weights are kept. The ledger keeps those of ten times as many, and
-/// what it has they are, so that an answer never rests on weights the ledger has forgotten.
+/// Number of recent blocks whose weights are cached. The ledger retains ten times as many and never
+/// changes them, so a response never relies on weights that the ledger has pruned.
 const BLOCKS_MAX: u64 = 1_000;
 
-/// Most records that are kept; each has at most 1,024 miners, in 24 bytes each.
+/// Maximum number of cached records. Each has at most 1,024 miners of 24 bytes each.
 const RECORDS_MAX: usize = 512;
 
-/// A block and the first miner of a record.
+/// A record's block number and first miner number.
 type Place = (u64, u64);
 
-/// Records that were read before.
 #[derive(Default)]
 pub(crate) struct WeightsKept {
     records: Mutex<BTreeMap<Place, Kept>>,
@@ -25,15 +24,14 @@ pub(crate) struct WeightsKept {
 
 #[derive(Clone)]
 struct Kept {
-    /// No miner from the first one to this one is in another record.
+    /// No miner from the record's first up to this one is in another record.
     covers_to: u64,
     weights: Arc<FrozenWeights>,
 }
 
 impl WeightsKept {
-    /// The weight a miner has in a block; 0 when it has none, or the ledger has forgotten.
-    ///
-    /// `blocks` is how many blocks there are as of the view.
+    /// Returns a miner's weight in a block, or 0 if it has none or the ledger has pruned it.
+    /// `blocks` is the number of blocks in the view.
     pub(crate) fn of(
         &self,
         view: &LedgerView<'_>,
@@ -65,7 +63,7 @@ impl WeightsKept {
         (miner <= kept.covers_to).then(|| Arc::clone(&kept.weights))
     }
 
-    /// When there is no room, what is of the oldest block goes.
+    /// Caches a record. If the cache is full, evicts a record of the oldest block.
     fn keep(&self, block: u64, miner: u64, weights: FrozenWeights) {
         let place = (block, weights.first_miner());
         let covers_to = weights.last_miner().max(miner);

@@ -1,16 +1,16 @@
-//! A cache with a limit in bytes that evicts the least recently used value.
+//! An LRU cache with a size limit in bytes.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-/// Keeps lookups, which are linear, short.
+/// Bounds the cost of the linear lookup.
 const ENTRIES_MAX: usize = 256;
 
 pub(crate) struct Cache<K, V> {
     bytes_max: usize,
-    /// Most recently used first, each with its size.
+    /// Entries with their sizes, most recently used first.
     entries: Mutex<VecDeque<(K, Arc<V>, usize)>>,
 }
 
@@ -20,8 +20,10 @@ impl<K: PartialEq, V> Cache<K, V> {
         Self { bytes_max, entries }
     }
 
-    /// Returns the cached value, or loads it with its size. The newest value is kept even if it alone
-    /// exceeds the limit. No lock is held while loading.
+    /// Returns the cached value, or calls `load` for the value and its size.
+    ///
+    /// The newest value is kept even if it exceeds the limit by itself. No lock is held while
+    /// loading.
     pub(crate) fn get_or_load<E>(
         &self,
         key: K,

@@ -1,4 +1,4 @@
-//! One node's copy of the archive. Every method blocks.
+//! A node's local copy of the archive. All methods block.
 
 #[cfg(test)]
 mod tests;
@@ -21,22 +21,23 @@ use crate::format::{Footer, memory_bytes};
 
 const FOOTER_CACHE_BYTES: usize = 16 << 20;
 const ROW_CACHE_BYTES: usize = 64 << 20;
-/// The file being written in a table's directory. Backups and `*.parquet` both skip it.
+/// Name of the temporary file in a table's directory. Backups and the `*.parquet` glob both skip
+/// it.
 const PARTIAL: &str = ".partial";
 const WRONG_SIZE: &str = "its size differs from the one in the ledger";
 const WRONG_HASH: &str = "its hash differs from the one in the ledger";
 
-/// A directory in which each file has the name that the ledger records.
+/// A directory of archive files, each stored under the name recorded in the ledger.
 pub struct ArchiveDirectory {
     root: PathBuf,
-    /// The latest hash of each file that this process has read in full.
+    /// The most recent hash of each file that this process has read in full.
     hashes: Mutex<BTreeMap<String, (Stamp, [u8; 32])>>,
     /// Both caches are keyed by the file's hash.
     footers: Cache<Vec<u8>, Footer>,
     groups: Cache<(Vec<u8>, usize), Vec<Row>>,
 }
 
-/// Changes when a file is replaced or modified: its inode, size and modification time.
+/// A file's inode, size and modification time, used to detect replacement or modification.
 type Stamp = (u64, u64, i64, i64);
 
 fn stamp_of(file: &Metadata) -> Stamp {
@@ -44,7 +45,7 @@ fn stamp_of(file: &Metadata) -> Stamp {
 }
 
 impl ArchiveDirectory {
-    /// The directory is created when the first file is written.
+    /// Creates a handle. The directory itself is created when the first file is written.
     pub fn new(root: impl Into<PathBuf>) -> Self {
         Self {
             root: root.into(),
@@ -54,11 +55,9 @@ impl ArchiveDirectory {
         }
     }
 
-    /// Checks that a file exists, has the right size and is not known to be damaged. It reads the file
-    /// only if it has changed since it was last read.
+    /// Checks that a file exists, has the expected size and is not known to be damaged.
     ///
-    /// # Errors
-    /// When the file is missing, damaged or unreadable.
+    /// The content is hashed only if the file has changed since it was last read.
     pub fn probe(&self, file: &ArchiveFile) -> Result<(), Failure> {
         let is_known = self.hashes.lock().contains_key(&file.name);
         match is_known {
@@ -67,19 +66,14 @@ impl ArchiveDirectory {
         }
     }
 
-    /// Reads a whole file and compares its hash with the ledger's.
-    ///
-    /// # Errors
-    /// When the file is missing, damaged or unreadable.
+    /// Reads the whole file and compares its hash with the one in the ledger.
     pub fn check(&self, file: &ArchiveFile) -> Result<(), Failure> {
         let (opened, stamp) = self.open(file)?;
         self.rehash(file, &opened, stamp)
     }
 
-    /// Checks a file's hash, decodes it, and compares its rows with the content hash in the ledger.
-    ///
-    /// # Errors
-    /// When the file is missing, damaged or unreadable.
+    /// Checks a file's hash, decodes the file, and compares its rows with the content hash in the
+    /// ledger.
     pub fn check_rows(&self, file: &ArchiveFile, table: Table) -> Result<(), Failure> {
         self.check(file)?;
         let (opened, _) = self.open(file)?;
@@ -106,7 +100,8 @@ impl ArchiveDirectory {
         }
     }
 
-    /// Creates the temporary file in the directory of `name`. Only that coin's keeper writes there.
+    /// Creates the temporary file in the directory of `name`. Only that coin's archiver writes
+    /// there.
     pub(crate) fn create_partial(&self, name: &str) -> Result<(File, PathBuf), Failure> {
         let path = self.path(name)?.with_file_name(PARTIAL);
         let parent = path.parent().unwrap_or(&self.root);
@@ -118,7 +113,7 @@ impl ArchiveDirectory {
         Ok((file, path))
     }
 
-    /// Verifies the temporary file and durably gives it the name of `file`.
+    /// Verifies the temporary file and durably renames it to the name of `file`.
     pub(crate) fn install(&self, partial: &Path, file: &ArchiveFile) -> Result<(), Failure> {
         let opened = File::open(partial).map_err(Failure::file("open", partial))?;
         let hash = hash_of(&opened).map_err(Failure::file("read", partial))?;
@@ -128,7 +123,7 @@ impl ArchiveDirectory {
         opened.sync_all().map_err(Failure::file("sync", partial))?;
         let path = self.path(&file.name)?;
         std::fs::rename(partial, &path).map_err(Failure::file("rename to", &path))?;
-        // Every directory up to the root may be new.
+        // Any directory up to the root may be newly created, so sync them all.
         let parents = path.ancestors().skip(1).take(file.name.split('/').count() + 1);
         for parent in parents.filter(|parent| !parent.as_os_str().is_empty()) {
             let synced = File::open(parent).and_then(|directory| directory.sync_all());
@@ -154,7 +149,7 @@ impl ArchiveDirectory {
         }
     }
 
-    /// Opens a file whose hash was checked since it last changed.
+    /// Opens a file, verifying its hash unless that was done since the file last changed.
     fn open_verified(&self, file: &ArchiveFile) -> Result<File, Failure> {
         let (opened, stamp) = self.open(file)?;
         let known = self.hashes.lock().get(&file.name).copied();
@@ -168,7 +163,8 @@ impl ArchiveDirectory {
 
     fn rehash(&self, file: &ArchiveFile, opened: &File, stamp: Stamp) -> Result<(), Failure> {
         let hash = hash_of(opened);
-        // A file with unreadable sectors must be replaced like one with wrong bytes.
+        // Cache a read failure as a wrong hash, so that a file with unreadable sectors is replaced
+        // too.
         let known = (stamp, hash.as_ref().copied().unwrap_or_default());
         self.hashes.lock().insert(file.name.clone(), known);
         let path = self.path(&file.name)?;
@@ -221,7 +217,8 @@ impl Archive for ArchiveDirectory {
     ) -> Result<(), ArchiveError> {
         let visited = self.visit_rows(file, table, start, visit);
         if let Err(Failure::Format(_)) = visited {
-            // The disk may have changed the file silently; recording that has it replaced.
+            // The file may be silently corrupted. Rehashing records that, which triggers its
+            // replacement.
             self.check(file)?;
         }
         Ok(visited?)

@@ -1,4 +1,4 @@
-//! Why an operation on the archive failed.
+//! The archive's error type.
 
 use std::error::Error;
 use std::path::{Path, PathBuf};
@@ -8,65 +8,52 @@ use raftpool_ledger::Rejection;
 use raftpool_ledger::cluster::{ProposeError, ReadError};
 use raftpool_storage::StorageError;
 
-/// Why an operation on the archive failed.
+/// An error from an archive operation.
 #[derive(Debug, thiserror::Error)]
 pub enum Failure {
-    /// A file that the ledger lists does not exist.
+    /// A file listed in the ledger does not exist.
     #[error("archive file {name} is missing")]
     Missing {
-        /// The file's name in the ledger.
         name: String,
     },
-    /// A file differs from what the ledger records about it.
+    /// A file does not match its metadata in the ledger.
     #[error("archive file {name} is damaged: {problem}")]
     Damaged {
-        /// The file's name in the ledger.
         name: String,
-        /// What differs.
         problem: &'static str,
     },
-    /// A file has the recorded bytes, but they do not hold the ledger's rows. No copy can repair it.
+    /// A file has the recorded hash but does not contain the ledger's rows, so no other copy can
+    /// repair it.
     #[error("archive file {name} does not match the ledger: {problem}")]
     WrongRows {
-        /// The file's name in the ledger.
         name: String,
-        /// What differs.
         problem: &'static str,
     },
-    /// The file system failed.
+    /// A file system operation failed.
     #[error("cannot {action} {}", path.display())]
     File {
-        /// What was attempted.
         action: &'static str,
-        /// The file or directory.
         path: PathBuf,
-        /// The system's error.
         #[source]
         source: std::io::Error,
     },
-    /// Rows cannot be converted to or from Parquet.
     #[error("cannot encode or decode Parquet data")]
     Format(#[from] ParquetError),
-    /// The ledger cannot be read.
     #[error("cannot read the ledger")]
     Read(#[from] ReadError),
     /// A command was not committed, or its outcome is unknown.
     #[error("cannot commit an archive command")]
     Propose(#[from] ProposeError),
-    /// The ledger rejected a command.
     #[error("the ledger rejected an archive command")]
     Rejected(#[source] Box<Rejection>),
-    /// The remote storage failed.
     #[error("cannot use the remote archive")]
     Remote(#[source] Box<StorageError>),
-    /// Too few voters have a segment's files for it to be pruned.
+    /// Too few voters hold a segment's files for it to be pruned.
     #[error("only {copies} of {voters} voters have the files of segment {number}")]
     TooFewCopies {
-        /// The segment.
         number: u64,
-        /// Voters that have every file.
+        /// Number of voters that hold all of the files.
         copies: usize,
-        /// All voters.
         voters: usize,
     },
     /// A background task panicked or was cancelled.
@@ -81,7 +68,7 @@ impl From<StorageError> for Failure {
 }
 
 impl Failure {
-    /// The message with all of its causes.
+    /// Returns the message followed by its chain of causes.
     pub fn describe(&self) -> String {
         let first: &(dyn Error + 'static) = self;
         let chain = std::iter::successors(Some(first), |&error| error.source());

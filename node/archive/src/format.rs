@@ -56,7 +56,7 @@ fn field(column: &Column) -> Result<TypePtr> {
     Ok(Arc::new(builder.with_repetition(Repetition::REQUIRED).build()?))
 }
 
-/// The bytes of a row's texts and byte strings.
+/// Returns the total length of a row's text and byte values.
 fn payload_bytes(row: &Row) -> usize {
     let of = |value: &Value| match value {
         Value::Text(text) => text.len(),
@@ -66,7 +66,7 @@ fn payload_bytes(row: &Row) -> usize {
     row.iter().map(of).sum()
 }
 
-/// The memory that decoded rows take.
+/// Returns the memory used by decoded rows.
 pub(crate) fn memory_bytes(rows: &[Row]) -> usize {
     let of = |row: &Row| size_of::<Row>() + size_of_val(row.as_slice()) + payload_bytes(row);
     rows.iter().map(of).sum()

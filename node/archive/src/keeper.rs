@@ -1,8 +1,8 @@
-//! The archive service of one coin on one node.
+//! The archive service for one coin on one node.
 //!
-//! Every round starts from the ledger and the files, so a node can be killed between any two steps.
-//! In-memory state only avoids repeating work. `local.rs` runs on every node, and `leader.rs` and
-//! `remote.rs` on the leader.
+//! Each round starts from the ledger and the files, so a node can be killed between any two steps.
+//! In-memory state only avoids repeated work. `local.rs` runs on every node; `leader.rs` and
+//! `remote.rs` run on the leader.
 
 mod leader;
 mod local;
@@ -22,7 +22,7 @@ use tokio::time::Instant;
 use crate::error::{Failure, blocking};
 use crate::peers::{Holdings, Peers};
 
-/// A step of archiving that has just been completed.
+/// A completed archiving step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
     /// One table's file was written.
@@ -35,63 +35,62 @@ pub enum Step {
     Stored,
     /// One batch of records was pruned.
     Pruned,
-    /// A sealed segment whose files are lost was discarded.
+    /// A sealed segment was discarded because its files are lost.
     Discarded,
 }
 
-/// Called on the leader after each step, so that tests can stop it there.
+/// Called on the leader after each step, so that tests can interrupt it there.
 pub type StepHook = Arc<dyn Fn(Step) + Send + Sync>;
 
-/// What a keeper works with.
+/// Dependencies and configuration of an [`Archiver`].
 #[derive(Clone)]
 pub struct KeeperParts {
-    /// The coin.
     pub coin: CoinId,
-    /// The coin's name, which is the first part of its files' names.
+    /// The first path component of the coin's file names.
     pub coin_name: String,
-    /// The coin's cluster handle.
     pub cluster: Arc<dyn Cluster>,
-    /// The time for commands.
+    /// Provides command timestamps.
     pub clock: Arc<dyn Clock>,
     /// The node's files, shared by all coins.
     pub holdings: Arc<Holdings>,
-    /// The other nodes.
     pub peers: Arc<dyn Peers>,
-    /// A further copy, without which nothing is pruned.
+    /// Optional remote storage. If it is set, a segment must be copied there before it is pruned.
     pub remote: Option<Storage>,
-    /// The time after which a file is read and hashed again.
+    /// Interval at which each file is read and hashed again.
     pub scrub_interval: Duration,
-    /// How long the leader waits for the remaining nodes once a majority has a segment, and how long
-    /// a failure or a lack of copies must last to be reported.
+    /// How long the leader waits for the remaining nodes once a majority holds a segment, and how
+    /// long a failure or under-replication must last before it is reported.
     pub patience: Duration,
-    /// See [`StepHook`].
     pub step_hook: Option<StepHook>,
 }
 
 /// The result of a round.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Report {
-    /// Whether the round made progress, so that the next one should follow immediately.
+    /// Whether the round made progress, in which case the next one should start immediately.
     pub is_busy: bool,
-    /// The total size of the files that the ledger lists.
+    /// Total size of the files listed in the ledger.
     pub size_bytes: u64,
     /// One message for each file that this node needs and cannot obtain.
     pub unusable_files: Vec<String>,
-    /// The months of pruned history that no majority of the voters holds. Only the leader knows them.
+    /// Months of pruned history that are not held by a majority of voters. Only set on the leader.
     pub under_replicated: Vec<String>,
-    /// Why archiving makes no progress.
+    /// The error that is stalling archiving, if any.
     pub stalled: Option<String>,
 }
 
-/// Keeps one coin's files complete on this node, and archives and prunes while the node leads.
+/// Keeps one coin's files intact on this node. On the leader, also archives and prunes segments.
 pub struct Keeper {
     parts: KeeperParts,
-    /// The unfinished segment that was compared with the ledger: its hash, and any difference.
+    /// The hash of the unfinished segment that was last compared with the ledger, and the
+    /// difference, if any.
     compared: Option<(Vec<u8>, Option<String>)>,
-    /// When each segment was last hashed here, and last checked in the remote storage.
+    /// When each segment was last hashed locally. The next field tracks the same for remote
+    /// storage.
     scrubbed: BTreeMap<Vec<u8>, Instant>,
     scrubbed_remotely: BTreeMap<Vec<u8>, Instant>,
-    /// When each file was found damaged in the remote storage; downloads cost money.
+    /// When each file was found damaged in remote storage. Limits retries, because downloads cost
+    /// money.
     damaged_remotely: BTreeMap<String, Instant>,
     failing: Lasting,
     lacking_copies: Lasting,
@@ -99,7 +98,6 @@ pub struct Keeper {
 }
 
 impl Keeper {
-    /// A keeper that has verified nothing yet.
     pub fn new(parts: KeeperParts) -> Self {
         Self {
             parts,
@@ -113,7 +111,8 @@ impl Keeper {
         }
     }
 
-    /// Repairs the node's files and, on the leader, takes the next step. The caller repeats it.
+    /// Repairs the node's files and, on the leader, performs the next archiving step. Call this in
+    /// a loop.
     pub async fn round(&mut self) -> Report {
         let mut report = Report::default();
         let failure = self.try_round(&mut report).await.err();
@@ -155,7 +154,7 @@ impl Keeper {
     }
 }
 
-/// Since when a condition has held without interruption.
+/// Tracks how long a condition has been continuously true.
 #[derive(Default)]
 struct Lasting(Option<Instant>);
 

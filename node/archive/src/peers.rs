@@ -1,4 +1,4 @@
-//! The requests between nodes: which segments a node holds, and the bytes of a file.
+//! Requests between nodes, for listing the segments that a node holds and for reading files.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::FileExt;
@@ -20,36 +20,34 @@ const CHUNK_BYTES: u64 = 512 << 10;
 /// The members of the cluster, including this node.
 #[derive(Debug, Clone, Default)]
 pub struct Members {
-    /// The IDs of the voters.
     pub voters: Vec<u64>,
-    /// The IDs of the learners.
     pub learners: Vec<u64>,
 }
 
 /// The transport to the other nodes.
 pub trait Peers: Send + Sync + 'static {
-    /// The current members.
+    /// Returns the current members.
     fn members(&self) -> Members;
 
-    /// Has a node's [`Holdings::respond`] handle a request, within a deadline. `None` if there is no
-    /// response; no request changes anything.
+    /// Sends a request to a node's [`Holdings::respond`]. Returns `None` if no response arrives
+    /// before the deadline. All requests are read-only.
     fn ask(&self, node_id: u64, request: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>>;
 }
 
-/// A node's directory, and the segments of each coin that its keepers have verified.
+/// A node's archive directory, and the segments of each coin that its archivers have verified.
 pub struct Holdings {
     pub(crate) directory: Arc<ArchiveDirectory>,
     segments: Mutex<BTreeMap<u32, Vec<Segment>>>,
 }
 
 impl Holdings {
-    /// Holds no segment until a keeper has run.
+    /// Creates holdings that list no segments until an archiver has run.
     pub fn new(directory: Arc<ArchiveDirectory>) -> Arc<Self> {
         let segments = Mutex::default();
         Arc::new(Self { directory, segments })
     }
 
-    /// Handles another node's request. What this node lacks yields an empty response.
+    /// Handles a peer's request. The response is empty if this node does not have the data.
     pub async fn respond(self: Arc<Self>, request: ArchiveRequest) -> ArchiveResponse {
         let responding = blocking(move || {
             let mut response = ArchiveResponse::default();
@@ -67,7 +65,8 @@ impl Holdings {
         self.segments.lock().insert(coin, segments);
     }
 
-    /// Probes the files again, because the leader prunes on the strength of the response.
+    /// Returns the hashes of the intact segments. The files are probed again, because the leader
+    /// relies on this response for pruning.
     fn intact(&self, coin: u32) -> Vec<Vec<u8>> {
         let mut segments = self.segments.lock().get(&coin).cloned().unwrap_or_default();
         let is_intact = |file: &ArchiveFile| self.directory.probe(file).is_ok();

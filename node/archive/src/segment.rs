@@ -1,4 +1,5 @@
-//! Writes a segment's files from the ledger, and compares files with the ledger. Every function blocks.
+//! Writes a segment's files from the ledger and compares files with the ledger. All functions
+//! block.
 
 use std::fs::File;
 
@@ -12,10 +13,10 @@ use crate::directory::{ArchiveDirectory, has_content, hash_of};
 use crate::error::Failure;
 use crate::format::TableWriter;
 
-/// Rows per read, so that no read holds a snapshot of the state for long.
+/// Rows per read. Keeps each read's state snapshot short-lived.
 const PAGE_ROWS: usize = 4_096;
 const EXTENSION: &str = "parquet";
-/// Bytes of the hash in a file's name.
+/// Number of hash bytes in a file name.
 const NAME_HASH_BYTES: usize = 8;
 
 /// Receives the rows of a table in order.
@@ -61,7 +62,7 @@ pub(crate) fn write_rows(
     Ok(file)
 }
 
-/// Checks that the files of a segment that is not yet being pruned hold exactly this ledger's rows.
+/// Checks that a segment's files contain exactly this ledger's rows. Pruning must not have begun.
 pub(crate) fn compare(
     directory: &ArchiveDirectory,
     cluster: &dyn Cluster,
@@ -81,8 +82,10 @@ pub(crate) fn compare(
     Ok(())
 }
 
-/// Renames other files of the same segment number, so that a query over `*.parquet` counts no row twice.
-/// They are kept because after a restore they may be the only record of the history that was lost.
+/// Renames other files with the same segment number, so that a query over `*.parquet` counts no row
+/// twice.
+///
+/// They are not deleted, because after a restore they may be the only record of the lost history.
 pub(crate) fn set_aside_others(
     directory: &ArchiveDirectory,
     segment: &Segment,

@@ -1,7 +1,7 @@
-//! The parts of the binary that change without its code: the revision, the dashboard and the manual.
+//! Data embedded in the binary: the revision, the dashboard and the manual. See [`embedded`].
 //!
-//! They are kept out of the node's library, so that a commit or an edited page does not recompile it.
-//! The binary that the tests run embeds the same parts.
+//! These are kept out of the node's library, so that a new commit or an edited page does not
+//! recompile it. The test binary embeds the same data.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
@@ -11,10 +11,11 @@ mod manual;
 use include_dir::{Dir, include_dir};
 use raftpool::embedded::{Embedded, SiteFile};
 
-/// What `make dashboard` built, as the build script found it; empty when it was not built.
+/// The output of `make dashboard`, as staged by the build script. Empty if the dashboard was not
+/// built.
 static DASHBOARD: Dir<'_> = include_dir!("$OUT_DIR/dashboard");
 
-/// Returns everything that this build embeds.
+/// Returns the data embedded in this build.
 pub fn embedded() -> Embedded {
     Embedded {
         revision: option_env!("RAFTPOOL_BUILD_REVISION"),

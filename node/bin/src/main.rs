@@ -1,4 +1,4 @@
-//! The `raftpool` program: all of it is in the library.
+//! Entry point of the `raftpool` binary. The implementation is in the `raftpool` library.
 
 #![forbid(unsafe_code)]
 

@@ -1,4 +1,4 @@
-//! The pages that `raftpool help` shows.
+//! The manual pages shown by `raftpool help`.
 
 use raftpool::embedded::ManualPage;
 

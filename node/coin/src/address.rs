@@ -1,29 +1,23 @@
-//! Addresses and proofs of their ownership.
+//! Address validation and ownership proofs.
 
-/// The addresses of one coin on one network. Errors are messages for the person who entered the text.
+/// Address handling for one coin on one network. Errors are user-facing messages.
 pub trait Addresses: Send + Sync + 'static {
-    /// The one spelling under which the ledger knows an address.
-    ///
-    /// # Errors
-    /// When the text is not an address of this network.
+    /// Returns the canonical form of an address, which the ledger uses as its key. Fails if `text`
+    /// is not an address of this network.
     fn canonical(&self, text: &str) -> Result<String, String>;
 
-    /// Checks that a canonical address may be credited. One that fails can still be read and debited.
+    /// Checks that a canonical address may be credited.
     ///
-    /// # Errors
-    /// When no wallet can pay it, or it has the keys of `pool_address`.
+    /// Fails if no wallet can pay the address, or if it has the same keys as `pool_address`. Such
+    /// an address can still be read and debited.
     fn check_payee(&self, address: &str, pool_address: &str) -> Result<(), String>;
 
-    /// Checks that the key of an address has signed a text. `signature` is what the coin's wallet prints.
-    ///
-    /// # Errors
-    /// When the signature is malformed or does not match.
+    /// Verifies that `text` was signed with the address's key. `signature` is in the format that
+    /// the coin's wallet prints.
     fn check_signature(&self, address: &str, text: &str, signature: &str) -> Result<(), String>;
 
-    /// Checks that a text has the form of a signature, if the coin reports that apart from a mismatch.
-    ///
-    /// # Errors
-    /// When it has not.
+    /// Checks that a signature is well formed, for coins that report this separately from a
+    /// mismatch.
     fn check_signature_form(&self, _signature: &str) -> Result<(), String> {
         Ok(())
     }

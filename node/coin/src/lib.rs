@@ -1,5 +1,6 @@
-//! The traits that a coin implements. The mining server, the payout service and the API know a coin only
-//! through them.
+//! The traits that a coin implements: [`Addresses`], [`Mining`] and those in [`payout`].
+//!
+//! The mining server, the payout service and the API access a coin only through these traits.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

@@ -1,111 +1,113 @@
-//! What the mining server needs to know of a coin: its jobs, its proof of work and its blocks.
+//! The mining server's interface to a coin: jobs, proof of work and blocks.
 
 use std::pin::Pin;
 
-/// A block template as it is handed out. Connections share it; their protocol adds an extra nonce and a
-/// difficulty.
+/// A block template issued to miners. It is shared between connections, whose protocol adds an
+/// extra nonce and a difficulty.
 pub trait Job: Send + Sync + 'static {
-    /// Rises with every job of this process.
+    /// Returns the job number, which increases with every job in this process.
     fn number(&self) -> u64;
 
-    /// The height of the block that it would become.
+    /// Returns the height of the block being mined.
     fn height(&self) -> u64;
 
-    /// The network's difficulty, big-endian and without leading zeros.
+    /// Returns the network difficulty as big-endian bytes without leading zeros.
     fn network_difficulty(&self) -> Vec<u8>;
 
-    /// The network's difficulty as far as it fits: no share needs to be harder than a block.
+    /// Returns the network difficulty, saturated to `u64`. A share never needs to be harder than a
+    /// block.
     fn share_difficulty_max(&self) -> u64;
 
-    /// What its block would pay the pool.
+    /// Returns the amount that the block would pay the pool.
     fn reward_atomic(&self) -> u64;
 }
 
-/// The addresses that miners may log in with. Errors are messages for the miner.
+/// Validates the addresses that miners log in with. Errors are messages for the miner.
 pub trait Payees: Send + Sync + 'static {
-    /// The one spelling under which the ledger knows the address of a login.
-    ///
-    /// # Errors
-    /// When the text is not an address of this network.
+    /// Returns the canonical form of a login address. Fails if `text` is not an address of this
+    /// network.
     fn canonical_payee(&self, text: &str) -> Result<String, String>;
 
-    /// Applies [`Addresses::check_payee`](crate::Addresses::check_payee) and the rules of the finalized
-    /// command version. The pool's plain address may mine for itself; its balance stays in the wallet.
+    /// Checks that this pool can pay the address, by applying
+    /// [`Addresses::check_payee`](crate::Addresses::check_payee) and the rules of the finalized
+    /// command version.
     ///
-    /// # Errors
-    /// When this pool cannot pay the address.
+    /// The pool's plain address may mine for itself; its balance stays in the wallet.
     fn check_payee(&self, address: &str, pool_address: &str, version: u32) -> Result<(), String>;
 }
 
 /// One coin's jobs and proof of work. Only [`Mining::new_hasher`] and [`Mining::hash`] may block.
 pub trait Mining: Payees {
-    /// Its jobs.
     type Job: Job;
-    /// What a miner hashed for one share, of any size, with whatever it claims about the result.
+    /// The data that a miner hashed for one share, with any result that the miner claims. May be
+    /// any size.
     type Work: Send + 'static;
-    /// The state of one verifier thread. It never leaves that thread.
+    /// Per-thread verifier state, which never leaves its thread.
     type Hasher: 'static;
 
-    /// The number of the oldest job whose shares are still checked. It never falls.
+    /// Returns the number of the oldest job whose shares are still verified. It never decreases.
     fn oldest_job_number(&self) -> u64;
 
-    /// How many heights the job is behind the chain.
+    /// Returns how many heights the job is behind the chain.
     fn heights_late(&self, job: &Self::Job) -> u64;
 
-    /// Why work on a job is worthless through no fault of its miner, such as a lost daemon or an
-    /// unsupported fork. Its shares are rejected as stale with this message.
+    /// Returns the reason if the job is unusable through no fault of the miner, such as a lost
+    /// daemon or an unsupported fork. The job's shares are rejected as stale with this message.
     fn withdrawal(&self, job: &Self::Job) -> Option<&'static str>;
 
-    /// Distinguishes a work from all others. Duplicates are detected per connection and job number, so
-    /// the same work must never be valid for two connections or two job numbers (promise P2).
+    /// Returns a value that uniquely identifies the work.
+    ///
+    /// Duplicates are detected per connection and job number, so the same work must never be valid
+    /// for two connections or two job numbers (guarantee P2).
     fn fingerprint(work: &Self::Work) -> u128;
 
-    /// Called by each verifier thread when it starts, and again after a panic.
+    /// Creates a hasher. Each verifier thread calls this at startup, and again after a panic.
     fn new_hasher(&self) -> Self::Hasher;
 
-    /// The proof-of-work hash. The time that it takes is measured and regulates the rate of shares.
-    ///
-    /// # Errors
-    /// When the work is invalid, or cannot be hashed at the moment.
+    /// Computes the proof-of-work hash. The duration of this call is measured to regulate the share
+    /// rate.
     fn hash(
         hasher: &mut Self::Hasher,
         job: &Self::Job,
         work: &Self::Work,
     ) -> Result<[u8; 32], HashError>;
 
-    /// Whether a hash meets a share difficulty.
+    /// Returns whether a hash meets a share difficulty.
     fn meets(hash: &[u8; 32], difficulty: u64) -> bool;
 
-    /// The largest difficulty that a hash meets, for the log.
+    /// Returns the highest difficulty that a hash meets, for logging.
     fn difficulty_of(hash: &[u8; 32]) -> String;
 
-    /// Whether a hash makes its work a block. A block is submitted, recorded and credited even if its job
-    /// is late or withdrawn, so this must be false if the chain could not pay for it.
+    /// Returns whether the hash solves a block.
+    ///
+    /// A block is submitted, recorded and credited even if its job is late or withdrawn, so this
+    /// must return false if the chain could not pay for it.
     fn is_block(&self, job: &Self::Job, hash: &[u8; 32]) -> bool;
 
-    /// The block of a work for which [`Mining::is_block`] holds.
+    /// Builds the block for work that satisfies [`Mining::is_block`].
     fn block(&self, job: &Self::Job, work: &Self::Work, count: CountSubmission) -> FoundBlock;
 }
 
-/// Why a work has no hash. Both variants carry the message for the miner.
+/// An error from [`Mining::hash`]. Both variants carry the message for the miner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HashError {
-    /// The miner is at fault, for example because it claimed another hash. This counts toward a ban.
+    /// The miner is at fault, for example by claiming a different hash. Counts toward a ban.
     Invalid(&'static str),
-    /// The hasher has failed or is not ready. This never counts against the miner, who may send the
-    /// share again.
+    /// The hasher failed or is not ready. Never counts against the miner, who may resubmit the
+    /// share.
     Unavailable(&'static str),
 }
 
-/// Counts one submission of a block in the metrics, by its result.
+/// Counts one block submission in the metrics, labelled by its result.
 pub type CountSubmission = Box<dyn Fn(&'static str) + Send + Sync>;
 
-/// A block that a miner found.
+/// A block found by a miner.
 pub struct FoundBlock {
-    /// The hash by which the chain knows the block, which need not be its proof-of-work hash.
+    /// The block's ID on the chain, which may differ from its proof-of-work hash.
     pub hash: [u8; 32],
-    /// The network's difficulty, for the log.
+    /// The network difficulty, for logging.
     pub difficulty: String,
-    /// Sends the block to the daemons until the network has it or never will.
+    /// Submits the block to the daemons until the network has accepted it or can no longer accept
+    /// it.
     pub submission: Pin<Box<dyn Future<Output = ()> + Send>>,
 }

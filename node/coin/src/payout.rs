@@ -1,10 +1,11 @@
-//! What the payout service needs from a coin: its chain, its daemons and its wallets.
+//! The payout service's interface to a coin: its chain, daemons and wallets.
 //!
-//! An implementation only translates. Deciding whom to believe, when a block or a payout is final, and
-//! what to record is the service's job and the same for every coin.
+//! Implementations only translate. The service decides which daemons to trust, when a block or
+//! payout is final, and which commands to propose, in the same way for every coin.
 //!
-//! A *topoheight* is a block's position in the chain's order; on a linear chain it is the height. An error
-//! never means "no": a method returns `None` or `false` only when a daemon has said so.
+//! A *topoheight* is a block's position in the chain's order; on a linear chain it equals the
+//! height. An error is never a negative result: a method returns `None` or `false` only if a daemon
+//! reported that.
 
 mod chain;
 mod daemon;
@@ -19,18 +20,18 @@ pub use wallet::{
     WalletError, WalletErrorKind, WalletSpend,
 };
 
-/// The identity of a wallet output, such as a key image.
+/// The identifier of a wallet output, such as a key image.
 pub type Input = [u8; 32];
 
-/// Lists the wallets of the other nodes as of now; that of a node without one fails when it is called.
+/// Returns the current wallets of the other nodes. For a node without a wallet, the entry's calls
+/// fail.
 pub type PeerWallets = Arc<dyn Fn() -> Vec<Arc<dyn Wallet>> + Send + Sync>;
 
-/// One coin, as the payout service receives it.
+/// A coin's implementations for the payout service.
 pub struct PayoutCoin {
-    /// The chain and its daemons.
     pub chain: Arc<dyn PayoutChain>,
-    /// This node's wallet of the pool, if it has one.
+    /// This node's pool wallet, if it has one.
     pub wallet: Option<Arc<dyn Wallet>>,
-    /// The other nodes' wallets, which sign while that one is missing or fails.
+    /// The other nodes' wallets, which sign while the local wallet is missing or failing.
     pub peer_wallets: PeerWallets,
 }

@@ -1,7 +1,8 @@
 //! The leader's control loop for one coin and one provider.
 //!
-//! Every step starts from the ledger. Memory only sets the pace, so a new leader needs nothing from the
-//! old one. `send.rs` advances open sales, and `reconcile.rs` compares the ledger with the provider.
+//! Each step starts from the ledger. In-memory state only controls timing, so a new leader needs no
+//! handover. `send.rs` advances open sales, and `reconcile.rs` compares the ledger with the
+//! provider.
 
 mod alarms;
 mod keyless;
@@ -26,29 +27,26 @@ pub use alarms::{Alarm, AlarmKind};
 
 const TICK: Duration = Duration::from_secs(1);
 const RESERVE_INTERVAL_MS: u64 = 10_000;
-/// The most due addresses that one step reads, of all providers, and the most that it reserves.
+/// Maximum number of due addresses read per step, across all providers. At most `RESERVATIONS_MAX`
+/// of them are reserved.
 const DUE_MAX: usize = 1_000;
 const RESERVATIONS_MAX: usize = 16;
-/// The interval between credential checks, and the wait for the next one after any failure.
+/// Interval between credential checks. After any failure, the next check follows in `RECHECK_MS`.
 const CHECK_INTERVAL_MS: u64 = HOUR_MS;
 const RECHECK_MS: u64 = 30_000;
 
-/// What a [`Driver`] works with.
+/// Dependencies of a [`Driver`].
 #[derive(Clone)]
 pub struct DriverParts {
-    /// The provider that this driver is responsible for.
     pub id: ProviderId,
-    /// Its client, or why this node has none.
+    /// The provider's client, or the reason why this node has none.
     pub provider: Result<Arc<dyn Provider>, String>,
-    /// Decrypts destinations; `None` on a node without accounts.
+    /// Keys for decrypting destinations. `None` on a node without accounts.
     pub keys: Option<Arc<Keyring>>,
-    /// The coin's cluster handle.
     pub cluster: Arc<dyn Cluster>,
-    /// The wall clock.
     pub clock: Arc<dyn Clock>,
-    /// The pool's configured name, which the ledger's branding overrides.
+    /// The configured pool name. The ledger's branding overrides it.
     pub pool_name: String,
-    /// The coin's metrics.
     pub metrics: Metrics,
 }
 
@@ -58,7 +56,7 @@ pub struct Driver {
     tenure: Tenure,
 }
 
-/// What this node remembers while it leads in one term.
+/// In-memory state for one term of leadership.
 #[derive(Default)]
 struct Tenure {
     /// `None` until the node has caught up with the log.
@@ -66,28 +64,29 @@ struct Tenure {
     next_check_ms: u64,
     next_reservation_ms: u64,
     next_reconciliation_ms: u64,
-    /// By sale ID.
+    /// Earliest time of the next provider call, by sale ID.
     next_call_ms: BTreeMap<u64, u64>,
-    /// Since when and why the provider fails. No new request to pay is sent until a check passes.
+    /// The start time and latest error of the current provider failure. No new payment request is
+    /// sent until a check succeeds.
     failure: Option<(u64, ProviderError)>,
     reconciliation_failure: Option<String>,
-    /// The transaction IDs that were looked up for recent sales, by the provider's ID of the payment.
+    /// Cached transaction IDs of recent sales, keyed by the provider's payment ID.
     transaction_ids: BTreeMap<String, String>,
-    /// The sales whose refund the ledger cannot record before the upgrade is finalized.
+    /// Sales whose refund the ledger cannot record until the upgrade is finalized.
     unrecorded_refunds: BTreeSet<u64>,
 }
 
-/// The ledger's records of this provider.
+/// The ledger's records for this provider.
 #[derive(Default)]
 struct Snapshot {
     is_offered: bool,
     gateway: Gateway,
     open: Vec<Sale>,
-    /// The paid sales whose refund waits for an operator.
+    /// Paid sales whose refund awaits an operator.
     refunded: Vec<Sale>,
 }
 
-/// Why a step ended early.
+/// An error that ends a step early.
 #[derive(Debug, thiserror::Error)]
 enum Interrupted {
     #[error(transparent)]
@@ -101,13 +100,12 @@ enum Interrupted {
 type Step<T = ()> = Result<T, Interrupted>;
 
 impl Driver {
-    /// A driver that has not started.
     pub fn new(parts: DriverParts) -> Self {
         Self { parts, tenure: Tenure::default() }
     }
 
-    /// Steps once a second, and reports the current alarms after each step. It never returns, and can be
-    /// dropped at any point.
+    /// Runs a step every second and reports the current alarms after each. Never returns; the
+    /// future can be dropped at any point.
     pub async fn run(mut self, mut report: impl FnMut(Vec<Alarm>) + Send) {
         loop {
             report(self.step().await);
@@ -115,7 +113,8 @@ impl Driver {
         }
     }
 
-    /// Does whatever is due, and returns what needs an operator. Only the leader does either.
+    /// Performs all due work and returns the current alarms. Does nothing unless this node is the
+    /// leader.
     pub async fn step(&mut self) -> Vec<Alarm> {
         let (id, leadership) = (self.parts.id, self.parts.cluster.leadership());
         if !leadership.is_leader() {
@@ -185,8 +184,8 @@ impl Driver {
         self.tenure.next_check_ms = now_ms + RECHECK_MS;
     }
 
-    /// The provider, unless it is failing. An attempt that is bound to fail would only make a later
-    /// rejection inconclusive.
+    /// Returns the provider unless it is failing. An attempt that is bound to fail would only make
+    /// a later rejection inconclusive.
     fn working_provider(&self) -> Option<Arc<dyn Provider>> {
         let provider = self.parts.provider.clone().ok();
         provider.filter(|_| self.tenure.failure.is_none())
@@ -219,7 +218,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Keeps the reason of an earlier pause.
+    /// Pauses the gateway. If it is already paused, the earlier reason is kept.
     async fn pause(&self, reason: String) -> Step {
         if self.snapshot()?.gateway.is_paused {
             return Ok(());
@@ -234,7 +233,7 @@ impl Driver {
         self.propose(Body::PauseGateway(pause)).await.map(drop)
     }
 
-    /// Returns whether the ledger accepted the command.
+    /// Proposes a command and returns whether the ledger accepted it.
     async fn propose(&self, body: Body) -> Step<bool> {
         let (cluster, command) = (&self.parts.cluster, command_name(&body));
         let author = format!("node {}", cluster.leadership().node_id);
@@ -259,7 +258,7 @@ impl Driver {
         })
     }
 
-    /// Whether the ledger knows refunds and retries.
+    /// Returns whether the finalized version supports refunds and retries.
     fn is_finalized(&self) -> Step<bool> {
         self.view(|view| Ok(view.finalized_version()?.version >= ACCESS_VERSION))
     }
@@ -271,7 +270,8 @@ impl Driver {
         Ok(read(&*self.parts.cluster, |state| query(&LedgerView::new(state)))?)
     }
 
-    /// The term in which this node caught up. The ledger rejects it once another has begun.
+    /// Returns the term in which this node caught up. The ledger rejects it once a later term has
+    /// begun.
     fn term(&self) -> u64 {
         self.tenure.term.unwrap_or_default()
     }

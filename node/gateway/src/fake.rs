@@ -1,7 +1,7 @@
-//! Local imitations of PayPal and Stripe, for tests and the demo.
+//! Local fakes of PayPal and Stripe, for tests and the demo.
 //!
-//! They keep, replay and expire keys as the providers document, and fail on request. They know nothing
-//! about the pool, so their list of payments is an independent count.
+//! They store, replay and expire idempotency keys as the providers document, and support fault
+//! injection. They share no state with the pool, so their payment lists are an independent record.
 
 mod paypal;
 mod server;
@@ -26,19 +26,19 @@ use crate::Status;
 pub const CLIENT_ID: &str = "fake-client";
 /// The only secret that the fakes accept.
 pub const SECRET: &str = "sk_test_fake";
-/// The most recent requests that are kept for inspection.
+/// Number of recent requests that are kept for inspection.
 const EXCHANGES_MAX: usize = 1_000;
 
-/// What happens to a request to pay.
+/// A fault to inject into a payment request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
     /// The connection closes, and nothing is paid.
     DropBefore,
     /// The request is executed, and then the connection closes.
     DropAfter,
-    /// The request hangs, and is executed by [`Fake::release`] even if the client has left.
+    /// The request hangs until [`Fake::release`] executes it, even if the client has disconnected.
     Hold,
-    /// The request is executed, and the response never comes.
+    /// The request is executed, but no response is sent.
     HangAfter,
     /// HTTP 429.
     RateLimit,
@@ -62,31 +62,28 @@ pub enum Fault {
     InvalidField(&'static str),
 }
 
-/// A payment that a fake has made.
+/// A payment made by a fake.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FakePayment {
-    /// The batch ID that the sender chose, or the transfer's group.
+    /// The sender's batch ID (PayPal) or the transfer group (Stripe).
     pub key: String,
-    /// The recipient.
     pub destination: String,
-    /// As it was sent.
+    /// The currency as sent in the request.
     pub currency: String,
-    /// As it was sent: a decimal number for PayPal, and minor units for Stripe.
+    /// The amount as sent in the request: a decimal number for PayPal, and minor units for Stripe.
     pub amount: String,
-    /// Where the money is.
     pub status: Status,
-    /// When it was made.
     pub created_ms: u64,
 }
 
-/// A request that a fake has received.
+/// A request received by a fake.
 #[derive(Debug, Clone)]
 pub struct FakeRequest {
     /// `GET` or `POST`.
     pub method: String,
-    /// Without the query.
+    /// The path without the query string.
     pub path: String,
-    /// The JSON body, or an object with the fields of the form or the query as strings.
+    /// The JSON body, or an object containing the form or query fields as strings.
     pub fields: Value,
     headers: hyper::HeaderMap,
 }
@@ -94,7 +91,7 @@ pub struct FakeRequest {
 /// A status and a JSON body.
 pub type FakeResponse = (u16, Value);
 
-/// A provider on a loopback port. It stops listening when it is dropped.
+/// A fake provider on a loopback port. Stops listening when dropped.
 pub struct Fake {
     shared: Arc<Shared>,
     server: AbortHandle,
@@ -113,20 +110,20 @@ struct Shared {
 #[derive(Default)]
 struct State {
     url: String,
-    /// The time of the request that is being handled.
+    /// The time of the current request.
     now_ms: u64,
     /// A payment's IDs are derived from its position.
     payments: Vec<FakePayment>,
     next_status: Option<Status>,
-    /// Whether PayPal's history lacks `custom_field`.
+    /// Whether PayPal's history omits `custom_field`.
     omits_keys: bool,
-    /// The fee in PayPal's history, if it is not that of the payout item.
+    /// Overrides the payout item's fee in PayPal's history.
     listed_fee: Option<String>,
-    /// The status and the error name of PayPal's items, by position, where they differ from the payment's.
+    /// Overrides the status and error name of PayPal items, by position.
     items: BTreeMap<usize, (&'static str, &'static str)>,
-    /// The most rows that a query of PayPal's history may match, if not 10,000.
+    /// Overrides the limit of 10,000 rows that a PayPal history query may match.
     rows_max: Option<usize>,
-    /// PayPal's tokens from before this time lack the permission to pay.
+    /// PayPal tokens issued before this time lack the payout permission.
     permitted_since_ms: u64,
     /// Partial reversals and refunds: the payment's position, the minor units and the time.
     reversals: Vec<(usize, u64, u64)>,
@@ -142,18 +139,12 @@ struct State {
 }
 
 impl Fake {
-    /// Starts a PayPal that pays every address at once, except `unclaimed@` at any domain.
-    ///
-    /// # Errors
-    /// When it cannot listen.
+    /// Starts a fake PayPal that pays every address immediately, except `unclaimed@` at any domain.
     pub async fn paypal(clock: Arc<dyn Clock>) -> io::Result<Self> {
         Self::start(paypal::handle, "/v1/payments/payouts", clock).await
     }
 
-    /// Starts a Stripe without connected accounts.
-    ///
-    /// # Errors
-    /// When it cannot listen.
+    /// Starts a fake Stripe with no connected accounts.
     pub async fn stripe(clock: Arc<dyn Clock>) -> io::Result<Self> {
         Self::start(stripe::handle, "/v1/transfers", clock).await
     }
@@ -176,60 +167,61 @@ impl Fake {
         Ok(Self { shared, server })
     }
 
-    /// The base URL.
+    /// Returns the base URL.
     pub fn url(&self) -> String {
         self.shared.state.lock().url.clone()
     }
 
-    /// Applies a fault to the next request to pay that has none yet.
+    /// Queues a fault. Each payment request consumes one queued fault.
     pub fn fail_next(&self, fault: Fault) {
         self.shared.state.lock().faults.push_back(fault);
     }
 
-    /// While it is down, every request gets HTTP 503.
+    /// Simulates an outage, during which every request gets HTTP 503.
     pub fn set_down(&self, is_down: bool) {
         self.shared.state.lock().is_down = is_down;
     }
 
-    /// Sets the status that the next PayPal payment starts with.
+    /// Sets the initial status of the next PayPal payment.
     pub fn set_next_status(&self, status: Status) {
         self.shared.state.lock().next_status = Some(status);
     }
 
-    /// Makes PayPal's history list payments without their keys, as its description allows.
+    /// Omits payment keys from PayPal's history, which its API specification allows.
     pub fn omit_keys(&self) {
         self.shared.state.lock().omits_keys = true;
     }
 
-    /// Makes PayPal's history show this fee, such as `0.30`, whatever the payout items say.
+    /// Overrides the fee in PayPal's history, such as `0.30`, without changing the payout items.
     pub fn set_listed_fee(&self, fee: &str) {
         self.shared.state.lock().listed_fee = Some(fee.to_owned());
     }
 
-    /// Sets the status and the error name, which may be empty, of the PayPal item at this position. The
-    /// payment need not exist yet, and its own status still decides what the history shows.
+    /// Sets the status and error name (which may be empty) of the PayPal item at `position`.
+    ///
+    /// The payment need not exist yet, and the history still reflects the payment's own status.
     pub fn set_item(&self, position: usize, status: &'static str, error: &'static str) {
         let mut state = self.shared.state.lock();
         state.items.insert(position, (status, error));
     }
 
-    /// Makes PayPal reject a query of its history that matches more rows.
+    /// Makes PayPal reject history queries that match more than `rows_max` rows.
     pub fn limit_rows(&self, rows_max: usize) {
         self.shared.state.lock().rows_max = Some(rows_max);
     }
 
-    /// Grants the PayPal app the permission to pay, which the tokens issued so far lack.
+    /// Grants the PayPal app the payout permission. Previously issued tokens do not have it.
     pub fn grant_permission(&self) {
         self.shared.state.lock().permitted_since_ms = self.shared.clock.now_ms();
     }
 
-    /// Sends back an amount of the payment at this position, without changing the payment's status.
+    /// Reverses part of the payment at `position` without changing the payment's status.
     pub fn reverse_part(&self, position: usize, amount_minor: u64) {
         let reversal = (position, amount_minor, self.shared.clock.now_ms());
         self.shared.state.lock().reversals.push(reversal);
     }
 
-    /// Makes a connected account able to receive transfers, as completing Stripe's form does.
+    /// Enables transfers to a connected account, as if it had completed Stripe's onboarding form.
     pub fn onboard(&self, account: &str) {
         let mut state = self.shared.state.lock();
         state.accounts.insert(account.to_owned(), true);
@@ -244,22 +236,23 @@ impl Fake {
     pub fn release(&self) {
         let held = std::mem::take(&mut self.shared.state.lock().held);
         for (request, client) in held {
-            // The client may have left.
+            // The client may have disconnected.
             let _ = client.send(self.shared.execute(request, None));
         }
     }
 
-    /// Every payment, oldest first.
+    /// Returns all payments, oldest first.
     pub fn payments(&self) -> Vec<FakePayment> {
         self.shared.state.lock().payments.clone()
     }
 
-    /// Changes the payments, as a recipient, the provider or another client of the account would.
+    /// Edits the payments, to simulate actions by a recipient, the provider or another client of
+    /// the account.
     pub fn edit_payments(&self, edit: impl FnOnce(&mut Vec<FakePayment>)) {
         edit(&mut self.shared.state.lock().payments);
     }
 
-    /// The most recent requests with their responses, oldest first.
+    /// Returns the most recent requests with their responses, oldest first.
     pub fn exchanges(&self) -> Vec<(FakeRequest, FakeResponse)> {
         self.shared.state.lock().exchanges.iter().cloned().collect()
     }
@@ -288,7 +281,8 @@ impl Shared {
 }
 
 impl State {
-    /// The position of the payment whose ID is `prefix` followed by that position.
+    /// Parses an ID of the form `{prefix}{position}` and returns the position if that payment
+    /// exists.
     fn position(&self, prefix: &str, id: &str) -> Option<usize> {
         let position: usize = id.strip_prefix(prefix)?.parse().ok()?;
         (position < self.payments.len()).then_some(position)

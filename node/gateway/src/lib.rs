@@ -1,8 +1,7 @@
 //! Payment gateways: the leader pays for sales through PayPal Payouts or Stripe Connect.
 //!
-//! A [`Driver`] runs one provider for one coin.
-//! The ledger decides what is sold and what may happen next; the driver calls the [`Provider`] and
-//! records the result.
+//! A [`Driver`] runs one provider for one coin. The ledger decides which balances are sold and
+//! which step is allowed next; the driver calls the [`Provider`] and records the result.
 //!
 //! | Module | Contents |
 //! |---|---|
@@ -14,13 +13,13 @@
 //!
 //! # Invariants
 //!
-//! - A request to pay is sent only after its attempt is committed, always with the sale's own key, and
-//!   only while the provider still keeps that key.
+//! - A payment request is sent only after its attempt is committed, always with the sale's own key,
+//!   and only while the provider still retains that key.
 //! - Without an operator, coins return to a balance only if a sale's only effective attempt is
-//!   rejected, or the provider's own record says that the payment failed or was returned.
-//!   From command version 12, a refund moves no coins until an operator settles it.
-//! - Decisions depend on status codes and structured fields.
-//!   A provider's message is never stored or logged.
+//!   rejected, or the provider's own record shows that the payment failed or was returned. From
+//!   command version 12, a refund moves no coins until an operator settles it.
+//! - Decisions depend on status codes and structured fields. A provider's message about a payment
+//!   is never stored or logged.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

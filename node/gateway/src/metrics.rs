@@ -1,4 +1,4 @@
-//! The crate's metrics, all named `raftpool_gateway_…`.
+//! Gateway metrics, all prefixed with `raftpool_gateway_`.
 
 use prometheus::{IntCounterVec, IntGaugeVec, Opts, Registry};
 use raftpool_ledger::command::{Provider, SaleState};
@@ -10,7 +10,7 @@ const RESULTS: [&str; 4] = ["accepted", "rejected", "unavailable", "unknown"];
 const OPEN_STATES: [SaleState; 4] =
     [SaleState::Reserved, SaleState::Sending, SaleState::Sent, SaleState::Unknown];
 
-/// What the drivers of one coin count.
+/// Metrics shared by the drivers of one coin.
 #[derive(Clone)]
 pub struct Metrics {
     attempts: IntCounterVec,
@@ -20,10 +20,7 @@ pub struct Metrics {
 }
 
 impl Metrics {
-    /// Creates the metrics and registers them.
-    ///
-    /// # Errors
-    /// When the registry has them already.
+    /// Creates and registers the metrics. Fails if they are already registered.
     pub fn new(registry: &Registry) -> prometheus::Result<Self> {
         let gauge = |name: &str, help: &str, labels: &[&str]| {
             let help = format!("{help}; reported by the leader");

@@ -1,21 +1,22 @@
-//! Fiat amounts in one unit, because the providers disagree about the minor units of some currencies.
+//! Fiat amounts in a common unit, because providers disagree about the minor units of some
+//! currencies.
 
 use std::fmt;
 
-/// No currency has more decimal places.
+/// The maximum number of decimal places of any currency.
 const DECIMALS: u32 = 3;
 
 /// An amount of a fiat currency.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Money {
-    /// Three upper-case letters.
+    /// The three-letter currency code in upper case.
     pub currency: String,
     /// Thousandths of the main unit.
     pub thousandths: u64,
 }
 
 impl Money {
-    /// An amount in units of 10^-`decimals`, or `None` if it is out of range.
+    /// Creates an amount from units of 10^-`decimals`. Returns `None` if it is out of range.
     pub fn from_minor(currency: &str, minor: u64, decimals: u32) -> Option<Self> {
         Some(Self {
             currency: currency.to_ascii_uppercase(),
@@ -23,7 +24,7 @@ impl Money {
         })
     }
 
-    /// The amount in units of 10^-`decimals`, or `None` if that would require rounding.
+    /// Returns the amount in units of 10^-`decimals`, or `None` if that would require rounding.
     pub fn minor(&self, decimals: u32) -> Option<u64> {
         let unit = unit(decimals)?;
         let is_exact = self.thousandths.is_multiple_of(unit);
@@ -41,7 +42,8 @@ impl Money {
         Self::from_minor(currency, digits.parse().ok()?, decimals)
     }
 
-    /// The number with exactly `decimals` places, or `None` if that would require rounding.
+    /// Formats the amount with exactly `decimals` places. Returns `None` if that would require
+    /// rounding.
     pub(crate) fn text(&self, decimals: u32) -> Option<String> {
         let (minor, one, width) = (self.minor(decimals)?, 10_u64.pow(decimals), decimals as usize);
         Some(match decimals {

@@ -1,7 +1,8 @@
-//! PayPal Payouts. Each payment is a batch of one item, because one invalid item fails a whole batch.
+//! The PayPal Payouts client. Each payment is a single-item batch, because one invalid item fails a
+//! whole batch.
 //!
-//! Only `sender_batch_id` prevents a second payment, and only for 30 days.
-//! `errors.rs` classifies PayPal's errors, and `history.rs` reads its transaction history.
+//! Only `sender_batch_id` prevents a duplicate payment, and only for 30 days. `errors.rs`
+//! classifies PayPal's errors, and `history.rs` reads its transaction history.
 
 mod errors;
 mod history;
@@ -27,17 +28,17 @@ pub(crate) use history::{date, parse_date};
 
 const PAYOUTS: &str = "/v1/payments/payouts";
 const PAYOUTS_SCOPE: &str = "https://uri.paypal.com/payments/payouts";
-/// Marks an ID from the history, from which PayPal offers no way to the batch.
+/// Marks a transaction ID from the history. PayPal cannot resolve such an ID to its batch.
 const TRANSACTION_PREFIX: &str = "transaction-";
-/// Keeps the subject within PayPal's 255 bytes.
+/// Keeps the email subject within PayPal's limit of 255 bytes.
 const SENDER_CHARS_MAX: usize = 64;
 
-/// A client of one PayPal business account.
+/// A client for one PayPal business account.
 pub struct PayPal {
     transport: Transport,
     basic_authorization: String,
     clock: Arc<dyn Clock>,
-    /// The authorization header and when to renew it. PayPal rate-limits requests for tokens.
+    /// The cached authorization header and its renewal time. PayPal rate-limits token requests.
     token: Mutex<Option<(String, u64)>>,
 }
 
@@ -66,7 +67,7 @@ impl PayPal {
         let headers =
             [("authorization", self.basic_authorization.as_str()), ("content-type", FORM)];
         let body = Some(form(&[("grant_type", "client_credentials")]));
-        // Whatever happens to this request, the one that needs the token has not been sent.
+        // If the token request fails, the actual request has certainly not been sent.
         let unavailable =
             |cause: String| ProviderError::Unavailable(format!("cannot get a token: {cause}"));
         let response = self.transport.send("/v1/oauth2/token", &headers, body).await;
@@ -88,7 +89,7 @@ impl PayPal {
         Ok(header)
     }
 
-    /// Repeats the request once with a new token if PayPal has revoked the cached one.
+    /// Sends a request, retrying once with a new token if PayPal has revoked the cached one.
     async fn send(&self, path: &str, body: Option<String>) -> Result<Response, ProviderError> {
         let response = self.send_once(path, body.clone()).await?;
         match response.status {
@@ -102,7 +103,7 @@ impl PayPal {
         let headers =
             [("authorization", authorization.as_str()), ("content-type", "application/json")];
         let response = self.transport.send(path, &headers, body).await?;
-        // A token keeps the permissions that it was issued with.
+        // A token keeps the permissions that it was issued with, so discard it to pick up new ones.
         if matches!(response.status, 401 | 403) {
             *self.token.lock() = None;
         }
@@ -178,7 +179,7 @@ impl Provider for PayPal {
     }
 }
 
-/// A reference from the history as PayPal shows it. Any other reference is returned unchanged.
+/// Strips the history prefix from a reference. Other references are returned unchanged.
 pub(crate) fn transaction_id(reference: &str) -> &str {
     reference.strip_prefix(TRANSACTION_PREFIX).unwrap_or(reference)
 }
@@ -190,7 +191,7 @@ fn decimals(currency: &str) -> u32 {
     }
 }
 
-/// The subject and the note of PayPal's email. Only the note may have other characters than ASCII.
+/// Returns the subject and note for PayPal's email. Only the note may contain non-ASCII characters.
 fn message(sender: &str) -> (String, String) {
     let printable = sender.chars().filter(|it| !it.is_control());
     let name: String = printable.take(SENDER_CHARS_MAX).collect();
@@ -201,7 +202,7 @@ fn message(sender: &str) -> (String, String) {
     (subject, format!("{name} has bought your mining balance."))
 }
 
-/// The error detail with which PayPal rejects a key that it has seen.
+/// Returns the error detail with which PayPal rejects a reused key.
 fn duplicate(response: &Response) -> Option<&Value> {
     let details = response.body["details"].as_array()?;
     let is_about_key = |detail: &&Value| {
@@ -211,7 +212,8 @@ fn duplicate(response: &Response) -> Option<&Value> {
     details.iter().find(is_about_key)
 }
 
-/// Takes only the ID from the link, so that the token never goes to a host that a response names.
+/// Extracts the original batch's ID from the link. The link is not followed, so that the token is
+/// never sent to a host named in a response.
 fn first_batch(detail: &Value) -> Option<String> {
     let (_, id) = detail["link"][0]["href"].as_str()?.split_once(PAYOUTS)?;
     let id = id.strip_prefix('/')?;

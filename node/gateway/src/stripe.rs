@@ -1,10 +1,11 @@
-//! Stripe Connect: transfers to connected accounts, and the onboarding of those accounts.
+//! The Stripe Connect client: transfers to connected accounts, and onboarding of those accounts.
 //!
-//! Stripe keeps an idempotency key for 24 hours and replays its first response, even an internal error.
-//! The key is therefore also the transfer's group, by which the transfer can be found at any time.
+//! Stripe retains an idempotency key for 24 hours and replays its first response, even an internal
+//! error. The key is therefore also used as the transfer group, which allows finding the transfer
+//! at any time.
 //!
-//! Accounts are created through Accounts v1, because v2 requires the miner's email address and older
-//! platforms must first register for it. New platforms enable v1 in Stripe's dashboard.
+//! Accounts are created through Accounts v1, because v2 requires the miner's email address and
+//! older platforms must first register for it. New platforms enable v1 in Stripe's dashboard.
 
 use serde_json::Value;
 
@@ -25,17 +26,17 @@ const CROSS_BORDER_COUNTRIES: [&str; 34] = [
     "HR", "HU", "IE", "IS", "IT", "LI", "LT", "LU", "LV", "MT", "NL", "NO", "PL", "PT", "RO", "SE",
     "SI", "SK",
 ];
-/// The most of Stripe's message that an error repeats.
+/// Maximum length of a Stripe message included in an error.
 const MESSAGE_CHARS_MAX: usize = 500;
 
-/// A client of one Stripe platform account.
+/// A client for one Stripe platform account.
 pub struct Stripe {
     transport: Transport,
     authorization: String,
 }
 
 impl Stripe {
-    /// The API. The key selects production or a sandbox.
+    /// The API's base URL. The secret key selects production or a sandbox.
     pub const URL: &str = "https://api.stripe.com";
 
     /// Creates a client without contacting Stripe.
@@ -44,19 +45,22 @@ impl Stripe {
     }
 
     /// Creates a connected account under the full service agreement, which cross-border transfers
-    /// require, and returns its ID. An empty `country` means the platform's. Returns `None` without
-    /// creating an account if the platform cannot pay that country.
+    /// require, and returns its ID.
+    ///
+    /// An empty `country` selects the platform's country. Returns `None` without creating an
+    /// account if the platform cannot pay that country.
     ///
     /// # Errors
-    /// See [`ProviderError`]; a rejection has Stripe's message, and is meant for the operator. An
-    /// account whose ID is lost is never used.
+    ///
+    /// A rejection includes Stripe's message and is intended for the operator. If the response is
+    /// lost, the account may exist but is never used.
     pub async fn create_account(&self, country: &str) -> Result<Option<String>, ProviderError> {
         let mut fields = vec![
             ("controller[stripe_dashboard][type]", "express"),
             ("controller[fees][payer]", "application"),
             ("controller[losses][payments]", "application"),
             ("capabilities[transfers][requested]", "true"),
-            // Under the full agreement, Stripe must approve a platform that requests transfers alone.
+            // Under the full agreement, requesting only transfers requires Stripe's approval.
             ("capabilities[card_payments][requested]", "true"),
         ];
         if !country.is_empty() {
@@ -75,10 +79,8 @@ impl Stripe {
         identifier(&explained(response)?["id"]).map(Some)
     }
 
-    /// A single-use link to Stripe's onboarding form, which expires within minutes.
-    ///
-    /// # Errors
-    /// As [`Stripe::create_account`].
+    /// Creates a single-use link to Stripe's onboarding form, which expires within minutes. Errors
+    /// are as for [`Stripe::create_account`].
     pub async fn onboarding_url(
         &self,
         account: &str,
@@ -96,10 +98,7 @@ impl Stripe {
         url.map(str::to_owned).ok_or_else(malformed)
     }
 
-    /// Whether a connected account can receive transfers.
-    ///
-    /// # Errors
-    /// See [`ProviderError`].
+    /// Returns whether a connected account can receive transfers.
     pub async fn is_account_ready(&self, account: &str) -> Result<bool, ProviderError> {
         let account = self.get(&path_of(ACCOUNTS, account)?).await?;
         Ok(account["capabilities"]["transfers"] == "active")
@@ -112,8 +111,10 @@ impl Stripe {
         Ok(own == country || is_in_region(own) && is_in_region(country))
     }
 
-    /// Stripe uses the same codes for restrictions of the platform and of the connected account, so a
-    /// rejection counts against the account only if its own state confirms it.
+    /// Determines the party responsible for a rejected transfer.
+    ///
+    /// Stripe uses the same codes for restrictions on the platform and on the connected account, so
+    /// a rejection counts against the account only if the account's state confirms it.
     async fn attribute(&self, summary: String, account: &str) -> ProviderError {
         let found = match path_of(ACCOUNTS, account) {
             Ok(path) => self.get(&path).await,
@@ -155,7 +156,7 @@ impl Stripe {
         vec![("authorization", self.authorization.as_str()), ("stripe-version", API_VERSION)]
     }
 
-    /// One page of transfers, and whether there are more.
+    /// Returns one page of transfers and whether there are more.
     async fn transfers(&self, query: String) -> Result<(Vec<Value>, bool), ProviderError> {
         let page = self.get(&format!("{TRANSFERS}?{query}")).await?;
         let transfers = page["data"].as_array().ok_or_else(malformed)?;
@@ -256,7 +257,8 @@ impl Provider for Stripe {
     }
 }
 
-/// Stripe counts HUF, ISK, TWD and UGX in hundredths, although they have no smaller unit in use.
+/// Returns Stripe's decimal places for a currency. Stripe counts HUF, ISK, TWD and UGX in
+/// hundredths, although no smaller unit is in use.
 fn decimals(currency: &str) -> u32 {
     match currency.to_ascii_uppercase().as_str() {
         "BIF" | "CLP" | "DJF" | "GNF" | "JPY" | "KMF" | "KRW" | "MGA" | "PYG" | "RWF" | "VND"
@@ -287,8 +289,8 @@ fn success(response: Response) -> Result<Value, ProviderError> {
     })
 }
 
-/// Adds Stripe's message to a rejection, because those that concern the platform's setup have no code.
-/// Words that contain a key or an account's ID are left out.
+/// Like `success`, but adds Stripe's message to a rejection, because errors about the platform's
+/// setup have no code. Words that contain an API key or an account ID are removed.
 fn explained(response: Response) -> Result<Value, ProviderError> {
     let is_private = |word: &str| ["acct_", "sk_", "rk_"].iter().any(|it| word.contains(it));
     let message = response.body["error"]["message"].as_str();

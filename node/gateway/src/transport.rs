@@ -1,4 +1,4 @@
-//! HTTP requests to a provider, with errors that say whether the request may have arrived.
+//! HTTP requests to a provider, with errors that indicate whether the request may have arrived.
 
 use std::time::Duration;
 
@@ -11,22 +11,21 @@ use serde_json::Value;
 
 use crate::ProviderError;
 
-/// The default time limit for one request.
+/// The default timeout for one request.
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
-/// The most pages of one listing.
+/// Maximum number of pages in one listing.
 pub(crate) const PAGES_MAX: u64 = 1_000;
 pub(crate) const FORM: &str = "application/x-www-form-urlencoded";
-/// The longest ID or error code that is accepted from a provider.
+/// Maximum length of an ID or error code accepted from a provider.
 const IDENTIFIER_BYTES_MAX: usize = 64;
 
-/// How to reach a provider.
+/// HTTP client and connection settings for a provider.
 #[derive(Clone)]
 pub struct Transport {
-    /// The HTTP client.
     pub client: Client,
     /// Scheme, host and port, without a trailing slash.
     pub base_url: String,
-    /// Time limit for one request.
+    /// Timeout for one request.
     pub timeout: Duration,
 }
 
@@ -78,7 +77,7 @@ impl Response {
         (200..300).contains(&self.status)
     }
 
-    /// The status and an error code. The provider's message is left out, because it may quote a
+    /// Formats the status and error code. The provider's message is omitted, because it may quote a
     /// credential or a destination.
     pub(crate) fn summary(&self, code: &Value) -> String {
         match identifier(code) {
@@ -88,7 +87,7 @@ impl Response {
     }
 }
 
-/// An ID or a code that is safe in a URL path, the ledger and logs.
+/// Returns the value if it is an ID or code that is safe to use in URL paths, the ledger and logs.
 pub(crate) fn identifier(value: &Value) -> Result<String, ProviderError> {
     let text = value.as_str().filter(|text| is_identifier(text));
     text.map(str::to_owned).ok_or_else(malformed)
@@ -99,7 +98,7 @@ pub(crate) fn is_identifier(text: &str) -> bool {
     (1..=IDENTIFIER_BYTES_MAX).contains(&text.len()) && text.bytes().all(is_plain)
 }
 
-/// The path of one object in a collection.
+/// Returns the path of an object in a collection, after validating the ID.
 pub(crate) fn path_of(collection: &str, id: &str) -> Result<String, ProviderError> {
     match is_identifier(id) {
         true => Ok(format!("{collection}/{id}")),

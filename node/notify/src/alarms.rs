@@ -1,4 +1,4 @@
-//! Tells operators when an alarm of the pool or of one of its coins begins and when it ends.
+//! Notifies operators when an alarm of the pool or of one of its coins is raised or resolved.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,24 +13,25 @@ use raftpool_ledger::view::{self, ContactState, LedgerView, Report};
 use crate::message::cut;
 use crate::{Obstacle, Service};
 
-/// How the keys of their reports begin.
+/// Prefix of the report keys for alarms.
 const PREFIX: &str = "alarm ";
 const ALARMS_MAX: usize = 100;
 const KEY_BYTES_MAX: usize = 200;
 const TEXT_BYTES_MAX: usize = 500;
-/// Longest wait for the program's answer.
+/// Timeout for querying the host's alarms.
 const ASKING: Duration = Duration::from_secs(30);
 
-/// Something an operator has to look at.
+/// A condition that needs an operator's attention.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Alarm {
-    /// The same as long as it stands, on every node; it is the title.
+    /// Identifies the alarm on every node for as long as it is active. Also used as the title.
     pub key: String,
-    /// What is wrong.
+    /// Description of the problem.
     pub text: String,
 }
 
-/// Believes what two looks in a row agree on, so that a restart wakes nobody.
+/// Reports alarm changes. A change must be seen in two consecutive polls, so that a restart does
+/// not page anyone.
 pub struct AlarmWatch {
     service: Arc<Service>,
     coins: BTreeMap<CoinId, CoinAlarms>,
@@ -39,22 +40,23 @@ pub struct AlarmWatch {
 /// Watches the alarms of one coin.
 struct CoinAlarms {
     coin: Coin,
-    /// Reads and proposes for that coin.
+    /// The service, scoped to this coin.
     service: Service,
-    /// What the last look saw, by the key of its report.
+    /// The alarms seen in the previous poll, by report key.
     before: Option<BTreeMap<Vec<u8>, Fact>>,
 }
 
 impl AlarmWatch {
-    /// One that has seen nothing.
     pub fn new(service: Arc<Service>) -> Self {
         Self { service, coins: BTreeMap::new() }
     }
 
-    /// Compares the alarms with what operators were told, if this node leads.
+    /// Compares the active alarms with those already reported to operators. Only acts on the
+    /// leader.
     ///
     /// # Errors
-    /// The first [`Obstacle`]; the other coins are still checked.
+    ///
+    /// Returns the first error; the other coins are still checked.
     pub async fn look(&mut self) -> Result<(), Obstacle> {
         let coins = self.service.coins().await;
         for coin in coins.inspect_err(|_| self.coins.clear())? {
@@ -65,7 +67,7 @@ impl AlarmWatch {
                 before: None,
             });
         }
-        // Concurrently, so that a coin whose status is slow does not delay the others.
+        // Poll concurrently, so that a coin whose status is slow does not delay the others.
         let mut looks = Vec::new();
         for alarms in self.coins.values_mut() {
             looks.push(alarms.look());
@@ -112,7 +114,7 @@ impl CoinAlarms {
     }
 }
 
-/// The operators who can be reached, with the alarms they know of.
+/// Returns the operators with an enabled contact, and the alarms already reported to each.
 fn told(view: &LedgerView<'_>) -> view::Result<Vec<(u64, Vec<Report>)>> {
     let mut operators = Vec::new();
     for user in view.operators()? {

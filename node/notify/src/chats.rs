@@ -1,5 +1,5 @@
-//! The bot's response to `/start`: with the token of a start link it verifies the chat as a contact,
-//! and without one it tells the chat ID, which Telegram's apps do not show.
+//! Handles the Telegram bot's `/start` command. With the token of a start link, it verifies the
+//! chat as a contact. Without one, it replies with the chat ID, which Telegram's apps do not show.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Channel, ConfirmContact};
@@ -15,7 +15,7 @@ const EXPIRED: &str =
     "This link has expired or was already used. Create a new one in your notification settings.";
 const UNAVAILABLE: &str = "The pool cannot connect this chat right now. Open the link again later.";
 
-/// The reply to a `/start` command with an optional argument.
+/// Returns the reply to a `/start` command with an optional argument.
 pub(crate) async fn respond(service: &Service, chat: &str, argument: Option<&str>) -> String {
     let Some(token) = argument.and_then(StartToken::parse) else {
         return format!(
@@ -33,7 +33,8 @@ pub(crate) async fn respond(service: &Service, chat: &str, argument: Option<&str
     reply.to_owned()
 }
 
-/// Proposes only for a valid token, so a stranger can neither fill the log nor use up the attempts.
+/// Verifies the chat as the token's contact. Proposes a command only for a valid token, so an
+/// unauthenticated sender can neither fill the log nor exhaust the verification attempts.
 async fn connect(
     service: &Service,
     chat: &str,

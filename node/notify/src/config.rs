@@ -1,140 +1,131 @@
-//! What an operator says about the ways. None of these types is `Debug`: they hold credentials.
+//! Transport configuration. The types that hold credentials deliberately do not implement `Debug`.
 
 use ipnet::IpNet;
 
-/// Where Twilio's API is.
+/// Base URL of Twilio's API.
 pub const TWILIO_URL: &str = "https://api.twilio.com";
-/// Where Vonage's SMS API is.
+/// Base URL of Vonage's SMS API.
 pub const VONAGE_URL: &str = "https://rest.nexmo.com";
-/// Where Telegram's API for bots is.
+/// Base URL of Telegram's Bot API.
 pub const TELEGRAM_URL: &str = "https://api.telegram.org";
 
-/// Which ways there are; by default none.
+/// The configured transports. None is enabled by default.
 #[derive(Clone, Default)]
 pub struct Config {
-    /// What messages call the pool.
+    /// The pool's name in messages.
     pub pool_name: String,
-    /// The relay that takes e-mail.
     pub mail: Option<MailConfig>,
-    /// Who sends SMS, and how many.
     pub sms: Option<SmsConfig>,
-    /// The pool's bot.
     pub telegram: Option<TelegramConfig>,
-    /// Whether accounts may name URLs: webhooks, Discord, ntfy.
+    /// Whether accounts may use URL contacts: webhooks, Discord and ntfy.
     pub has_webhooks: bool,
-    /// Where such URLs may lead although it is not public, and on any port.
+    /// Networks that such URLs may target on any port, even if they are not public.
     pub allowed_networks: Vec<IpNet>,
-    /// Where they never may, such as the operator's public addresses.
+    /// Networks that such URLs may never target, such as the operator's public addresses.
     pub refused_networks: Vec<IpNet>,
-    /// Certificates of authorities that are trusted beside the system's.
+    /// CA certificates that are trusted in addition to the system's.
     pub authorities_pem: Option<Vec<u8>>,
 }
 
 /// An SMTP relay.
 #[derive(Clone)]
 pub struct MailConfig {
-    /// The name in its certificate.
+    /// Must match the name in the relay's certificate.
     pub host: String,
     /// Usually 587 with STARTTLS, and 465 with TLS.
     pub port: u16,
-    /// When TLS begins.
     pub tls: MailTls,
     /// `pool@example.org`, or `Pool <pool@example.org>`.
     pub from: String,
-    /// User and password.
+    /// User name and password.
     pub login: Option<(String, String)>,
-    /// Most connections at a time.
+    /// Maximum number of concurrent connections.
     pub connections_max: usize,
 }
 
-/// When TLS begins.
+/// The TLS mode of an SMTP connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MailTls {
-    /// After the greeting.
+    /// Upgrade to TLS after the greeting.
     StartTls,
-    /// With the first byte.
+    /// TLS from the first byte.
     Implicit,
-    /// Never; only for a relay on this machine.
+    /// No TLS. Allowed only for a relay on this machine.
     None,
 }
 
-/// SMS, which cost money.
+/// The SMS provider and the limits that bound its cost.
 #[derive(Clone)]
 pub struct SmsConfig {
-    /// Who sends them.
     pub provider: SmsProvider,
-    /// How numbers may begin, such as `+49`.
+    /// Allowed phone number prefixes, such as `+49`.
     pub countries: Vec<String>,
-    /// Most of all accounts together in a day of UTC.
+    /// Maximum number of messages per UTC day, across all accounts.
     pub daily_max: u32,
 }
 
-/// Who sends SMS.
 #[derive(Clone)]
 pub enum SmsProvider {
     /// Twilio's Messages API.
     Twilio {
         /// Usually [`TWILIO_URL`].
         url: String,
-        /// `AC…`
+        /// The account SID (`AC…`).
         account_sid: String,
         /// The account's auth token.
         token: String,
-        /// A number, a sender's name, or a messaging service (`MG…`).
+        /// A phone number, a sender name or a messaging service SID (`MG…`).
         from: String,
     },
     /// Vonage's SMS API.
     Vonage {
         /// Usually [`VONAGE_URL`].
         url: String,
-        /// The API key.
         key: String,
-        /// The API secret.
         secret: String,
-        /// A number or a sender's name.
+        /// A phone number or a sender name.
         from: String,
     },
-    /// Any request, with `{to}`, `{text}`, `{id}` and `{secret}` escaped for where they stand.
+    /// A generic HTTP gateway. The placeholders `{to}`, `{text}`, `{id}` and `{secret}` are escaped
+    /// according to their context.
     Gateway {
-        /// Such as `POST`.
+        /// The HTTP method, such as `POST`.
         method: String,
-        /// A template.
+        /// The URL template.
         url: String,
-        /// Names and templates; `Content-Type` says how the body is escaped.
+        /// Header names and value templates. `Content-Type` determines how the body is escaped.
         headers: Vec<(String, String)>,
-        /// A template.
+        /// The body template.
         body: String,
-        /// What `{secret}` stands for.
+        /// The value of `{secret}`.
         secret: String,
-        /// A JSON pointer into the answer and what is there on success; without it any 2xx is one.
+        /// A JSON pointer into the response and the value that indicates success. If unset, any 2xx
+        /// status is a success.
         success: Option<(String, String)>,
     },
 }
 
-/// A bot of Telegram.
+/// A Telegram bot.
 #[derive(Clone)]
 pub struct TelegramConfig {
     /// Usually [`TELEGRAM_URL`].
     pub url: String,
-    /// What BotFather gave.
+    /// The bot token from BotFather.
     pub token: String,
 }
 
-/// Why a configuration cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
-    /// No server could ever be trusted.
     #[error("no trusted CA certificates found")]
     NoAuthority,
-    /// TLS could not be set up.
     #[error("cannot set up TLS")]
     Tls(#[source] Box<dyn std::error::Error + Send + Sync>),
-    /// A setting, and what it has to be.
+    /// An invalid setting: its name and the expected form.
     #[error("{0} must be {1}")]
     Setting(&'static str, &'static str),
 }
 
-/// Refuses a setting that is not what it has to be.
+/// Returns [`ConfigError::Setting`] unless `is_valid`.
 pub(crate) fn require(
     is_right: bool,
     setting: &'static str,
@@ -143,7 +134,8 @@ pub(crate) fn require(
     is_right.then_some(()).ok_or(ConfigError::Setting(setting, wanted))
 }
 
-/// Refuses what is no URL of HTTP. Plain HTTP is the operator's choice, for a modem next door.
+/// Requires an HTTP or HTTPS URL without credentials. Plain HTTP is allowed, for example for a
+/// modem on the local network.
 pub(crate) fn require_url(url: &str, setting: &'static str) -> Result<(), ConfigError> {
     let is_http = url::Url::parse(url).is_ok_and(|url| {
         matches!(url.scheme(), "http" | "https") && !url.authority().contains('@')

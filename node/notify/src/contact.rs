@@ -1,4 +1,4 @@
-//! Where somebody is reached: from what people type to the one form that is kept.
+//! Contacts, and the normalization of user input to the stored form.
 
 use std::net::SocketAddr;
 
@@ -7,34 +7,30 @@ use url::{Host, Url};
 
 use crate::guard::{Guard, HTTPS_PORT};
 
-/// Longest contact.
 pub(crate) const CONTACT_BYTES_MAX: usize = 400;
-/// What a path of SMTP holds.
+/// Maximum length of an address in an SMTP path.
 const MAILBOX_BYTES_MAX: usize = 254;
 
-/// How a message travels.
+/// The medium over which a message is delivered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Way {
-    /// E-mail.
     Mail,
-    /// A text message to a phone.
     Sms,
     /// Signed JSON to any URL.
     Webhook,
-    /// From the pool's bot to a chat.
+    /// A message from the pool's bot to a chat.
     Telegram,
-    /// To the webhook of a channel.
+    /// A Discord channel webhook.
     Discord,
-    /// To a topic.
+    /// An ntfy topic.
     Ntfy,
 }
 
 impl Way {
-    /// All of them.
     pub const ALL: [Self; 6] =
         [Self::Mail, Self::Sms, Self::Webhook, Self::Telegram, Self::Discord, Self::Ntfy];
 
-    /// What metrics and the command line call it.
+    /// Returns the name used in metrics and on the command line.
     pub fn name(self) -> &'static str {
         match self {
             Self::Mail => "mail",
@@ -46,7 +42,7 @@ impl Way {
         }
     }
 
-    /// The channel's name in human-readable text.
+    /// Returns the name used in human-readable text.
     pub(crate) fn label(self) -> &'static str {
         match self {
             Self::Mail => "email",
@@ -58,26 +54,26 @@ impl Way {
     }
 }
 
-/// A receiver. Not `Debug`, so that it reaches no log.
+/// A recipient. Does not implement `Debug`, which keeps it out of logs.
 #[derive(Clone)]
 pub struct Contact {
-    /// How it is reached.
     pub way: Way,
-    /// A mailbox, a phone number, a URL, or the number of a chat.
+    /// An email address, phone number, URL or chat ID.
     pub to: String,
-    /// What signs a webhook (`whsec_…`), or the token of a topic of ntfy.
+    /// A webhook's signing secret (`whsec_…`) or an ntfy topic's token.
     pub secret: Option<String>,
 }
 
 impl Contact {
-    /// From the text that is sealed in the ledger.
+    /// Parses the decrypted form of a contact stored in the ledger.
     pub(crate) fn of_plain(way: Way, plain: &[u8]) -> Self {
         let plain = String::from_utf8_lossy(plain);
         let mut lines = plain.splitn(2, '\n').map(str::to_owned);
         Self { way, to: lines.next().unwrap_or_default(), secret: lines.next() }
     }
 
-    /// Enough to recognize it, and too little to carry a message of whoever chose it.
+    /// Returns a masked form that is recognizable but too short to carry an attacker-chosen
+    /// message.
     pub(crate) fn masked(&self) -> String {
         let ending = |text: &str| {
             let start = text.floor_char_boundary(text.len().saturating_sub(3));
@@ -96,7 +92,8 @@ impl Contact {
         Url::parse(&self.to).ok()?.host_str().map(str::to_owned)
     }
 
-    /// The whole, and the parts by which a server may name it.
+    /// Returns the strings to redact from server responses: the address, its components and the
+    /// secret.
     pub(crate) fn secrets(&self) -> Vec<String> {
         let place = self.to.trim_start_matches("https://");
         let parts = place.split(['@', '+', '/', '?', '&', '=', ':']);
@@ -105,24 +102,25 @@ impl Contact {
     }
 }
 
-/// Why a text is no contact, in words for whoever typed it.
+/// The reason an input is not a valid contact. The messages are shown to users.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ContactError {
-    /// The operator has not set this way up.
+    /// The operator has not configured this transport.
     #[error("this pool does not offer {} notifications", .0.label())]
     NotOffered(Way),
-    /// It does not look as it has to.
+    /// The input is malformed. Contains the expected format.
     #[error("expected {0}")]
     Form(&'static str),
-    /// With the beginnings that are served.
+    /// The number is outside the supported countries. Contains the allowed prefixes.
     #[error("this pool sends SMS only to numbers that begin with {0}")]
     Country(String),
-    /// It leads into a private network, or to another port.
+    /// The URL targets a private network or a port other than 443.
     #[error("the URL must point to port 443 of a public address")]
     NotPublic,
 }
 
-/// In lower case, and without what relays take for a route (`%`, `!`, quotes, literals).
+/// Normalizes an email address to lower case. Rejects syntax that relays treat as routing (`%`,
+/// `!`, quotes, address literals).
 pub(crate) fn mailbox(typed: &str) -> Result<String, ContactError> {
     let wrong = || ContactError::Form("an email address such as name@example.org");
     let lower = typed.to_lowercase();
@@ -141,14 +139,14 @@ pub(crate) fn mailbox(typed: &str) -> Result<String, ContactError> {
     is_right.then_some(address).ok_or_else(wrong)
 }
 
-/// As E.164 has it.
+/// Normalizes a phone number to E.164.
 pub(crate) fn phone(typed: &str, countries: &[String]) -> Result<String, ContactError> {
     let typed = typed.replace("(0)", "");
     let international = match typed.strip_prefix("00") {
         Some(rest) => format!("+{rest}"),
         None => typed,
     };
-    // The library would read letters as the digits of their keys.
+    // The library would convert letters to their keypad digits.
     let parsed = parse_phone(&international);
     let parsed = parsed.filter(|_| !international.contains(char::is_alphabetic));
     let number = parsed.map(|number| number.format().mode(Mode::E164).to_string());
@@ -161,7 +159,8 @@ pub(crate) fn phone(typed: &str, countries: &[String]) -> Result<String, Contact
     }
 }
 
-/// A number in a range that the library does not know still loses its country's trunk prefix.
+/// Parses a phone number, stripping the country's trunk prefix even if the library does not know
+/// the number's range.
 fn parse_phone(international: &str) -> Option<PhoneNumber> {
     let number = phonenumber::parse(None, international).ok()?;
     if number.country().id().is_some() {
@@ -177,7 +176,8 @@ pub(crate) fn chat(typed: &str) -> Result<String, ContactError> {
     typed.parse().map(|id: i64| id.to_string()).map_err(|_| wrong)
 }
 
-/// Refuses what can be seen without asking anybody; a name is judged each time it is used.
+/// Normalizes a URL and applies the checks that need no DNS lookup. The addresses of a host name
+/// are checked on each use.
 pub(crate) fn url(way: Way, typed: &str, guard: &Guard) -> Result<String, ContactError> {
     let wrong = || {
         ContactError::Form(match way {
@@ -217,7 +217,7 @@ pub(crate) fn is_number(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Whether it has something, and nothing but ASCII letters, digits and these signs.
+/// Returns whether `text` is non-empty and contains only ASCII letters, digits and `extra_chars`.
 pub(crate) fn is_made_of(text: &str, signs: &str) -> bool {
     !text.is_empty() && text.chars().all(|one| one.is_ascii_alphanumeric() || signs.contains(one))
 }

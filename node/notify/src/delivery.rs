@@ -1,4 +1,4 @@
-//! One notice: whether it is its turn, its sending, and what the books are told of that.
+//! Schedules and delivers a single notification, and records the result in the ledger.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,26 +14,26 @@ use crate::local_time::Zone;
 use crate::service::log;
 use crate::{Contact, Failure, FailureKind, Service, Way, texts};
 
-/// Longest try; a relay may examine a mail before it answers.
+/// Timeout for one attempt. A relay may scan an email before it responds.
 const TRY: Duration = Duration::from_secs(120);
-/// A try, and the noting of its result.
+/// Duration of a claim. Covers one attempt and the recording of its result.
 pub(crate) const LEASE_MS: u64 = 180_000;
-/// The pause doubles with each try.
+/// The backoff doubles with each attempt.
 const PAUSE_FIRST_MS: u64 = 60_000;
 const PAUSE_MAX_MS: u64 = 4 * 3_600_000;
-/// Until a notice whose contact did not open is looked at again.
+/// Retry delay for a notification whose contact could not be decrypted.
 const NO_KEY_PAUSE_MS: u64 = 600_000;
 
-/// When a due notice is sent.
+/// When to send a due notification.
 pub(crate) enum Turn {
     Now(Addressee),
     Later(NoticeResult),
-    /// Its contact is gone, so that claiming it drops it.
+    /// The contact no longer exists, so claiming the notification drops it.
     Never,
 }
 
 pub(crate) struct Addressee {
-    /// Who reads the notification, and the coin that it is about.
+    /// The user, their settings and the coin that the notification concerns.
     context: Box<(User, NoticeSettings, Coin)>,
     contact: Contact,
     pool_name: Option<String>,
@@ -87,7 +87,7 @@ pub(crate) fn postponed(notice: &Notice, until_ms: u64, why: &str) -> NoticeResu
     result(notice, Delivery::Postponed, until_ms, why)
 }
 
-/// Sends a claimed notice, and notes what came of it.
+/// Sends a claimed notification and records the result.
 pub(crate) async fn deliver(service: Arc<Service>, notice: Notice, to: Addressee) {
     let way = to.contact.way;
     let (user, settings, coin) = &*to.context;
@@ -112,7 +112,7 @@ pub(crate) async fn deliver(service: Arc<Service>, notice: Notice, to: Addressee
 }
 
 fn after(failure: &Failure, way: Way, notice: &Notice, now_ms: u64) -> NoticeResult {
-    // They last three days, a quarter of an hour, and a day.
+    // The retries span about three days for email, 15 minutes for SMS and one day otherwise.
     let tries_max = match way {
         Way::Mail => 26,
         Way::Sms => 5,

@@ -1,4 +1,4 @@
-//! Where a URL that an account has named may lead: to port 443 of the public internet.
+//! SSRF guard that restricts user-supplied URLs to port 443 on the public internet.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
@@ -6,8 +6,7 @@ use ipnet::{IpNet, Ipv4Net, Ipv6Net};
 
 pub(crate) const HTTPS_PORT: u16 = 443;
 
-/// What is not globally reachable, multicast, and the address at which Azure's hosts find their
-/// platform.
+/// Ranges that are not globally reachable, multicast, and Azure's platform address.
 const NOT_PUBLIC_V4: [([u8; 4], u8); 15] = [
     ([0, 0, 0, 0], 8),
     ([10, 0, 0, 0], 8),
@@ -26,12 +25,12 @@ const NOT_PUBLIC_V4: [([u8; 4], u8); 15] = [
     ([224, 0, 0, 0], 3),
 ];
 const GLOBAL_V6: Ipv6Net = v6(0x2000, 0, 3);
-/// Documentation, and tunnels (Teredo, 6to4), which end at any IPv4 address.
+/// Documentation ranges, and tunnels (Teredo, 6to4), which can reach any IPv4 address.
 const NOT_PUBLIC_V6: [Ipv6Net; 4] =
     [v6(0x2001, 0, 23), v6(0x2001, 0xdb8, 32), v6(0x2002, 0, 16), v6(0x3fff, 0, 20)];
 const NAT64: Ipv6Net = v6(0x64, 0xff9b, 96);
 
-/// The rule, with the operator's exceptions.
+/// The address policy, including the operator's exceptions.
 pub(crate) struct Guard {
     pub(crate) allowed: Vec<IpNet>,
     pub(crate) refused: Vec<IpNet>,
@@ -46,7 +45,7 @@ impl Guard {
     }
 }
 
-/// The IPv4 address that an IPv6 address only stands for.
+/// Converts a NAT64 or IPv4-mapped address to the embedded IPv4 address.
 fn unwrapped(address: IpAddr) -> IpAddr {
     match address {
         IpAddr::V6(v6) if NAT64.contains(&v6) => Ipv4Addr::from(v6.to_bits() as u32).into(),

@@ -1,7 +1,7 @@
-//! A client of HTTP/1.1 and HTTPS: a connection for each request, no redirects, no proxy.
+//! An HTTP/1.1 and HTTPS client with one connection per request, no redirects and no proxy.
 //!
-//! Looking a name up and connecting are two steps here, so that the address that was checked is the
-//! one that is used, and an error says whether the request may have arrived.
+//! Name resolution and connecting are separate steps, so that the checked address is the one that
+//! is used, and an error shows whether the request may have arrived.
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -29,60 +29,57 @@ use tokio_util::either::Either;
 use crate::ConfigError;
 use crate::guard::{Guard, HTTPS_PORT};
 
-/// Longest answer.
 const ANSWER_BYTES_MAX: usize = 1 << 20;
-/// Most addresses of a name that are tried.
+/// Maximum number of addresses tried per host name.
 const ADDRESSES_MAX: u32 = 8;
-/// How long after one address the next is tried beside it, as RFC 8305 has it.
+/// Delay before the next address is tried in parallel, as in RFC 8305.
 const NEXT_ADDRESS: Duration = Duration::from_millis(250);
 
 type Cause = Box<dyn std::error::Error + Send + Sync>;
 type Stream = Either<TlsStream<TcpStream>, TcpStream>;
 
-/// Whose certificates are believed.
+/// The CA certificates to trust.
 #[derive(Debug, Clone, Copy)]
 pub enum Authorities<'a> {
-    /// Those that the system trusts.
+    /// The system's certificates.
     System,
-    /// Those in this PEM text alone.
+    /// Only the certificates in this PEM data.
     Only(&'a [u8]),
-    /// Both.
+    /// The system's certificates and those in this PEM data.
     Also(&'a [u8]),
 }
 
-/// All that a client does to the network; tests bring their own.
+/// The client's network operations. Tests provide their own implementation.
 pub trait Network: Send + Sync + 'static {
-    /// The addresses that a name has now.
+    /// Resolves a host name to its current addresses.
     fn resolve<'a>(&'a self, name: &'a str) -> BoxFuture<'a, io::Result<Vec<IpAddr>>>;
 
-    /// Opens a connection.
     fn connect(&self, target: SocketAddr) -> BoxFuture<'_, io::Result<TcpStream>>;
 }
 
-/// Why there is no answer. Only after [`HttpError::Exchange`] may the request have arrived.
+/// A failed request. Only after [`HttpError::Exchange`] may it have reached the server.
 #[derive(Debug, thiserror::Error)]
 pub enum HttpError {
-    /// It has no host, or is not of HTTP.
+    /// The URL has no host or an unsupported scheme.
     #[error("invalid URL")]
     Url,
-    /// The name has no address.
     #[error("cannot resolve the host name")]
     Resolve(#[source] io::Error),
-    /// The guard has refused it.
+    /// The guard denied the address.
     #[error("the URL does not point to port 443 of a public address")]
     NotPublic,
-    /// No address took a connection.
+    /// No address accepted a connection.
     #[error("cannot connect")]
     Connect(#[source] io::Error),
-    /// The handshake failed.
     #[error("TLS handshake failed")]
     Tls(#[source] io::Error),
-    /// The answer did not come, broke off, or is too long.
+    /// The response was missing, truncated or too large.
     #[error("incomplete or oversized response")]
     Exchange(#[source] Cause),
 }
 
-/// Sends requests. It has no time-out: whoever stops waiting closes the connection.
+/// An HTTP client. It has no timeout; callers cancel a request by dropping its future, which closes
+/// the connection.
 #[derive(Clone)]
 pub struct Client {
     tls: TlsConnector,
@@ -90,10 +87,8 @@ pub struct Client {
 }
 
 impl Client {
-    /// A client on the system's network. Blocks.
-    ///
-    /// # Errors
-    /// When there is no authority to trust.
+    /// Creates a client on the system's network. Blocks while loading certificates, and fails if
+    /// there are none.
     pub fn new(authorities: Authorities<'_>) -> Result<Self, ConfigError> {
         let roots = roots(authorities)?;
         if roots.is_empty() {
@@ -102,18 +97,13 @@ impl Client {
         Self::on(Arc::new(SystemNetwork), roots)
     }
 
-    /// A client for plain HTTP, which works on a system without CA certificates.
-    ///
-    /// # Errors
-    /// When TLS cannot be set up.
+    /// Creates a client for plain HTTP, which works on a system without CA certificates.
     pub fn without_authorities() -> Result<Self, ConfigError> {
         Self::on(Arc::new(SystemNetwork), RootCertStore::empty())
     }
 
-    /// Sends a request with an absolute URI, wherever that leads, and reads at most 1 MiB.
-    ///
-    /// # Errors
-    /// See [`HttpError`]; a status is none.
+    /// Sends a request to an absolute URI, without the address guard, and reads at most 1 MiB of
+    /// the response. An HTTP error status is not an `Err`.
     pub async fn send<B>(&self, request: Request<B>) -> Result<Response<Bytes>, HttpError>
     where
         B: Body<Data: Send, Error: Into<Cause>> + Send + 'static,
@@ -136,7 +126,8 @@ impl Client {
         Ok(Self { tls, network })
     }
 
-    /// Connects; with a guard only over TLS, and only when all addresses of the name pass it.
+    /// Opens a connection. With a guard, TLS is required and every address of the host must be
+    /// allowed.
     pub(crate) async fn open(&self, uri: &Uri, guard: Option<&Guard>) -> Result<Stream, HttpError> {
         let (has_tls, port) = match (uri.scheme_str(), guard) {
             (Some("https"), _) => (true, HTTPS_PORT),
@@ -196,7 +187,8 @@ impl Network for SystemNetwork {
     }
 }
 
-/// The system may have none; a text that was given must.
+/// Loads the root certificates. The system store may be empty, but supplied PEM data must contain a
+/// certificate.
 pub(crate) fn roots(authorities: Authorities<'_>) -> Result<RootCertStore, ConfigError> {
     let mut roots = RootCertStore::empty();
     if let Authorities::Only(pem) | Authorities::Also(pem) = authorities {
@@ -211,7 +203,7 @@ pub(crate) fn roots(authorities: Authorities<'_>) -> Result<RootCertStore, Confi
     Ok(roots)
 }
 
-/// Sends a request and waits for the head of the answer.
+/// Sends a request and waits for the response head.
 pub(crate) async fn exchange<B>(
     stream: Stream,
     mut request: Request<B>,
@@ -228,7 +220,7 @@ where
     *request.uri_mut() = uri.path_and_query().cloned().map(Uri::from).unwrap_or_default();
     let broken = |error: hyper::Error| HttpError::Exchange(error.into());
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(broken)?;
-    // It ends with the answer, or when nobody waits for that any more.
+    // The task ends when the response completes or is dropped.
     tokio::spawn(connection);
     sender.send_request(request).await.map_err(broken)
 }

@@ -1,74 +1,76 @@
-//! Whether less work than usual is more than bad luck. Nothing here reads or waits.
+//! Statistical tests for low hashrate and high rejection rates. Performs no I/O.
 //!
-//! Shares come by chance, and what is usual is only known from shares too. So each rule compares two
-//! counts, and speaks when luck would explain their difference once in e^25 (7 × 10^10) times: a
-//! weak or new worker is told later, not wrongly.
+//! Shares arrive randomly, and the baseline is itself estimated from shares. Each test therefore
+//! compares two counts and fires only if chance would explain their difference less than once in
+//! e^25 (7 × 10^10) trials. A slow or new worker is reported later rather than falsely.
 
 use std::ops::{Add, Sub};
 
-/// The length of the spans of a [`History`].
+/// Length of each span in a [`History`].
 pub const SPAN_MS: u64 = 600_000;
-/// Spans that say what is usual: a day.
+/// Number of spans in the baseline: one day.
 pub const USUAL_SPANS: usize = 144;
 
-/// The logarithm of the odds against luck.
+/// Significance threshold, as the natural logarithm of the odds against chance.
 const EVIDENCE: f64 = 25.0;
-/// Fewest and most spans that are judged together.
+/// Minimum and maximum number of spans evaluated together.
 const WINDOW_MIN: usize = 3;
 const WINDOW_MAX: usize = 48;
-/// Refusals that the limit must allow in a window before few of them mean that all is well.
+/// Number of rejections that the limit must allow in a window before a low count clears the
+/// condition.
 const REFUSALS_TO_CLEAR: f64 = 50.0;
 
-/// What was done in some time, by one worker or by many.
+/// Share totals of one or more workers over a period.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct Tally {
     shares: f64,
     refused: f64,
     work: f64,
-    /// Of the shares' difficulties: the variance of the work.
+    /// Sum of the squared share difficulties, which is the variance of the work.
     squares: f64,
 }
 
 impl Tally {
-    /// Of one worker: accepted shares, their work in expected hashes, and refused shares.
+    /// Creates one worker's tally from its accepted shares, their work in expected hashes, and its
+    /// rejected shares.
     pub fn new(shares: u64, work: u128, refused: u64) -> Self {
         let (shares, work) = (shares as f64, work as f64);
         Self { shares, refused: refused as f64, work, squares: work * work / shares.max(1.0) }
     }
 
-    /// The difficulty at which equal shares would scatter as these do.
+    /// Returns the difficulty at which uniform shares would have the same variance.
     fn difficulty(self) -> f64 {
         (self.squares / self.work.max(1.0)).max(1.0)
     }
 }
 
-/// What a rule says.
+/// The result of a test.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Verdict {
-    /// Beyond the limit, and not by luck.
+    /// Beyond the limit, with statistical significance.
     Bad {
-        /// Over how many of the newest spans.
+        /// Number of most recent spans evaluated.
         spans: usize,
-        /// Hashes per second, or refused shares.
+        /// Hashes per second, or the number of rejected shares.
         observed: u64,
-        /// The usual hashes per second, or all shares.
+        /// The baseline hashes per second, or the total number of shares.
         of: u64,
     },
-    /// Too near the limit or too few shares: what was said last stands.
+    /// Too close to the limit, or too few shares. The previous result still applies.
     Unclear,
     /// Well within the limit.
     Good,
 }
 
-/// Spans that are over, without gaps, from the first with any share.
+/// Consecutive completed spans, starting at the first that has a share.
 #[derive(Debug, Clone, Default)]
 pub struct History {
-    /// Each with all before it.
+    /// Prefix sums of the spans.
     sums: Vec<Tally>,
 }
 
 impl History {
-    /// Adds the next span.
+    /// Appends the next span.
     pub fn push(&mut self, span: Tally) {
         match self.sums.last() {
             Some(sum) => self.sums.push(*sum + span),
@@ -77,12 +79,12 @@ impl History {
         }
     }
 
-    /// How many spans count.
+    /// Returns the number of spans available, up to [`USUAL_SPANS`].
     pub fn spans(&self) -> usize {
         self.sums.len().min(USUAL_SPANS)
     }
 
-    /// So many of the newest spans together.
+    /// Returns the sum of the newest `spans` spans.
     pub fn newest(&self, spans: usize) -> Tally {
         let all = self.sums.last().copied().unwrap_or_default();
         match self.sums.len().checked_sub(spans + 1) {
@@ -91,13 +93,13 @@ impl History {
         }
     }
 
-    /// Whether work is below `percent` of the usual, over as short a time as can tell. Only the
-    /// newest `fair_spans` may be held against it.
+    /// Tests whether work is below `percent` of the baseline, using the shortest window that can be
+    /// conclusive. Only the newest `eligible_spans` spans may count against the worker.
     pub fn low_work(&self, percent: u32, fair_spans: usize) -> Verdict {
         let limit = f64::from(percent.clamp(1, 99)) / 100.0;
         let (known, all) = (self.spans(), self.newest(self.spans()));
         let shares_per_span = all.work / all.difficulty() / known as f64;
-        // Half as many again as would do if the usual were known exactly.
+        // 1.5 times the shares that would suffice if the baseline were known exactly.
         let needed = 1.5 * EVIDENCE / (limit * limit.ln() + 1.0 - limit);
         let spans = ((needed / shares_per_span).ceil() as usize).clamp(WINDOW_MIN, WINDOW_MAX);
         if spans > fair_spans || 2 * spans > known {
@@ -118,8 +120,8 @@ impl History {
         }
     }
 
-    /// Whether more than `percent` of the shares are refused, and too many for somebody who stays
-    /// at half of that.
+    /// Tests whether more than `percent` of the shares are rejected, and significantly more than a
+    /// rate of half that would explain.
     pub fn refusals(&self, percent: u32, fair_spans: usize) -> Verdict {
         let limit = f64::from(percent.clamp(1, 99)) / 100.0;
         let mut goes_on = true;
@@ -142,12 +144,14 @@ impl History {
     }
 }
 
-/// Whether a third or more of the `expected` shares are missing, and not by luck.
+/// Returns whether a third or more of the `expected` shares are missing, with statistical
+/// significance.
 pub(crate) fn is_slump(shares: f64, expected: f64) -> bool {
     shares < expected * 2.0 / 3.0 && deviance(shares, expected) + expected - shares >= EVIDENCE
 }
 
-/// Whether `some` of `all` are too far from the `part` expected: Chernoff's bound for a binomial.
+/// Returns whether `count` out of `all` deviates significantly from the expected `fraction`, using
+/// the Chernoff bound for a binomial distribution.
 fn is_no_luck(some: f64, all: f64, part: f64) -> bool {
     deviance(some, all * part) + deviance(all - some, all * (1.0 - part)) >= EVIDENCE
 }

@@ -1,14 +1,14 @@
-//! Notifications: the events that cause them, and the channels that deliver them.
+//! Detects events that cause notifications, and delivers the notifications.
 //!
-//! [`Ways`] sends one [`Message`] to one [`Contact`] through a channel.
-//! On the leader, [`Service`] runs these loops:
+//! [`Transports`] sends one [`Message`] to one [`Contact`]. On the leader, [`Service`] runs these
+//! loops:
 //!
-//! - The [`Watcher`] detects worker problems, using the rules in [`judge`].
-//! - The [`AlarmWatch`] forwards the pool's alarms.
+//! - The [`Watcher`] detects worker problems, using the tests in [`detector`].
+//! - The [`AlarmWatcher`] forwards the pool's alarms.
 //! - The [`Sender`] claims a notification in the ledger's outbox, sends it, and records the result.
 //!
-//! All coins share the outbox and the sender.
-//! Workers and alarms are watched separately for each coin in the ledger.
+//! All coins share the outbox and the sender. Workers and alarms are watched separately for each
+//! coin in the ledger.
 //!
 //! # Invariants
 //!
@@ -19,7 +19,7 @@
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
-// One message to one contact.
+// Delivery of one message to one contact.
 mod config;
 mod contact;
 mod guard;
@@ -27,7 +27,7 @@ pub mod http;
 mod message;
 mod ways;
 
-// What the leader does.
+// The leader's loops.
 mod alarms;
 mod chats;
 mod delivery;

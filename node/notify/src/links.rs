@@ -1,4 +1,4 @@
-//! The page that a notification links to.
+//! Selects the page that a notification links to.
 
 use raftpool_ledger::command::NoticeKind;
 use raftpool_ledger::text::is_plain;
@@ -6,7 +6,7 @@ use raftpool_ledger::view::Notice;
 
 const GROUPS: &str = "/account/groups";
 
-/// The path of the page, with its leading slash. `coin_name` is `None` for the default coin.
+/// Returns the page's path, with a leading slash. `coin_name` is `None` for the default coin.
 pub(crate) fn path_of(notice: &Notice, coin_name: Option<&str>) -> String {
     let path = match notice.kind() {
         NoticeKind::NewLogIn | NoticeKind::Security => "/account/security".into(),
@@ -23,7 +23,7 @@ pub(crate) fn path_of(notice: &Notice, coin_name: Option<&str>) -> String {
     }
 }
 
-/// The narrowest page that shows every worker of the notification.
+/// Returns the most specific page that shows every worker in the notification.
 fn of_workers(notice: &Notice) -> String {
     let facts = &notice.facts;
     let Some(first) = facts.first().filter(|_| notice.more == 0) else {
@@ -33,7 +33,7 @@ fn of_workers(notice: &Notice) -> String {
         return GROUPS.into();
     }
     let (address, name) = (&first.miner, first.worker());
-    // Browsers resolve a segment of dots, even an escaped one.
+    // Browsers resolve dot segments even when they are percent-encoded.
     let has_page = is_plain(name) && !name.trim_matches('.').is_empty();
     match has_page && facts.iter().all(|fact| fact.worker == first.worker) {
         true => format!("/miner/{address}/{}", escaped(name)),
@@ -41,7 +41,8 @@ fn of_workers(notice: &Notice) -> String {
     }
 }
 
-/// Anyone can choose a worker's name, so it must not end the link or read as a host name.
+/// Percent-encodes a worker name. The name is untrusted, so it must not terminate the link or look
+/// like a host name.
 fn escaped(name: &str) -> String {
     let escape = |byte: u8| match byte.is_ascii_alphanumeric() || byte == b'-' {
         true => char::from(byte).to_string(),

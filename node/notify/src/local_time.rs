@@ -1,4 +1,4 @@
-//! Times as an account's clock on the wall shows them.
+//! Time formatting and quiet hours in an account's time zone.
 
 use jiff::Timestamp;
 use jiff::tz::{TimeZone, TimeZoneDatabase};
@@ -10,21 +10,22 @@ const DAY_MINUTES: u64 = 1_440;
 pub(crate) struct Zone(TimeZone);
 
 impl Zone {
-    /// UTC for a name that is not known; times say their zone.
+    /// Looks up a time zone, falling back to UTC for an unknown name. Formatted times include their
+    /// zone.
     pub(crate) fn named(name: &str) -> Self {
         // Some systems lack the older names that browsers still send.
         let zone = TimeZone::get(name).or_else(|_| TimeZoneDatabase::bundled().get(name));
         Self(zone.unwrap_or(TimeZone::UTC))
     }
 
-    /// Such as `14 Nov 23:13 CET`.
+    /// Formats a time like `14 Nov 23:13 CET`.
     pub(crate) fn show(&self, time_ms: u64) -> String {
         let local = moment(time_ms).to_zoned_datetime(self.0.clone());
         local.strftime("%-d %b %H:%M %Z").to_string()
     }
 
-    /// When quiet hours end that are running. Minute by minute, because their end may be a time
-    /// that a change to or from summer time leaves out or has twice.
+    /// Returns the end of the quiet hours if they are in effect. Searches minute by minute, because
+    /// a daylight saving transition may skip or repeat the end time.
     pub(crate) fn quiet_until_ms(&self, hours: QuietHours, now_ms: u64) -> Option<u64> {
         let (from, until) = (hours.from_minute, hours.until_minute);
         let is_quiet = |time_ms: u64| {

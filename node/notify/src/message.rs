@@ -1,39 +1,39 @@
-//! What is sent, whichever way it takes, and what can come of it.
+//! Transport-independent messages and delivery failures.
 
 use raftpool_ledger::text::shown;
 use serde_json::Value;
 
 const TITLE_BYTES_MAX: usize = 200;
-/// With title and link it fits into the 4,096 of Telegram and ntfy.
+/// With the title and link, this fits the 4,096 limit of Telegram and ntfy.
 const TEXT_BYTES_MAX: usize = 3_000;
 const WORDS_BYTES_MAX: usize = 200;
-/// How much of a server's words is searched for what has to be hidden.
+/// Number of bytes of a server's response that are scanned for secrets.
 const WORDS_READ_BYTES_MAX: usize = 8_192;
-/// Shorter texts are part of too many words to be hidden.
+/// Shorter strings occur in too many words to be redacted.
 const HIDDEN_BYTES_MIN: usize = 4;
 
 /// Plain text with at most one link.
 #[derive(Debug, Clone)]
 pub struct Message {
-    /// In hex; the same with every try.
+    /// Hex-encoded, and identical across attempts.
     pub(crate) id: String,
     pub(crate) kind: &'static str,
     pub(crate) title: String,
     pub(crate) text: String,
     pub(crate) link: Option<String>,
     pub(crate) unsubscribe_url: Option<String>,
-    /// For programs: what the text says, and how many more facts there were.
+    /// The machine-readable form of the text. `more` is the number of omitted entries.
     pub(crate) facts: Vec<Value>,
     pub(crate) more: u64,
-    /// The name of the coin that it is about, unless that is the default coin.
+    /// The name of the coin concerned, or `None` for the default coin.
     pub(crate) coin: Option<String>,
     /// Overrides the configured name of the pool.
     pub(crate) pool_name: Option<String>,
 }
 
 impl Message {
-    /// A message whose title is one line, and which has no control character but the text's line
-    /// breaks. `kind` is the `type` of a webhook.
+    /// Creates a message with a single-line title. All control characters are replaced, except for
+    /// line breaks in the text. `kind` is the webhook's `type` field.
     pub fn new(
         id: [u8; 16],
         kind: &'static str,
@@ -56,14 +56,14 @@ impl Message {
         }
     }
 
-    /// The same message under the name in the pool's branding, if it has one.
+    /// Sets the pool name from the branding, if there is one.
     #[must_use]
     pub fn with_pool_name(self, name: Option<String>) -> Self {
         let pool_name = name.map(|name| shown(&name).into_owned());
         Self { pool_name, ..self }
     }
 
-    /// The title behind the pool's name, unless it has that already.
+    /// Returns the title prefixed with the pool name, unless it already contains it.
     pub(crate) fn headline(&self, pool: &str) -> String {
         match self.title.contains(pool) {
             true => self.title.clone(),
@@ -71,7 +71,7 @@ impl Message {
         }
     }
 
-    /// A text with the link below it.
+    /// Returns `text` followed by the link.
     pub(crate) fn linked(&self, text: &str) -> String {
         match &self.link {
             Some(link) => format!("{text}\n\n{link}"),
@@ -80,30 +80,30 @@ impl Message {
     }
 }
 
-/// A message is not known to have been taken.
+/// A delivery attempt that was not confirmed as accepted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{words}")]
 pub struct Failure {
-    /// What follows from it.
     pub kind: FailureKind,
-    /// What the server said, on one line, with `***` for the contact and for credentials.
+    /// The server's response on one line, with the contact and credentials replaced by `***`.
     pub words: String,
-    /// For how many seconds the server wants to be left alone; 0 when it did not say.
+    /// The retry delay requested by the server, in seconds, or 0 if there is none.
     pub pause_s: u64,
 }
 
-/// What follows from a failure.
+/// Classifies a failure for retries and for the contact's state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FailureKind {
-    /// It was not taken, and may be later. So are the pool's own faults, such as a wrong password.
+    /// Not accepted, but a retry may succeed. Includes the pool's own faults, such as a wrong
+    /// password.
     Later,
-    /// It may have been taken.
+    /// The message may have been accepted.
     Unknown,
-    /// This message will never be taken; the contact is not to blame.
+    /// This message will never be accepted, but the contact is not at fault.
     Failed,
-    /// The contact was refused.
+    /// The contact was rejected.
     Refused,
-    /// The contact is no more, or wants no more.
+    /// The contact no longer exists or has opted out.
     Gone,
 }
 
@@ -114,7 +114,8 @@ impl FailureKind {
 }
 
 impl Failure {
-    /// Fit for the books and the log: servers repeat what they were sent.
+    /// Redacts `secrets` and truncates the detail for the ledger and the log, because servers echo
+    /// the request.
     pub(crate) fn hiding(mut self, mut secrets: Vec<String>) -> Self {
         let words = cut(&self.words, WORDS_READ_BYTES_MAX);
         let mut words = shown(&words).into_owned();
@@ -132,7 +133,7 @@ impl Failure {
     }
 }
 
-/// At most so many bytes, the last three of them dots when something is left out.
+/// Truncates `text` to at most `bytes_max` bytes, ending in `...` if it was shortened.
 pub(crate) fn cut(text: &str, bytes_max: usize) -> String {
     if text.len() <= bytes_max {
         return text.to_owned();

@@ -8,7 +8,6 @@ use raftpool_ledger::command::Delivery;
 use crate::Way;
 use crate::outages::Outages;
 
-/// What the loops count.
 #[derive(Clone)]
 pub struct Metrics {
     tries: IntCounterVec,
@@ -20,10 +19,7 @@ pub struct Metrics {
 }
 
 impl Metrics {
-    /// Makes the metrics and registers them.
-    ///
-    /// # Errors
-    /// When the registry has them already.
+    /// Creates and registers the metrics. Fails if they are already registered.
     pub fn new(registry: &Registry) -> prometheus::Result<Self> {
         let gauge = |name: &str, help: &str| {
             let metric = IntGauge::new(format!("raftpool_notices_{name}"), help)?;
@@ -55,7 +51,7 @@ impl Metrics {
                 "Monitored workers that are offline or banned; reported by the leader",
             )?,
         };
-        // From 0, so that the first try shows as a rise.
+        // Initialize the series to 0, so that the first attempt shows as an increase.
         for way in Way::ALL {
             use Delivery::{Failed, Refused, Retry, Sent, Unknown};
             for delivery in [Sent, Retry, Refused, Failed, Unknown] {
@@ -65,7 +61,8 @@ impl Metrics {
         Ok(metrics)
     }
 
-    /// The channels on which this node, as leader, gets nothing through, with the newest response.
+    /// Describes the transports on which all of this leader's deliveries are failing, with the
+    /// latest response.
     pub fn failing(&self, now_ms: u64) -> Option<String> {
         self.outages.describe(now_ms)
     }

@@ -1,14 +1,15 @@
-//! Channels on which nothing gets through, so that the operator is told.
+//! Detects transports on which all deliveries fail, so that the operator can be alerted.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::{Failure, FailureKind, Way};
 
-/// Failures in a row that are an outage. Where accounts name their own servers, they must be of as many
-/// accounts: one webhook that fails is its owner's business.
+/// Number of consecutive failures that count as an outage. For transports with user-supplied
+/// servers, they must come from distinct accounts, because one failing webhook concerns only its
+/// owner.
 const FAILURES: usize = 3;
-/// Longer than the longest pause between two tries.
+/// Longer than the maximum backoff between two attempts.
 const FORGOTTEN_AFTER_MS: u64 = 5 * 3_600_000;
 
 #[derive(Default)]

@@ -1,11 +1,12 @@
-//! Works the outbox off: claim, send, note.
+//! Processes the outbox: claims each notification, sends it and records the result.
 //!
-//! A claim fixes what a notice says. After it an SMS is never due again unless its provider has
-//! refused it; any other notice is when the lease ends, under the same id. So a leader that dies
-//! between the steps loses an SMS, and repeats the rest.
+//! A claim freezes a notification's content. A claimed SMS never becomes due again unless its
+//! provider rejected it. Any other notification becomes due again, under the same ID, when the
+//! lease expires. A leader that crashes between the steps may therefore lose an SMS and duplicate
+//! other notifications.
 //!
-//! Each way has places of its own and a contact takes one at a time, so that a slow receiver holds up
-//! only itself. Nothing is claimed before it has a place.
+//! Each transport has its own concurrency slots and a contact occupies at most one, so a slow
+//! recipient delays only itself. A notification is claimed only once it has a slot.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
@@ -22,10 +23,10 @@ use tokio::time::{Instant, timeout_at};
 use crate::delivery::{self, Addressee, LEASE_MS, Turn, postponed};
 use crate::{Obstacle, Service};
 
-/// Most notices that are in line at once.
+/// Maximum number of due notifications read at once.
 const LINE_MAX: usize = 1_000;
 
-/// Sends what is due. Dropping it breaks off what is on its way.
+/// Sends due notifications. Dropping it aborts the deliveries in flight.
 pub struct Sender {
     service: Arc<Service>,
     tasks: JoinSet<()>,
@@ -41,15 +42,12 @@ struct Place {
 }
 
 impl Sender {
-    /// One that has nothing on its way.
     pub fn new(service: Arc<Service>) -> Self {
         Self { service, tasks: JoinSet::new(), places: HashMap::new(), claims: 0 }
     }
 
-    /// Starts what is due now, if this node leads, and waits at most `patience` for free places.
-    ///
-    /// # Errors
-    /// See [`Obstacle`].
+    /// Starts the deliveries that are due, waiting at most `max_wait` for free slots. Only acts on
+    /// the leader.
     pub async fn send_due(&mut self, patience: Duration) -> Result<(), Obstacle> {
         let Some(term) = self.service.term() else {
             return Ok(());
@@ -71,7 +69,8 @@ impl Sender {
             }
         }
         if hides_more {
-            // To the end of the line: behind them may be some whose way is free.
+            // Move the remainder to the back of the queue, because it may hide notifications whose
+            // transport has free slots.
             let back = |notice: &Notice| postponed(notice, now_ms + 1, &notice.detail);
             let results: Vec<_> = line.iter().map(back).collect();
             self.note(&results).await?;
@@ -79,7 +78,7 @@ impl Sender {
         Ok(())
     }
 
-    /// Waits until all that is on its way is sent and noted.
+    /// Waits until all deliveries in flight have finished and been recorded.
     pub async fn land(&mut self) {
         while let Some(ended) = self.tasks.join_next_with_id().await {
             self.free(ended);
@@ -97,7 +96,7 @@ impl Sender {
         Ok((line, now_ms))
     }
 
-    /// Takes out of the line those that have a place now.
+    /// Removes and returns the queued notifications that can get a slot now.
     fn next_of(&self, line: &mut Vec<Notice>) -> Vec<Notice> {
         let mut taken: HashMap<Channel, Vec<Place>> = HashMap::new();
         for place in self.places.values() {
@@ -143,14 +142,14 @@ impl Sender {
         Ok(())
     }
 
-    /// Those that the ledger gives to this claim, as they are then.
+    /// Claims notifications and returns those that the ledger granted, as stored after the claim.
     async fn claim(
         &mut self,
         term: u64,
         ready: Vec<(u64, Option<Addressee>)>,
     ) -> Result<Vec<(Notice, Addressee)>, Obstacle> {
         self.claims += 1;
-        // A leader may start again within its term, and then counts anew.
+        // Include the time, because a leader may restart within its term, which resets the counter.
         let occasion = (term, self.service.clock.now_ms(), self.claims);
         let claim_id = BuildHasherDefault::<DefaultHasher>::new().hash_one(occasion).max(1);
         let claim = ClaimNotices {

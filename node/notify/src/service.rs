@@ -1,4 +1,4 @@
-//! What the loops are given, how they read and propose, and their pace.
+//! The notification service: its dependencies, ledger access and loop scheduling.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,76 +16,75 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{Alarm, AlarmWatch, Metrics, Sender, Watcher, Ways};
 
-/// Between two looks into the outbox, and between two at workers and alarms.
+/// Interval between outbox polls. Workers and alarms are polled every `WATCH_INTERVAL`.
 const TICK: Duration = Duration::from_secs(1);
 const LOOK: Duration = Duration::from_secs(60);
-/// The watcher rests at least so many times as long as it has worked.
+/// The watcher sleeps for at least this multiple of the duration of its last poll.
 const REST: u32 = 3;
-/// How long a node that stops waits for what is on its way.
+/// How long a stopping node waits for deliveries in flight.
 const LAST_WAIT: Duration = Duration::from_secs(3);
-/// How often a command is proposed; with the growing pauses, longer than an election takes.
+/// Maximum number of attempts to propose a command. With the growing pauses, they outlast an
+/// election.
 const PROPOSALS_MAX: u32 = 8;
 const PROPOSAL_PAUSE: Duration = Duration::from_millis(250);
-/// Most steps of housekeeping in a tick.
+/// Maximum number of sweep commands per tick.
 const SWEEPS_MAX: usize = 10;
 
-/// What only the program knows.
+/// Information that the embedding node provides.
 pub trait Host: Send + Sync + 'static {
-    /// The active alarms of a coin; `None` when they are not known now. Alarms that concern every
-    /// coin, such as a full disk, belong to the default coin.
+    /// Returns the active alarms of a coin, or `None` if they are currently unknown. Alarms that
+    /// concern every coin, such as a full disk, belong to the default coin.
     fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<Alarm>>>;
 
-    /// The longest share interval that any node has had lately for a coin. Silence is judged by it.
+    /// Returns the longest share interval that any node has recently used for a coin. Offline
+    /// detection is based on it.
     fn share_interval_ms(&self, coin: CoinId) -> u64;
 
-    /// A transaction in the coin's explorer; none when the pool names none.
+    /// Returns the explorer URL of a transaction, or `None` if no explorer is configured.
     fn transaction_url(&self, coin: &Coin, hash: &str) -> Option<String>;
 
-    /// Where a POST switches a contact off; none when the pool has no public address.
+    /// Returns the URL at which a POST disables a contact, or `None` if the pool has no public
+    /// address.
     fn unsubscribe_url(&self, user: u64, contact: u64) -> Option<String>;
 }
 
-/// The leader's work on notices. It runs on every node, and rests while another leads.
+/// The notification service. It runs on every node but is idle except on the leader.
 #[derive(Clone)]
 pub struct Service {
-    /// The books.
     pub cluster: Arc<dyn Cluster>,
     /// The wall clock.
     pub clock: Arc<dyn Clock>,
-    /// What sends.
     pub ways: Arc<Ways>,
-    /// What opens contacts.
+    /// Decrypts contacts.
     pub keys: Arc<Keyring>,
-    /// The rest of the program.
     pub host: Arc<dyn Host>,
-    /// Where the dashboard is; without it messages have no link.
+    /// The dashboard's base URL. Without it, messages have no link.
     pub url: Option<String>,
-    /// What is counted.
     pub metrics: Metrics,
 }
 
-/// Why a step was not finished. The next one goes on from the books.
+/// The reason a step did not complete. The next step resumes from the ledger's state.
 #[derive(Debug, thiserror::Error)]
 pub enum Obstacle {
-    /// The books could not be read.
+    /// The ledger could not be read.
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// The thread that read them has ended.
+    /// The blocking read task panicked or was cancelled.
     #[error(transparent)]
     Thread(#[from] tokio::task::JoinError),
-    /// A command is not known to be in the log.
+    /// A command is not known to have been committed.
     #[error(transparent)]
     Propose(#[from] ProposeError),
-    /// A command was refused, such as that of a former leader.
+    /// The ledger rejected a command, for example one from a former leader.
     #[error("rejected: {0}")]
     Rejected(Rejection),
 }
 
 impl Service {
-    /// Runs the loops until `stop`.
+    /// Runs the loops until `stop` is cancelled.
     pub async fn run(self, stop: CancellationToken) {
         let service = Arc::new(self);
-        // It outlives a term, so that what is on its way is still noted.
+        // The sender outlives a term, so that deliveries in flight are still recorded.
         let mut sender = Sender::new(service.clone());
         let terms = async {
             loop {
@@ -105,11 +104,8 @@ impl Service {
         let _ = timeout(LAST_WAIT, sender.land()).await;
     }
 
-    /// Has the ledger make notices of its events, forget old ones and expire idle accounts.
-    /// Proposes nothing when there is nothing to do.
-    ///
-    /// # Errors
-    /// See [`Obstacle`].
+    /// Proposes sweeps, which turn ledger events into notifications, prune old notifications and
+    /// expire idle accounts. Proposes nothing if no sweep is due.
     pub async fn sweep(&self) -> Result<(), Obstacle> {
         for _ in 0..SWEEPS_MAX {
             if !self.read(|view, now_ms| view.is_sweep_due(now_ms)).await? {
@@ -120,23 +116,24 @@ impl Service {
         Ok(())
     }
 
-    /// The term in which this node leads.
+    /// Returns the current term if this node is the leader.
     pub(crate) fn term(&self) -> Option<u64> {
         let leadership = self.cluster.leadership();
         leadership.is_leader().then_some(leadership.term)
     }
 
-    /// The coins that the ledger has now, beginning with the default coin.
+    /// Returns the ledger's current coins, starting with the default coin.
     pub(crate) async fn coins(&self) -> Result<Vec<Coin>, Obstacle> {
         self.read(|view, _| view.coins()).await
     }
 
-    /// The same service, whose reads and commands concern another coin.
+    /// Returns a copy of the service whose reads and commands are scoped to `coin`.
     pub(crate) fn for_coin(&self, coin: CoinId) -> Self {
         Self { cluster: CoinCluster::of(self.cluster.clone(), coin), ..self.clone() }
     }
 
-    /// Reads off the runtime's threads, with the time that the next command would have.
+    /// Runs a query on a blocking thread, passing it the timestamp that the next command would
+    /// have.
     pub(crate) async fn read<T: Send + 'static>(
         &self,
         query: impl FnOnce(&LedgerView<'_>, u64) -> view::Result<T> + Send + 'static,
@@ -151,7 +148,8 @@ impl Service {
         Ok(reading.await??)
     }
 
-    /// Proposes until the fate is known; every command of this crate may be applied twice.
+    /// Proposes a command, retrying while its outcome is unknown. Every command of this crate is
+    /// safe to apply twice.
     pub(crate) async fn propose(&self, body: Body) -> Result<(), Obstacle> {
         let author = format!("node {}", self.cluster.leadership().node_id);
         let command = compose(author, self.clock.now_ms(), body);

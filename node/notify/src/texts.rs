@@ -1,4 +1,5 @@
-//! What a notice says: a title that is enough on a lock screen, a line for each fact, one link.
+//! Renders a notification: a title that is sufficient on a lock screen, one line per event, and one
+//! link.
 
 use raftpool_ledger::coin::{Amount, Coin};
 use raftpool_ledger::command::{Fact, NoticeKind, SecurityEvent};
@@ -14,7 +15,7 @@ use crate::delivery::way_of;
 use crate::local_time::Zone;
 use crate::{Contact, Host, Message, Service, links};
 
-/// How much of an address is shown.
+/// Number of trailing characters shown of an address.
 const ADDRESS_END_CHARS: usize = 6;
 
 struct Writer<'a> {
@@ -54,10 +55,10 @@ pub(crate) fn message(
     let named_coin = Some(coin).filter(|coin| !coin.params.id.is_default());
     let coin_name = named_coin.map(|coin| coin.name.clone());
     let link = site.map(|site| format!("{site}{}", links::path_of(notice, coin_name.as_deref())));
-    // Restored books give a number again, but not at the same time.
+    // A restored ledger reuses notification IDs, but with different timestamps.
     let id = (u128::from(notice.raised_at_ms) << 64 | u128::from(notice.id)).to_be_bytes();
     let kind = kind_name(notice.kind());
-    // In front, because a long title is cut at its end.
+    // The coin comes first, because long titles are truncated at the end.
     let title = match named_coin {
         Some(coin) => format!("[{}] {}", coin.display_name, writer.title(notice)),
         None => writer.title(notice),
@@ -110,7 +111,8 @@ impl Writer<'_> {
         }
     }
 
-    /// None begins with a name, so that none is a formula where it is pasted.
+    /// Renders one line. No line begins with a user-chosen name, which could act as a formula when
+    /// pasted.
     fn line(&self, fact: &Fact) -> String {
         let (at, since) = (self.zone.show(fact.time_ms), self.zone.show(fact.since_ms));
         let (address, amount) = (self.address(&fact.miner), self.amount(fact.amount_atomic));
@@ -302,7 +304,7 @@ impl Writer<'_> {
     }
 }
 
-/// Securing the account does not undo these.
+/// Returns whether the pool caused the event. Securing the account does not undo these.
 fn is_by_pool(fact: &Fact) -> bool {
     use SecurityEvent::{BalanceDebited, SaleTermsChanged};
     matches!(fact.security(), BalanceDebited | SaleTermsChanged)
@@ -312,7 +314,7 @@ fn is_sale(fact: &Fact) -> bool {
     fact.provider != 0
 }
 
-/// The text of a stopped worker's fact is the reason for its ban.
+/// Returns whether an offline worker is banned, in which case `text` holds the ban reason.
 fn is_ban(fact: &Fact) -> bool {
     fact.kind() == NoticeKind::WorkerSilent && !fact.text.is_empty()
 }
@@ -335,7 +337,8 @@ fn name(fact: &Fact) -> String {
     }
 }
 
-/// Anybody can mine to an address under any name, and readers make a link of `refund.example`.
+/// Breaks up domain names. Anyone can mine to an address under any worker name, and clients would
+/// turn `refund.example` into a link.
 fn without_links(name: &str) -> String {
     let mut parts = name.split('.');
     let mut plain = parts.next().unwrap_or_default().to_owned();
@@ -354,7 +357,8 @@ fn hashrate(per_second: u64) -> String {
     }
 }
 
-/// Amounts and ids are decimal text, which no reader of JSON rounds.
+/// Returns the machine-readable form. Amounts and IDs are decimal strings, so that JSON parsers do
+/// not round them.
 fn for_programs(fact: &Fact) -> Value {
     let mut fields = json!({
         "kind": kind_name(fact.kind()),

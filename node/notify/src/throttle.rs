@@ -1,14 +1,14 @@
-//! Limits of providers that count the pool as one sender, whoever receives.
+//! Rate limits of providers that treat the pool as one sender across all recipients.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 
 use crate::{Contact, Way};
 
-/// The defaults of an ntfy server: so many requests at once, then one per interval.
+/// The defaults of an ntfy server: a burst of this many requests, then one per interval.
 const NTFY_BURST: u64 = 60;
 const NTFY_INTERVAL_MS: u64 = 5_000;
-/// One receiver's 429 may be about that receiver alone, so it stops the others no longer than this.
+/// A 429 may concern only one recipient, so it pauses the others for at most this long.
 const PAUSE_MAX_MS: u64 = 60_000;
 
 type Provider = (Way, Option<String>);
@@ -24,7 +24,7 @@ struct Budget {
 }
 
 impl Throttle {
-    /// Counts a message, or says until when its provider takes none.
+    /// Admits and counts a message, or returns the time until which its provider is throttled.
     pub(crate) fn admit(&self, contact: &Contact, now_ms: u64) -> Result<(), u64> {
         self.with(contact, now_ms, |budget| {
             let burst_ms = (NTFY_BURST - 1) * NTFY_INTERVAL_MS;
@@ -41,7 +41,7 @@ impl Throttle {
         .unwrap_or(Ok(()))
     }
 
-    /// The provider has asked for a pause.
+    /// Applies a pause requested by the provider.
     pub(crate) fn pause(&self, contact: &Contact, now_ms: u64, pause_s: u64) {
         let until_ms = now_ms + pause_s.saturating_mul(1_000).min(PAUSE_MAX_MS);
         self.with(contact, now_ms, |budget| {
@@ -57,7 +57,7 @@ impl Throttle {
     ) -> Option<T> {
         let host = match contact.way {
             Way::Mail | Way::Sms | Way::Telegram => None,
-            // With a token, the limits are those of its holder.
+            // With a token, the limits apply to the token's owner instead.
             Way::Ntfy if contact.secret.is_none() => contact.host(),
             Way::Ntfy | Way::Discord | Way::Webhook => return None,
         };

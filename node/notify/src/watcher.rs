@@ -1,8 +1,8 @@
-//! Looks at the workers of all accounts that can be reached.
+//! Monitors the workers of all accounts that can be notified.
 //!
-//! Time in which the pool may have been at fault is held against nobody: that before this node led,
-//! without a majority, and in a slump of the whole pool. Each coin has slumps of its own, so one
-//! coin's outage neither raises nor delays the alerts of another.
+//! Periods in which the pool may have been at fault never count against a worker: before this node
+//! became leader, without a quorum, and during a pool-wide slump. Slumps are tracked per coin, so
+//! one coin's outage neither raises nor delays another's alerts.
 
 mod account;
 mod pool;
@@ -18,12 +18,12 @@ use raftpool_ledger::worker_state::OfflineAfter;
 use crate::judge::SPAN_MS;
 use crate::{Obstacle, Service};
 
-/// How long miners get to find the pool again.
+/// Time allowed for miners to reconnect after the pool recovers.
 const GRACE_MS: u64 = 600_000;
-/// Accounts that are listed in one read.
+/// Number of accounts listed per read.
 const PAGE: usize = 200;
 
-/// Finds workers and groups in trouble, and when that is over.
+/// Detects problems with workers and groups, and their recovery.
 pub struct Watcher {
     service: Arc<Service>,
     coins: BTreeMap<CoinId, CoinWatcher>,
@@ -32,51 +32,52 @@ pub struct Watcher {
 /// Watches the workers of one coin.
 struct CoinWatcher {
     coin: CoinId,
-    /// Reads and proposes for that coin.
+    /// The service, scoped to this coin.
     service: Service,
-    /// The term, and since when in it all has been well with the pool.
+    /// The term, and the time since which the pool has been healthy in it.
     calm: Option<(u64, u64)>,
-    /// The span in which series were judged last.
+    /// The span in which the series were last evaluated.
     judged_span: u64,
 }
 
-/// The workers that one check has seen.
+/// Worker counts from one poll.
 #[derive(Clone, Copy, Default)]
 struct Counts {
     watched: i64,
-    /// Including banned ones.
+    /// Includes banned workers.
     offline: i64,
 }
 
-/// What holds for all accounts in one look.
+/// State shared by all accounts during one poll.
 #[derive(Clone, Copy)]
 struct Look {
     now_ms: u64,
-    /// Since when workers answer for themselves; none while they do not.
+    /// Start of the period that counts against workers, or `None` while the pool may be at fault.
     calm_since_ms: Option<u64>,
-    /// Whether a span has ended since the last look.
+    /// Whether a span has ended since the last poll.
     is_thorough: bool,
-    /// When the newest slump of the pool began.
+    /// Start of the most recent pool-wide slump.
     slump_ms: Option<u64>,
     offline: OfflineAfter,
 }
 
 impl Watcher {
-    /// One that knows nothing of the time before its first look.
+    /// Creates a watcher with no knowledge of the time before its first poll.
     pub fn new(service: Arc<Service>) -> Self {
         Self { service, coins: BTreeMap::new() }
     }
 
-    /// Checks every coin once, if this node leads. Proposes only what is news.
+    /// Checks every coin once and proposes only changes. Only acts on the leader.
     ///
     /// # Errors
-    /// The first [`Obstacle`]; the other coins are still checked.
+    ///
+    /// Returns the first error; the other coins are still checked.
     pub async fn look(&mut self) -> Result<(), Obstacle> {
         let Some(term) = self.service.term() else {
             return Ok(());
         };
         let coins = self.service.coins().await;
-        // Time without a readable ledger counts against no worker.
+        // Time during which the ledger is unreadable does not count against workers.
         let coins = coins.inspect_err(|_| self.coins.clear())?;
         let (mut total, mut result) = (Counts::default(), Ok(()));
         for coin in coins {

@@ -1,4 +1,4 @@
-//! One message to one contact, by whichever way; it needs no cluster.
+//! Sends one message to one contact over any transport. Does not depend on the cluster.
 
 mod call;
 mod gateway;
@@ -24,10 +24,10 @@ use crate::{
 
 pub use hooks::webhook_signature;
 
-/// Longest wait while a person waits too.
+/// Timeout for a send that a user is waiting on.
 const AT_ONCE: Duration = Duration::from_secs(20);
 
-/// The ways that the operator has set up.
+/// The transports that the operator has configured.
 pub struct Ways {
     pool_name: String,
     clock: Arc<dyn Clock>,
@@ -41,18 +41,13 @@ pub struct Ways {
 }
 
 impl Ways {
-    /// Checks a configuration, without asking any server. Blocks.
-    ///
-    /// # Errors
-    /// When a setting cannot be used.
+    /// Validates the configuration without contacting any server. Blocks while loading
+    /// certificates.
     pub fn new(config: Config, clock: Arc<dyn Clock>) -> Result<Self, ConfigError> {
         Self::on(Arc::new(SystemNetwork), config, clock)
     }
 
-    /// The same, with all of HTTP on another network.
-    ///
-    /// # Errors
-    /// When a setting cannot be used.
+    /// Like [`Self::new`], but sends all HTTP traffic through `network`.
     pub fn on(
         network: Arc<dyn Network>,
         config: Config,
@@ -75,7 +70,7 @@ impl Ways {
         })
     }
 
-    /// The ways that can be used.
+    /// Returns the available transports.
     pub fn offered(&self) -> Vec<Way> {
         let is_offered = |way: &Way| match way {
             Way::Mail => self.mail.is_some(),
@@ -86,8 +81,8 @@ impl Ways {
         Way::ALL.into_iter().filter(is_offered).collect()
     }
 
-    /// How many messages of a channel are sent at a time: few where one server takes all, many where each
-    /// receiver has its own.
+    /// Returns the maximum number of concurrent deliveries for a channel: low if one server
+    /// receives them all, high if each recipient has its own.
     pub(crate) fn places_of(&self, channel: Channel) -> usize {
         match channel {
             Channel::Sms | Channel::Telegram | Channel::Unspecified => 2,
@@ -98,10 +93,8 @@ impl Ways {
         }
     }
 
-    /// The form in which a typed contact is kept.
-    ///
-    /// # Errors
-    /// When it is none, or this pool would send nothing to it.
+    /// Normalizes user input to the stored form of a contact. Fails if it is invalid or this pool
+    /// would not send to it.
     pub fn check(&self, way: Way, typed: &str) -> Result<String, ContactError> {
         if !self.offered().contains(&way) {
             return Err(ContactError::NotOffered(way));
@@ -110,7 +103,7 @@ impl Ways {
         if typed.len() > CONTACT_BYTES_MAX || typed.trim().contains(char::is_control) {
             return Err(too_much);
         }
-        // Address books put marks of direction around what is copied from them.
+        // Address books wrap copied text in directional marks.
         let typed = shown(typed);
         let typed = typed.trim();
         let to = match way {
@@ -122,10 +115,8 @@ impl Ways {
         (to.len() <= CONTACT_BYTES_MAX).then_some(to).ok_or(too_much)
     }
 
-    /// Tries once, for at most 20 seconds.
-    ///
-    /// # Errors
-    /// Unless the server said that it has taken the message.
+    /// Makes one delivery attempt of at most 20 seconds. Succeeds only if the server confirms that
+    /// it accepted the message.
     pub async fn send(&self, contact: &Contact, message: &Message) -> Result<(), Failure> {
         self.send_within(AT_ONCE, contact, message).await
     }
@@ -142,7 +133,8 @@ impl Ways {
         });
         sent.map_err(|failure| {
             let mut secrets = contact.secrets();
-            // Only those of this way: who chooses the answer could else try out guesses.
+            // Redact only this transport's credentials. Otherwise a user who controls the response
+            // could test guesses against the others.
             secrets.extend(match contact.way {
                 Way::Mail => self.mail.iter().flat_map(mail::Relay::secrets).collect(),
                 Way::Sms => self.sms.iter().flat_map(sms::secrets).collect(),
@@ -153,7 +145,7 @@ impl Ways {
     }
 
     async fn dispatch(&self, contact: &Contact, message: &Message) -> Result<(), Failure> {
-        // The operator's rules may have changed since the contact was made.
+        // The configuration may have changed since the contact was created.
         let to = self.check(contact.way, &contact.to).map_err(unusable)?;
         let absent = || unusable(ContactError::NotOffered(contact.way));
         let pool = message.pool_name.as_deref().unwrap_or(&self.pool_name);
@@ -184,7 +176,7 @@ impl Ways {
 
 fn unusable(error: ContactError) -> Failure {
     let kind = match error {
-        // The next leader may have it.
+        // The next leader may have this transport configured.
         ContactError::NotOffered(_) => FailureKind::Later,
         _ => FailureKind::Refused,
     };

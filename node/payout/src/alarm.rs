@@ -1,4 +1,5 @@
-//! What an operator must look at. An alarm stands until the condition is seen to be gone.
+//! Alarms that need an operator's attention. An alarm stays active until its condition is observed
+//! to have ended.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,69 +8,68 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use prometheus::IntGaugeVec;
 
-/// What is wrong.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum AlarmKind {
-    /// A recorded block pays another key than the pool's; it is never settled.
+    /// A recorded block pays a key other than the pool's. It is never settled.
     ForeignMiner,
-    /// Daemons that can be trusted say different things of the same stable block.
+    /// Trusted daemons disagree about the same stable block.
     DaemonsDisagree,
-    /// A daemon says that a block pays more than the chain can create, or one alone that its fees
-    /// are more than plausible.
+    /// A daemon reports a block reward above the chain's maximum, or implausible fees that no
+    /// second daemon confirms.
     ImplausibleReward,
-    /// A block cannot be orphaned, because a daemon of the configuration cannot be asked.
+    /// A block cannot be orphaned because a configured daemon cannot be queried.
     DaemonMissing,
-    /// A daemon cannot show what is needed, because it has pruned it.
+    /// A daemon has pruned data that is needed.
     HistoryPruned,
-    /// Blocks pay the pool's address that its books do not have, and nobody has looked at them.
+    /// Blocks that are not in the ledger pay the pool's address and have not been reviewed.
     StrayBlocks,
-    /// The ledger refused a command that the chain's facts call for.
+    /// The ledger rejected a command that the chain's state requires.
     CommandRefused,
-    /// The ledger's settings name another network or pool address than this node serves.
+    /// The ledger's settings specify a different network or pool address than this node's.
     SettingsDiffer,
-    /// The daemon serves another network.
+    /// The daemon is on a different network.
     WrongNetwork,
     /// Payouts or the settlement of a block need a wallet, and no node has a working one.
     NoWallet,
     /// The wallet is not the pool's wallet.
     WalletAddress,
-    /// The wallet refuses this node, has not answered for minutes, or cannot be brought online.
+    /// The wallet denies this node access, has been unresponsive for minutes, or cannot be brought
+    /// online.
     WalletUnusable,
     /// The wallet holds less than the pool owes.
     Insolvent,
-    /// The nonce of an open payout was used by a transaction the ledger does not know.
+    /// The open payout's nonce was used by a transaction that is not in the ledger.
     ForeignSpend,
-    /// Nonces were used since the last payout that the ledger does not know of.
+    /// Since the last payout, nonces were used that the ledger does not account for.
     UnexplainedNonce,
-    /// The chain's next nonce stays below one that the ledger knows as used.
+    /// The chain's next nonce stays below one that the ledger has recorded as used.
     NonceBehind,
-    /// Daemons say that another transaction waits with the nonce of the open payout.
+    /// Daemons report another pending transaction with the open payout's nonce.
     NonceContested,
-    /// Every variant of the open payout is refused, and no more may be built.
+    /// Every variant of the open payout was rejected, and no more may be built.
     VariantsExhausted,
-    /// The wallet does not build the open payout.
+    /// The wallet fails to build the open payout.
     BuildFailing,
-    /// A payout should be on its way, and nothing has moved for most of a minute.
+    /// A payout should be in progress, but has not advanced for most of a minute.
     Standstill,
     /// Payees are excluded because the wallet fails on them, or no wallet can pay their addresses.
     PayeeQuarantined,
-    /// The open payout waits for an operator's approval.
+    /// The open payout awaits an operator's approval.
     ApprovalWanted,
-    /// The pool shall bear the network fee and has too little for it.
+    /// The pool is configured to pay the network fee, but its funds are too low.
     PoolFeesTooLow,
-    /// PPS and FPPS are paid from a reserve that is below one and a half times what it should hold.
+    /// The reserve that funds PPS and FPPS is below 1.5 times its required amount.
     ReserveLow,
-    /// The reserve is used up: new work of PPS and FPPS is booked under PPLNS, or refused.
+    /// The reserve is exhausted: new PPS and FPPS work is credited under PPLNS or rejected.
     ReserveExhausted,
-    /// A transaction of an abandoned payout was executed after all, and the cluster's command version
-    /// does not allow to charge it yet.
+    /// A transaction of an abandoned payout was executed, and the cluster's command version does
+    /// not yet allow charging it.
     AbandonedExecuted,
     /// The daily run of rebates, commissions and bonuses has been due for an hour.
     CreditsOverdue,
 }
 
 impl AlarmKind {
-    /// Every kind.
     pub const ALL: &'static [Self] = &[
         Self::ForeignMiner,
         Self::DaemonsDisagree,
@@ -100,7 +100,7 @@ impl AlarmKind {
         Self::CreditsOverdue,
     ];
 
-    /// The name in metrics, logs and the API.
+    /// Returns the name used in metrics, logs and the API.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::ForeignMiner => "foreign_miner",
@@ -140,24 +140,24 @@ impl fmt::Display for AlarmKind {
     }
 }
 
-/// One alarm that stands.
+/// An active alarm.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Alarm {
-    /// What is wrong.
     pub kind: AlarmKind,
-    /// The particulars, with what would help.
+    /// A description of the problem and its remedy.
     pub detail: String,
-    /// Since when, in milliseconds since the Unix epoch.
+    /// When the alarm was raised, in milliseconds since the Unix epoch.
     pub since_ms: u64,
 }
 
-/// The detail and start of each active alarm, by kind and scope.
+/// The detail and start time of each active alarm, by kind and scope.
 type Standing = BTreeMap<(AlarmKind, u64), (String, u64)>;
 
-/// The alarms of one control loop, as one scope raises and clears them.
+/// A handle to one control loop's alarms, which raises and clears them within one scope.
 pub struct Alarms {
     standing: Arc<Mutex<Standing>>,
-    /// A payout's ID, so that one payout's progress does not clear another's alarm; 0 for the rest.
+    /// A payout ID, so that one payout's progress does not clear another's alarm, or 0 for all
+    /// other alarms.
     scope: u64,
     control_loop: &'static str,
     gauge: IntGaugeVec,
@@ -171,7 +171,7 @@ impl Alarms {
         Self { standing: Arc::default(), scope: 0, control_loop, gauge }
     }
 
-    /// The same alarms in another scope.
+    /// Returns a handle to the same alarms with a different scope.
     pub(crate) fn scoped(&self, scope: u64) -> Arc<Self> {
         Arc::new(Self {
             standing: self.standing.clone(),
@@ -181,7 +181,7 @@ impl Alarms {
         })
     }
 
-    /// Raises an alarm, or brings the particulars of a standing one up to date.
+    /// Raises an alarm, or updates the detail of an active one.
     pub(crate) fn raise(&self, kind: AlarmKind, detail: String, now_ms: u64) {
         let mut standing = self.standing.lock();
         let (old, _) =
@@ -202,7 +202,7 @@ impl Alarms {
         self.clear_where(|(_, other)| other == scope);
     }
 
-    /// This node does not lead any more: what it saw is not its business now.
+    /// Clears all alarms. Called when this node loses leadership.
     pub(crate) fn clear_all(&self) {
         self.clear_where(|_| true);
     }
@@ -219,7 +219,7 @@ impl Alarms {
         }
     }
 
-    /// One alarm for each active kind, with the details of all scopes.
+    /// Returns one alarm per active kind, combining the details of all scopes.
     pub fn list(&self) -> Vec<Alarm> {
         let mut alarms: Vec<Alarm> = Vec::new();
         for ((kind, _), (detail, since_ms)) in self.standing.lock().iter() {

@@ -24,11 +24,11 @@ pub(crate) use raftpool_coin::payout::{SignedTransaction, Tip};
 pub(crate) use wallet::{Holdings, NotBuilt, PoolWallet};
 use wallet_choice::WalletFailures;
 
-/// The chain as the control loops see it.
+/// The control loops' interface to the chain.
 pub(crate) struct Chain {
     pub(crate) coin: Arc<dyn PayoutChain>,
     pub(crate) currency: Currency,
-    /// The daemons, as one.
+    /// All daemons behind one failover handle.
     pub(crate) daemons: Arc<dyn Daemon>,
     /// This node's own wallet.
     pub(crate) wallet: Option<Arc<dyn Wallet>>,
@@ -54,17 +54,18 @@ impl Chain {
         }
     }
 
-    /// Whether payouts are bound to wallet outputs rather than to nonces.
+    /// Returns whether payouts are bound to wallet outputs rather than to nonces.
     pub(crate) fn has_outputs(&self) -> bool {
         matches!(self.coin.slots(), Slots::Outputs(_))
     }
 
-    /// The pool's address as text.
+    /// Returns the pool's address.
     pub(crate) fn pool(&self) -> &str {
         self.coin.pool_address()
     }
 
-    /// The tip as a daemon sees it that is on our network and not behind its peers.
+    /// Returns the tip, after checking that the daemon is on the right network, has peers and is
+    /// not behind them.
     pub(crate) async fn believed_tip(&self) -> Result<Tip, Obstacle> {
         let info = self.daemons.info().await;
         let info = info.map_err(Obstacle::daemon("chain info"))?;
@@ -88,16 +89,14 @@ impl Chain {
         Ok(info.tip)
     }
 
-    /// Up to where the chain is stable, as the daemons say without being examined.
-    ///
-    /// # Errors
-    /// When no daemon answers, in words.
+    /// Returns the stable topoheight without checking the daemon's network or sync status.
     pub(crate) async fn stable_topoheight(&self) -> Result<u64, String> {
         let info = self.daemons.info().await;
         info.map(|info| info.tip.stable_topoheight).map_err(|error| with_causes(&error))
     }
 
-    /// A block by its hash; none when the daemon does not know it, which is not "orphaned".
+    /// Looks up a block by hash. `None` means that the daemon does not know it, which does not
+    /// imply that it is orphaned.
     pub(crate) async fn block(&self, hash: [u8; 32]) -> Result<Option<ChainBlock>, Obstacle> {
         let block = self.daemons.block(hash).await;
         block.map_err(Obstacle::daemon("block"))

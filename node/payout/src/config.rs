@@ -1,5 +1,7 @@
-//! How patient and how careful the control loops are. Nothing here changes who is owed what:
-//! thresholds, intervals and fees are settings in the ledger.
+//! Timeouts and safety margins of the control loops.
+//!
+//! Nothing here affects the amounts owed: thresholds, payout intervals and fees are ledger
+//! settings.
 
 use std::time::Duration;
 
@@ -8,53 +10,54 @@ use raftpool_ledger::network::SAMPLE_BLOCKS_MAX;
 
 use crate::StartError;
 
-/// Local behaviour of the control loops; every node may have its own.
+/// Node-local configuration of the control loops.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PayoutConfig {
-    /// Time between two looks at the chain when nothing else wakes a control loop.
+    /// Interval between chain polls when nothing else wakes a control loop.
     pub step_interval: Duration,
-    /// Shortest time between two looks that changes of the ledger cause.
+    /// Minimum interval between steps triggered by ledger changes.
     pub poke_gap: Duration,
     /// Heights past stability before an unordered or unknown block may be orphaned.
     pub orphan_margin_heights: u64,
-    /// How often in a row a block has to be seen missing before it is orphaned.
+    /// Consecutive observations of a missing block before it is orphaned.
     pub orphan_sightings: u32,
-    /// How often in a row a slot has to be seen used by somebody else before payouts stop.
+    /// Consecutive observations of a slot used by an unknown transaction before payouts are paused.
     pub foreign_sightings: u32,
-    /// Shortest time between two sightings that count as two.
+    /// Minimum time between two observations for them to count separately.
     pub sighting_gap: Duration,
-    /// Stable blocks of the network that one published sample sums up; 1 to 1440, and the same on
-    /// all nodes.
+    /// Number of stable blocks summarized by one published network sample. Must be 1 to 1440, and
+    /// the same on all nodes.
     pub sample_blocks: u64,
-    /// Topoheights the daemon may be behind its best peer and still be believed.
+    /// Maximum topoheights by which a trusted daemon may lag its best peer.
     pub daemon_lag_max: u64,
-    /// Topoheights the wallet may be away from the daemon and still be used.
+    /// Maximum difference in topoheights between a usable wallet and the daemon.
     pub wallet_lag_max: u64,
-    /// Fee of a transaction in percent of the wallet's estimate, at least 100. The margin lets it in
-    /// when the base fee rises after signing: daemons never replace a pending transaction.
+    /// Transaction fee in percent of the wallet's estimate, at least 100. The margin covers a rise
+    /// of the base fee after signing, because daemons never replace a pending transaction.
     pub fee_signed_percent: u32,
-    /// Smallest fee budget of a payout in percent of the wallet's estimate, at least 100.
+    /// Minimum fee budget of a payout in percent of the wallet's estimate, at least 100.
     pub fee_headroom_percent: u32,
-    /// Fee budget where the payers can afford it, which leaves room for dearer variants.
+    /// Fee budget in percent of the estimate if the payers can afford it. Leaves room for variants
+    /// with higher fees.
     pub fee_budget_percent: u32,
-    /// Largest part of a payee's debit that may go into fees, in percent.
+    /// Maximum percentage of a payee's debit that may be spent on fees.
     pub fee_share_max_percent: u32,
     /// Failed builds or fee estimates after which the payees are probed one by one.
     pub builds_max: u32,
-    /// Permanent refusals of one variant after which another one is built.
+    /// Permanent rejections of a variant before another one is built.
     pub refusals_max: u32,
-    /// Most variants of one payout.
+    /// Maximum number of variants per payout.
     pub variants_max: u32,
-    /// Time between two sendings of the same transaction.
+    /// Interval between broadcasts of the same transaction.
     pub resend_interval: Duration,
-    /// Time between two tries of something that failed: a build, a reservation.
+    /// Delay before a failed build or reservation is retried.
     pub retry_interval: Duration,
-    /// How long payouts may stand still, where something should move, before that is an alarm. With
-    /// the time between two looks it is to be below a minute.
+    /// How long payouts may make no expected progress before an alarm is raised. Together with
+    /// `step_interval`, this should stay below a minute.
     pub standstill_max: Duration,
-    /// How long the wallet may take to say what it knows without building anything.
+    /// Timeout for wallet queries that do not build a transaction.
     pub wallet_patience: Duration,
-    /// Shortest time for which a payee on whom the wallet fails is excluded.
+    /// Minimum time for which a payee that causes wallet failures is excluded.
     pub payee_quarantine: Duration,
     /// Providers through which this node makes no sales. Their miners are paid on chain.
     pub disabled_gateways: Vec<Provider>,

@@ -1,4 +1,5 @@
-//! What the control loops share: the cluster, the daemons, and the rules for believing them.
+//! State shared by the control loops: the cluster, the daemons and the checks applied to their
+//! data.
 
 use std::sync::Arc;
 
@@ -14,20 +15,19 @@ use crate::metrics::Metrics;
 use crate::obstacle::{Obstacle, with_causes};
 use crate::{PayoutConfig, PayoutPoint, StepHook};
 
-/// What the control loops share.
+/// State shared by the control loops.
 pub struct Context {
-    /// The configuration.
     pub config: PayoutConfig,
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) chain: Arc<Chain>,
     pub(crate) hook: Option<StepHook>,
     pub(crate) metrics: Metrics,
-    /// Up to this topoheight the scanner has looked for blocks of the pool, while this node leads.
+    /// The topoheight up to which the scanner has searched for pool blocks. Set only on the leader.
     pub(crate) looked_up_to: Mutex<Option<u64>>,
 }
 
-/// A command's body with its name and the points around its proposal.
+/// A command body with its step name and the hook points around its proposal.
 pub(crate) struct Proposal {
     pub(crate) step: &'static str,
     pub(crate) before: PayoutPoint,
@@ -36,8 +36,8 @@ pub(crate) struct Proposal {
 }
 
 impl Context {
-    /// The term, while this node leads. Captured once per step and carried by its commands, so
-    /// that the ledger refuses what a deposed leader still proposes.
+    /// Returns the current term if this node is the leader. Each step captures it once and puts it
+    /// in its commands, so that the ledger rejects proposals from a deposed leader.
     pub(crate) fn leading_term(&self) -> Option<u64> {
         let leadership = self.cluster.leadership();
         leadership.is_leader().then_some(leadership.term)
@@ -61,8 +61,8 @@ impl Context {
         answer.map_err(|error| self.unreadable(&error))
     }
 
-    /// Waits until this node has applied everything committed, so that it acts on the row as it
-    /// is and not as it was when another node led.
+    /// Waits until this node has applied all committed entries, so that it does not act on a record
+    /// that is stale from another leader's term.
     pub(crate) async fn linearize(&self) -> Result<(), Obstacle> {
         let answer = self.cluster.linearize().await;
         answer.map(drop).map_err(|error| self.unreadable(&error))
@@ -73,7 +73,8 @@ impl Context {
         Obstacle::Ledger(with_causes(error))
     }
 
-    /// Proposes a command. An unknown fate is no success: the next step reads what became of it.
+    /// Proposes a command. An unknown outcome is an error; the next step reads the result from the
+    /// ledger.
     pub(crate) async fn propose(&self, proposal: Proposal) -> Result<Committed, Obstacle> {
         let Proposal { step, before, after, body } = proposal;
         self.at(before);
@@ -82,7 +83,7 @@ impl Context {
         committed
     }
 
-    /// The same for a command that moves no funds and has no points around it.
+    /// Like [`Self::propose`], for a command that moves no funds and has no hook points.
     pub(crate) async fn commit(
         &self,
         step: &'static str,
@@ -103,22 +104,22 @@ impl Context {
         }
     }
 
-    /// The same as [`Chain::believed_tip`], with an alarm for a daemon of another network.
+    /// Like [`Chain::believed_tip`], but raises an alarm if the daemon is on another network.
     pub(crate) async fn synced_tip(&self, alarms: &Alarms) -> Result<Tip, Obstacle> {
         let tip = self.chain.believed_tip().await;
         match &tip {
             Err(obstacle @ Obstacle::WrongNetwork { .. }) => {
                 alarms.raise(AlarmKind::WrongNetwork, obstacle.to_string(), self.now_ms());
             }
-            // Which network it is on is not known.
+            // The daemon's network is unknown.
             Err(Obstacle::Daemon { .. }) => {}
             _ => alarms.clear(AlarmKind::WrongNetwork),
         }
         tip
     }
 
-    /// Fails if the coin has moved to another wallet since this node started. What its daemons and wallet
-    /// report then concerns the former wallet.
+    /// Fails if the coin has moved to another wallet since this node started, in which case its
+    /// daemons and wallet still report on the former one.
     pub(crate) fn check_wallet_is_current(&self) -> Result<(), Obstacle> {
         let settings = self.read(|view| view.settings())?;
         let settings = settings.ok_or(Obstacle::NoSettings)?;
@@ -139,7 +140,7 @@ impl Context {
         }
     }
 
-    /// Compares the ledger's settings with what this node was started for.
+    /// Checks that the ledger's network and pool address match this node's configuration.
     pub(crate) fn check_identity(
         &self,
         network: &str,

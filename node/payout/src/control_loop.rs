@@ -1,5 +1,4 @@
-//! Runs one control loop: on a timer, when the leadership changes, and soon after the ledger
-//! changed.
+//! Runs a control loop on a timer, on leadership changes, and shortly after ledger changes.
 
 use std::fmt::Display;
 use std::future::Future;
@@ -20,22 +19,22 @@ use crate::status::Last;
 
 /// Compares the ledger with the chain and takes one step at a time.
 pub trait ControlLoop: Send + 'static {
-    /// What a step leads to.
+    /// The result of a step.
     type Step: Step;
 
-    /// What metrics and logs call it.
+    /// The label used in metrics and logs.
     const NAME: &'static str;
 
-    /// Looks, and does at most one thing.
+    /// Inspects the current state and performs at most one action.
     fn step(&mut self) -> impl Future<Output = Self::Step> + Send;
 }
 
-/// What one look of a control loop led to.
+/// The result of one control loop step.
 pub trait Step: Clone + Display + PartialEq + Send + Sync + 'static {
-    /// Whether anything was changed, so that another look is worth while at once.
+    /// Returns whether the step changed anything, in which case the next step runs immediately.
     fn has_acted(&self) -> bool;
 
-    /// Whether this node was in charge.
+    /// Returns whether this node was the leader.
     fn is_leading(&self) -> bool;
 }
 
@@ -47,7 +46,7 @@ pub(crate) struct Running<S> {
 }
 
 impl<S: Step> Running<S> {
-    /// Starts what `make` makes of the context and of the control loop's alarms.
+    /// Creates a control loop from the context and its alarms, and spawns it.
     pub(crate) fn start<R: ControlLoop<Step = S>>(
         ctx: &Arc<Context>,
         stopped: watch::Receiver<bool>,
@@ -60,7 +59,7 @@ impl<S: Step> Running<S> {
         Self { log, alarms, task }
     }
 
-    /// The newest step, and the newest one that changed something.
+    /// Returns the latest step and the latest step that changed something.
     pub(crate) fn steps(&self) -> (Option<Last<S>>, Option<Last<S>>) {
         let steps = self.log.steps.lock().clone();
         (steps.newest, steps.acted)
@@ -74,7 +73,7 @@ impl<S: Step> Running<S> {
         !self.task.is_finished()
     }
 
-    /// Waits for the end, which was asked for.
+    /// Waits for the task to exit after a stop was requested.
     pub(crate) async fn ended(self) {
         if let Err(error) = self.task.await
             && error.is_panic()
@@ -101,7 +100,7 @@ impl<S: Step> StepLog<S> {
         Self { name, clock, steps: Mutex::new(Steps { newest: None, acted: None }) }
     }
 
-    /// Notes a step; one that only waits is logged when the reason is a new one.
+    /// Records a step. A waiting step is logged only when its reason changes.
     fn note(&self, step: &S) {
         let last = Last { step: step.clone(), at_ms: self.clock.now_ms() };
         let mut steps = self.steps.lock();
@@ -137,7 +136,7 @@ async fn run<R: ControlLoop>(
     }
 }
 
-/// Decides when to look again.
+/// Decides when the next step runs.
 struct Pace {
     events: BoxStream<ClusterEvent>,
     has_events: bool,
@@ -149,8 +148,8 @@ impl Pace {
         Self { events: ctx.cluster.watch(), has_events: true, ctx: ctx.clone() }
     }
 
-    /// Waits for the timer or a poke. A busy ledger changes many times a second, so that an
-    /// applied entry counts only after the gap; a change of leadership counts at once.
+    /// Waits for the timer or a cluster event. Applied entries are debounced, because a busy ledger
+    /// changes many times a second. A leadership change ends the wait immediately.
     async fn wait(&mut self, stopped: &mut watch::Receiver<bool>) -> ControlFlow<()> {
         let now = Instant::now();
         let timer = now + self.ctx.config.step_interval;

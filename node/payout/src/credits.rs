@@ -1,9 +1,9 @@
-//! Takes the steps of the daily run, which credits rebates, commissions and bonuses, and then credits
-//! the fee recipients.
+//! Drives the daily run that credits rebates, commissions and bonuses, and then credits the fee
+//! recipients.
 //!
-//! The books say which step is next, so a proposal too many, of whichever node, credits nothing twice.
-//! Credits only move money between accounts: no wallet or daemon is asked, and a pause of payouts does
-//! not hold them up.
+//! The ledger tracks the next step, so a duplicate proposal from any node credits nothing twice.
+//! Credits only move funds between accounts: they need no wallet or daemon, and continue while
+//! payouts are paused.
 
 use std::fmt;
 use std::sync::Arc;
@@ -18,15 +18,16 @@ use crate::context::{Context, Proposal};
 use crate::control_loop::{ControlLoop, Step};
 use crate::obstacle::Obstacle;
 
-/// The rest after a step, in times what the step took. Shares wait while one is applied, and a busy
-/// log makes steps slow, so the run gives way the more the busier the pool is.
+/// The pause after a step, as a multiple of the step's duration. Shares wait while a step is
+/// applied, and a busy log slows steps down, so the run backs off as the pool's load rises.
 const REST_FACTOR: u32 = 4;
-/// A step that waited for a distant or lost majority has not kept the books busy all that time.
+/// Caps the pause, because a step that waited for a distant or lost quorum did not occupy the
+/// ledger for all that time.
 const REST_MAX: Duration = Duration::from_millis(500);
-/// A run that is due for so long is an alarm.
+/// How long a run may remain due before an alarm is raised.
 const OVERDUE: Duration = Duration::from_secs(3_600);
 
-/// What one look at the daily run led to.
+/// The result of one step of the daily run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum CreditStep {
     NotLeading,
@@ -38,7 +39,7 @@ pub(crate) enum CreditStep {
 pub(crate) struct CreditRunner {
     ctx: Arc<Context>,
     alarms: Arc<Alarms>,
-    /// Since when this node has seen the run due, while it leads.
+    /// When this node, as the leader, first saw the run as due.
     due_since: Option<Instant>,
 }
 
@@ -47,7 +48,7 @@ impl ControlLoop for CreditRunner {
 
     const NAME: &'static str = "credits";
 
-    /// Takes a step if one is due, and rests after it.
+    /// Takes a step if one is due, then pauses.
     async fn step(&mut self) -> CreditStep {
         let step = match self.ctx.leading_term() {
             Some(_) => self.advance().await.unwrap_or_else(CreditStep::Waiting),
@@ -95,7 +96,7 @@ impl CreditRunner {
         Ok(CreditStep::Taken)
     }
 
-    /// Follows the incentive run, which returns the fees that it did not use.
+    /// Runs after the incentive run, which returns the fees that it did not use.
     async fn pay_fee_recipients(&self, now_ms: u64) -> Result<CreditStep, Obstacle> {
         if !self.ctx.read(|view| view.are_fee_recipients_due(now_ms))? {
             return Ok(CreditStep::NotDue);

@@ -1,17 +1,16 @@
-//! The decision table of a signed payout, as a pure function of what is known.
+//! The decision table for a signed payout, as a pure function of the observed state.
 //!
-//! A payout is bound to a *slot*: what the chain lets one transaction use up. It rests on one rule of
-//! the chain: of all transactions with one slot, at most one executes. Hence the same stored bytes may
-//! be sent again and again, a further variant with the same slot can do no harm, and nothing but
-//! "executed at or below the stable topoheight" ends a payout. A slot is a nonce or a
-//! wallet output.
+//! A payout is bound to a *slot*: a nonce or a wallet output that only one transaction can consume.
+//! Because the chain executes at most one transaction per slot, the stored bytes can be resent any
+//! number of times and further variants with the same slot are harmless. Only an execution at or
+//! below the stable topoheight completes a payout.
 
 pub(crate) use raftpool_coin::payout::Execution;
 
-/// A slot at one place of the chain.
+/// The state of a slot at one position in the chain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Slot {
-    /// An earlier one is still free, so that this one cannot be used yet.
+    /// An earlier slot is still free, so this one cannot be used yet.
     NotReached,
     /// The next transaction may use it.
     Free,
@@ -19,85 +18,84 @@ pub(crate) enum Slot {
     Used,
 }
 
-/// What the chain says of a payout's slot.
+/// The chain state of a payout's slot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct SlotState {
-    /// At the top, where a reorder may change it.
+    /// At the chain tip, where a reorganization may change it.
     pub(crate) top: Slot,
-    /// Where the chain is stable.
+    /// At the stable topoheight.
     pub(crate) stable: Slot,
-    /// Whether both can be true at one moment.
+    /// Whether both states can hold at the same time.
     pub(crate) is_consistent: bool,
 }
 
 impl SlotState {
-    /// Whether a transaction may use it now, and nothing that is not stable yet has a say in that.
+    /// Returns whether the slot is free both at the tip and at the stable topoheight.
     pub(crate) fn is_free(self) -> bool {
         (self.top, self.stable) == (Slot::Free, Slot::Free)
     }
 
-    /// Whether a transaction has used it and no reorder gives it back.
+    /// Returns whether the slot is used and no reorganization can free it.
     pub(crate) fn is_used_for_good(self) -> bool {
         self.stable == Slot::Used && self.is_consistent
     }
 }
 
-/// What a synced daemon says of a payout's slot and transactions.
+/// The state of a payout's slot and transactions, as reported by a synced daemon.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Facts {
-    /// The slot that all of its transactions use up.
+    /// The slot shared by all variants.
     pub(crate) slot: SlotState,
-    /// Up to here nothing changes any more.
     pub(crate) stable_topoheight: u64,
     /// Where each variant was executed, in the order of the variants.
     pub(crate) executions: Vec<Option<Execution>>,
-    /// Whether each variant waits in the mempool.
+    /// Whether each variant is in the mempool.
     pub(crate) pending: Vec<bool>,
 }
 
-/// What this node remembers of the sendings of one variant.
+/// This node's broadcast history for one variant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct Sent {
-    /// Permanent refusals since it was last accepted.
+    /// Permanent rejections since the variant was last accepted.
     pub(crate) refusals: u32,
-    /// Order of its newest sending; 0 when this node never sent it.
+    /// Sequence number of the latest broadcast, or 0 if this node never sent the variant.
     pub(crate) order: u64,
-    /// Whether it may be sent again by now.
+    /// Whether the resend interval has elapsed.
     pub(crate) is_due: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Decision {
-    /// Final.
+    /// The execution is final.
     Confirm { variant: usize, execution: Execution },
-    /// Executed, but a reorder may undo it.
+    /// Executed, but a reorganization may undo it.
     AwaitStability { variant: usize, topoheight: u64 },
-    /// It waits in a mempool.
+    /// The variant is in a mempool.
     AwaitExecution { variant: usize },
-    /// Send these stored bytes (again). `exhausted`: all are refused, and no more may be built.
+    /// Send or resend the stored bytes. `exhausted` means that all variants were rejected and no
+    /// more may be built.
     Send { variant: usize, exhausted: bool },
-    /// Sent a moment ago.
+    /// The variant was sent recently.
     AwaitResend { variant: usize, exhausted: bool },
-    /// None of the variants can execute: build a further one with the same slot.
+    /// No variant can execute, so build another with the same slot.
     BuildVariant,
-    /// The slot is used up for good, and by none of the variants.
+    /// An unrelated transaction has irreversibly used the slot.
     ForeignSpend,
-    /// The slot is used up at the top by none of the variants; a reorder may give it back.
+    /// An unrelated transaction has used the slot at the tip; a reorganization may free it.
     SlotTakenUnstable,
-    /// The daemon is not where it was when the slot was reserved.
+    /// The daemon is behind the state in which the slot was reserved.
     SlotBehind,
-    /// The answers do not fit each other.
+    /// The daemon's responses contradict each other.
     Inconsistent(&'static str),
 }
 
-/// Bounds on trying.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Bounds {
     pub(crate) refusals_max: u32,
     pub(crate) variants_max: usize,
 }
 
-/// Decides what to do about a payout with at least one variant.
+/// Decides the next action for a payout that has at least one variant.
 pub(crate) fn decide(facts: &Facts, sent: &[Sent], bounds: Bounds) -> Decision {
     let slot = facts.slot;
     if let Some((variant, execution)) = executed(facts) {
@@ -131,7 +129,8 @@ pub(crate) fn decide(facts: &Facts, sent: &[Sent], bounds: Bounds) -> Decision {
     send(slot, sent, bounds)
 }
 
-/// The variant that was executed lowest; there is at most one, unless daemons disagree.
+/// Returns the executed variant with the lowest topoheight. There is at most one unless daemons
+/// disagree.
 fn executed(facts: &Facts) -> Option<(usize, Execution)> {
     let known = facts.executions.iter().enumerate();
     known
@@ -139,7 +138,7 @@ fn executed(facts: &Facts) -> Option<(usize, Execution)> {
         .min_by_key(|(_, execution)| execution.topoheight)
 }
 
-/// The slot is free and nothing is pending: something has to be sent.
+/// Chooses the variant to send when the slot is free and nothing is pending.
 fn send(slot: SlotState, sent: &[Sent], bounds: Bounds) -> Decision {
     let usable = sent.iter().rposition(|sent| sent.refusals < bounds.refusals_max);
     let (variant, exhausted) = match usable {
@@ -147,7 +146,7 @@ fn send(slot: SlotState, sent: &[Sent], bounds: Bounds) -> Decision {
         None if slot.is_free() && sent.len() < bounds.variants_max => {
             return Decision::BuildVariant;
         }
-        // What was refused before may fit the chain again after a reorder: try all in turn.
+        // A rejected variant may become valid again after a reorganization, so try each in turn.
         None => {
             let oldest = (0..sent.len()).min_by_key(|variant| sent[*variant].order);
             (oldest.unwrap_or(0), true)

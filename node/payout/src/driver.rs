@@ -1,9 +1,9 @@
-//! Drives each open payout from its row in the ledger to its end, and opens the next one.
+//! Drives each open payout from its ledger record to completion, and opens the next one.
 //!
-//! Each step reads the row, gathers facts and does at most one thing, so that a process may die
-//! between any two of them: whoever leads next reads the same row and goes on. Nothing that this
-//! node remembers matters for safety, only for pace. Bytes are sent from the row and from nowhere
-//! else, hence never before they are committed.
+//! Each step reads the record, queries the chain and performs at most one action. A process may
+//! therefore die between any two steps, and the next leader continues from the same record.
+//! In-memory state affects only timing, never safety. Transaction bytes are sent only from the
+//! record, so never before they are committed.
 
 mod abandoned;
 mod build;
@@ -43,23 +43,23 @@ use crate::plan::suspicion::Suspicion;
 use crate::sightings::Sightings;
 use crate::status::PayoutStep;
 
-/// The control loop of payouts.
+/// The payout control loop.
 pub struct PayoutDriver {
     ctx: Arc<Context>,
     alarms: Arc<Alarms>,
     memory: Memory,
-    /// The lane whose turn it is; `alarms` has the same scope.
+    /// The active lane. `alarms` is scoped to it.
     lane: Lane,
     insight: Arc<Mutex<Insight>>,
 }
 
-/// Derived state: lost with the process or the leadership, and found out again.
+/// Derived state that is lost on a restart or a leadership change and then rebuilt.
 struct Memory {
     suspicion: Suspicion,
     audit: AddressAudit,
-    /// Looks at which the chain's next free slot was found too low.
+    /// Observations that the chain's next free slot is too low.
     behind: Sightings<u64>,
-    /// Looks at which the wallet did not cover what the pool owes.
+    /// Observations that the wallet does not cover the pool's liabilities.
     short: Sightings<()>,
     /// Abandoned payouts whose slot another transaction has used permanently.
     defunct: BTreeSet<u64>,
@@ -88,25 +88,23 @@ impl ControlLoop for PayoutDriver {
 
     const NAME: &'static str = "payouts";
 
-    /// Does the next thing about payouts, if there is one.
+    /// Performs the next payout action, if any.
     async fn step(&mut self) -> PayoutStep {
         self.look().await
     }
 }
 
 impl PayoutDriver {
-    /// A driver that remembers nothing.
     pub fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
         let memory = Memory::new(&ctx);
         Self { lane: Lane::new(&ctx), ctx, alarms, memory, insight: Arc::default() }
     }
 
-    /// What others may see of its memory, as of the newest step.
+    /// Returns a shared view of the driver's state, updated after each step.
     pub fn insight(&self) -> Arc<Mutex<Insight>> {
         self.insight.clone()
     }
 
-    /// What it works with.
     pub fn context(&self) -> Arc<Context> {
         self.ctx.clone()
     }
@@ -157,7 +155,7 @@ impl PayoutDriver {
                 self.check_due(&snapshot)?;
             }
         }
-        // What was read so far only told whether to go on; now the row itself must be current.
+        // The earlier read only decided whether to continue. Acting requires a current record.
         self.ctx.linearize().await?;
         let snapshot = self.read_ledger()?;
         let settings = snapshot.settings.as_ref().ok_or(Obstacle::NoSettings)?;
@@ -192,7 +190,7 @@ impl PayoutDriver {
         Ok(snapshot)
     }
 
-    /// Brings what is known of the open payout, and the call for an approval, up to date.
+    /// Updates the lane's open payout and the approval alarm.
     fn note_open(&mut self, open: Option<&Payout>) {
         let open_id = open.map(|payout| payout.id);
         self.lane.open_id = open_id.unwrap_or(0);
@@ -219,7 +217,7 @@ impl PayoutDriver {
         self.alarms.raise(AlarmKind::ApprovalWanted, detail, self.ctx.now_ms());
     }
 
-    /// Counts failures and turns the obstacles into alarms that a human must clear.
+    /// Counts failures, and raises alarms for wait reasons that need an operator.
     fn note(&self, obstacle: &Obstacle) {
         let now_ms = self.ctx.now_ms();
         match obstacle {
@@ -237,14 +235,14 @@ impl PayoutDriver {
         }
     }
 
-    /// Proposes and, when the ledger takes it, ends an earlier refusal's alarm.
+    /// Proposes a command and, on success, clears the alarm for an earlier rejection.
     async fn propose(&self, proposal: Proposal) -> Result<(), Obstacle> {
         self.ctx.propose(proposal).await?;
         self.alarms.clear(AlarmKind::CommandRefused);
         Ok(())
     }
 
-    /// A wallet that can sign. That takes its history only on a chain of outputs.
+    /// Returns a wallet that can sign. Its history is checked only on an output-based chain.
     async fn ready_wallet(&self, topoheight: u64) -> Result<PoolWallet, Obstacle> {
         if self.ctx.chain.has_outputs() {
             return self.trusted_wallet(topoheight).await;
@@ -254,7 +252,7 @@ impl PayoutDriver {
         wallet
     }
 
-    /// A wallet of the pool that follows the same chain as the daemon, and agrees with the ledger.
+    /// Returns a pool wallet that is in sync with the daemon and agrees with the ledger.
     async fn trusted_wallet(&self, topoheight: u64) -> Result<PoolWallet, Obstacle> {
         let wallet = self.ctx.trusted_wallet(topoheight).await;
         self.note_wallet(&wallet);
@@ -280,8 +278,8 @@ impl PayoutDriver {
         }
     }
 
-    /// A slot is used up for good by nothing the ledger knows. Seen often enough, all payouts
-    /// stop: money has left the wallet that these books do not explain.
+    /// Handles a slot that was irreversibly used by a transaction unknown to the ledger. After
+    /// enough observations, pauses all payouts, because unexplained funds have left the wallet.
     async fn slot_taken(
         &mut self,
         snapshot: &LedgerSnapshot,
@@ -310,8 +308,8 @@ impl PayoutDriver {
         .await
     }
 
-    /// Stops payouts, and keeps in the books what for: whoever leads next does not stop them again
-    /// for what an operator has accepted.
+    /// Pauses payouts and records the cause in the ledger, so that a later leader does not pause
+    /// again for a cause that an operator has accepted.
     async fn stop_payouts(&self, pause: PausePayouts) -> Result<PayoutStep, Obstacle> {
         let reason = pause.reason.clone();
         let (before, after) = (PayoutPoint::BeforePause, PayoutPoint::AfterPause);
@@ -326,7 +324,7 @@ impl PayoutDriver {
         Ok(PayoutStep::Stopped { reason })
     }
 
-    /// Gives back what an unsigned payout set aside.
+    /// Releases the funds reserved by an unsigned payout.
     async fn release(
         &mut self,
         payout: &Payout,
@@ -367,7 +365,8 @@ impl PayoutDriver {
     }
 }
 
-/// Refusals that only say that somebody else, or an earlier try with a lost answer, was first.
+/// Returns whether a rejection only means that another command, or an earlier attempt whose
+/// response was lost, was applied first.
 fn is_overtaken(rejection: &raftpool_ledger::Rejection) -> bool {
     use raftpool_ledger::Rejection as R;
     matches!(

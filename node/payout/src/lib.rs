@@ -63,7 +63,7 @@
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
-// What is done.
+// Control loops and their decision logic.
 mod credits;
 mod decision;
 mod driver;
@@ -72,7 +72,7 @@ mod pps_reserve;
 mod scanner;
 mod settler;
 
-// What is asked of the chain and the wallet.
+// Chain and wallet queries.
 mod chain;
 mod past_recipients;
 mod reconciliation;
@@ -81,7 +81,7 @@ mod wallet_move;
 mod wallet_start;
 mod wallet_trust;
 
-// How it is kept going, watched and asked.
+// Runtime, monitoring and the public API.
 mod alarm;
 mod config;
 mod context;

@@ -29,7 +29,6 @@ pub(crate) struct Metrics {
 }
 
 impl Metrics {
-    /// Makes the metrics and registers them.
     pub(crate) fn register(registry: &Registry) -> Result<Self, StartError> {
         Self::build(registry).map_err(StartError::Metrics)
     }

@@ -1,5 +1,5 @@
-//! Why a control loop does nothing at the moment. Most obstacles pass by themselves; the ones that
-//! need a human also raise an alarm.
+//! Reasons for a control loop to wait. Most are transient; those that need an operator also raise
+//! an alarm.
 
 use std::error::Error;
 
@@ -7,7 +7,7 @@ use raftpool_ledger::Rejection;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::text::duration;
 
-/// What stands in the way of the next action.
+/// The reason the next action cannot be taken.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Obstacle {
     #[error("payouts are paused: {0}")]
@@ -140,7 +140,7 @@ pub(crate) enum Obstacle {
 }
 
 impl Obstacle {
-    /// Whether nothing is to be done for now, so that nothing has to move.
+    /// Returns whether there is currently no work to do, so that no progress is expected.
     pub(crate) fn is_rest(&self) -> bool {
         matches!(
             self,
@@ -158,18 +158,18 @@ impl Obstacle {
         )
     }
 
-    /// A daemon's call failed, which says nothing about the chain.
+    /// Wraps a failed daemon call, which implies nothing about the chain.
     pub(crate) fn daemon<E: Error>(what: &'static str) -> impl FnOnce(E) -> Self {
         move |error| Self::Daemon { what, error: with_causes(&error) }
     }
 
-    /// A wallet's call failed.
+    /// Wraps a failed wallet call.
     pub(crate) fn wallet<E: Error>(what: &'static str) -> impl FnOnce(E) -> Self {
         move |error| Self::Wallet { what, error: with_causes(&error) }
     }
 }
 
-/// An error with everything that caused it, on one line.
+/// Formats an error and its sources on one line.
 pub(crate) fn with_causes(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();

@@ -1,12 +1,12 @@
-//! Whom the wallet paid before this pool used it: evidence of balances that the previous pool paid
-//! without recording it.
+//! Lists the wallet's payments from before this pool used it. They are evidence of balances that
+//! the previous pool paid without recording the payment.
 
 use std::collections::BTreeMap;
 
 use crate::context::Context;
 use crate::obstacle::Obstacle;
 
-/// What the wallet sent before the pool's first payout.
+/// The wallet's payments before the pool's first payout.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PastPayments {
     /// The known transfers, by recipient.
@@ -15,7 +15,7 @@ pub struct PastPayments {
     pub unexplained_transactions: u64,
 }
 
-/// What the wallet sent to one recipient.
+/// The wallet's payments to one recipient.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PastRecipient {
     /// The plain address.

@@ -1,11 +1,13 @@
-//! Who is paid by the next payout, and what each one gets: the same code for the driver, which
-//! reserves it, and for a simulation, which only shows it.
+//! Selects the payees and amounts of the next payout, for both the driver and simulations.
 //!
-//! Largest balances come first; half of the suspects while there are any. A balance for which the
-//! day's limit leaves no room is paid in part, if the part reaches the threshold, the miner's own
-//! as well; one that no day reaches is paid by whole days. Who bears the network fee changes what is
-//! sent, and not who is paid: a balance too small for its part of the fee waits also when the pool
-//! bears it, or dust would eat the pool's fees.
+//! The largest balances come first. While there are suspects, a payout takes half of them instead.
+//! A balance that exceeds the remaining daily limit is paid in part if that part reaches both the
+//! pool's and the miner's threshold. If the miner's threshold exceeds the daily limit, the balance
+//! is paid one full daily limit at a time.
+//!
+//! The choice of fee payer changes the amounts sent but not the payees. A balance that is too small
+//! for its share of the fee waits even if the pool pays the fee, as dust would otherwise drain the
+//! pool's fee balance.
 
 mod batch;
 pub(crate) mod claims;
@@ -32,14 +34,14 @@ use crate::plan::fees::{FeeLimits, FeeShares, fee_budget_atomic, share_fee};
 use crate::plan::search::{Probe, Search};
 use crate::plan::suspicion::Suspicion;
 
-/// What the ledger allows the next payout.
+/// The ledger's constraints on the next payout.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Rules {
     pub(crate) threshold_atomic: u64,
     pub(crate) payees_max: usize,
-    /// What today's payouts may still take; none: all there is.
+    /// The remainder of today's limit, or `None` if unlimited.
     pub(crate) left_today_atomic: Option<u64>,
-    /// What a day's payouts may take in all; 0: all there is.
+    /// The daily payout limit, or 0 if unlimited.
     pub(crate) daily_limit_atomic: u64,
     pub(crate) is_fee_borne_by_pool: bool,
     pub(crate) pool_fees_atomic: u128,
@@ -73,28 +75,26 @@ pub(crate) struct Planned {
     pub(crate) continues_round: bool,
 }
 
-/// Addresses, each with the amount that would leave its balance.
+/// Addresses, each with the amount to debit from its balance.
 type Candidates = Vec<(String, u64)>;
 
-/// Plans with what this node suspects; it may find an address that no transaction can pay, which
-/// then is left out.
+/// Plans payouts around this node's excluded and suspect payees. Unpayable addresses found while
+/// planning are excluded as well.
 pub(crate) struct Planner<'a> {
     pub(crate) ctx: &'a Context,
     pub(crate) suspicion: &'a mut Suspicion,
 }
 
 impl Planner<'_> {
-    /// Whom the next payout would pay, and how much would leave each balance.
-    ///
-    /// # Errors
-    /// When nobody may be paid now, with the reason.
+    /// Returns the payees of the next payout and the amount to debit from each. Fails if no balance
+    /// is currently payable.
     pub(crate) fn candidates(&mut self, rules: &Rules) -> Result<Vec<(String, u64)>, Obstacle> {
         let chosen = self.choose(rules, &Claims::default());
         Ok(chosen.inspect_err(|_| self.suspicion.note_nothing_planned())?.0)
     }
 
-    /// The candidates, whether others were left out for lack of room, and whether one of those has a
-    /// larger balance than a candidate.
+    /// Returns the candidates, whether others were left out for lack of room, and whether one of
+    /// those has a larger balance than a candidate.
     fn choose(
         &mut self,
         rules: &Rules,
@@ -130,7 +130,7 @@ impl Planner<'_> {
         Ok((fitting, has_more, has_skipped))
     }
 
-    /// Half of the suspects that may be paid; none when there are no such.
+    /// Returns half of the payable suspects, or `None` if there are none.
     fn suspects(
         &mut self,
         rules: &Rules,
@@ -160,7 +160,8 @@ impl Planner<'_> {
         Ok(Some(found))
     }
 
-    /// The largest payable balances: more than fit into a payout, if there are that many.
+    /// Returns the largest payable balances, including more than fit into a payout if there are
+    /// that many.
     fn largest(&mut self, rules: &Rules, claims: &Claims) -> Result<Vec<(String, u64)>, Obstacle> {
         let left_out = self.suspicion.excluded().len();
         let mut limit = rules.payees_max + left_out + claims.payees.len() + batch::SKIPPED_MAX;
@@ -180,11 +181,12 @@ impl Planner<'_> {
         }
     }
 
-    /// The next payout, with a fee budget that the wallet's estimate fits into.
+    /// Plans the next payout with a fee budget that covers the wallet's estimate.
     ///
     /// # Errors
-    /// When nobody may be paid now, the wallet does not answer, or the fee is too much for
-    /// everyone or for the pool that shall bear it.
+    ///
+    /// Fails if no balance is payable, the wallet does not respond, or the fee is too high for
+    /// every payee or for the pool when it pays the fee.
     pub(crate) async fn plan(
         &mut self,
         rules: &Rules,
@@ -207,8 +209,8 @@ impl Planner<'_> {
         planned
     }
 
-    /// A payee that needs its own transaction may be unable to bear the whole fee, while smaller balances
-    /// can share one. It is then passed over (promise P9).
+    /// Plans a payout, skipping any payee that needs its own transaction but cannot afford the
+    /// whole fee, since smaller balances may still be able to share one (guarantee P9).
     async fn plan_affordable(
         &mut self,
         rules: &Rules,
@@ -243,14 +245,14 @@ impl Planner<'_> {
     ) -> Result<Planned, Obstacle> {
         let (mut candidates, mut has_more, has_skipped) = self.choose(rules, claims)?;
         let mut inputs = Vec::new();
-        // Each round has either more inputs, which raise the fee, or a smaller total.
+        // Each iteration has either more inputs, which raise the fee, or a smaller total.
         loop {
             let chosen = candidates.len();
             let planned = self.price(rules, wallet, &mut candidates, &inputs).await?;
             if !self.ctx.chain.has_outputs() {
                 return Ok(planned);
             }
-            // The balances after one that is too small for its fee are smaller still.
+            // Balances ranked below one that is too small for its fee are smaller still.
             has_more &= candidates.len() == chosen || has_skipped;
             let budget_atomic = planned.pool_fee_budget_atomic;
             let debits = candidates.iter().map(|(_, amount)| *amount);
@@ -278,7 +280,7 @@ impl Planner<'_> {
         }
     }
 
-    /// Shares the fee, and removes the candidates that cannot afford it.
+    /// Splits the fee, and removes the candidates that cannot afford their share.
     async fn price(
         &mut self,
         rules: &Rules,
@@ -306,8 +308,8 @@ impl Planner<'_> {
         Err(Obstacle::FeesTooHigh { fee_atomic, currency: rules.currency })
     }
 
-    /// The wallet's estimate. After repeated failures the candidates are probed, so that the next plan
-    /// omits those that cause them.
+    /// Returns the wallet's fee estimate. After repeated failures, probes the candidates so that
+    /// the next plan omits those that cause them.
     async fn estimate(
         &mut self,
         wallet: &PoolWallet,
@@ -336,7 +338,7 @@ impl Planner<'_> {
     }
 }
 
-/// A miner's balance, if it may be paid by its own terms.
+/// Returns a miner's balance if it reaches the thresholds and is not on hold.
 fn payable_balance(
     view: &LedgerView<'_>,
     address: &str,
@@ -349,15 +351,15 @@ fn payable_balance(
     Ok((terms.hold.is_none() && balance >= least).then_some(balance))
 }
 
-/// The least part of a balance that is sent: what the miner wants to wait for, or the whole limit
-/// of a day when that is less.
+/// Returns the minimum partial payment: the miner's threshold capped at the daily limit, and at
+/// least the pool's threshold.
 fn least_part(rules: &Rules, own_atomic: u64) -> u64 {
     let reachable_atomic = own_atomic.min(rules.daily_limit_atomic);
     reachable_atomic.max(rules.threshold_atomic)
 }
 
-/// Takes the candidates in their order as long as the day has room; one for which there is not
-/// enough is paid in part, if the part reaches the least one.
+/// Takes candidates in order while `left_atomic` lasts. One that does not fit is paid in part if
+/// the part reaches its minimum.
 fn fit_into_day(
     candidates: Vec<(String, u64)>,
     mut left_atomic: u64,
@@ -375,8 +377,8 @@ fn fit_into_day(
     Ok(fitting)
 }
 
-/// Lets the pool bear the fee where it shall. It never falls to the payees because the pool has
-/// too little: they were promised their whole balance.
+/// Charges the fee to the pool if so configured. If the pool cannot cover it, this fails instead of
+/// charging the payees, who were promised their whole balance.
 fn bear(rules: &Rules, mut payees: Vec<Payee>) -> Result<Planned, Obstacle> {
     if !rules.is_fee_borne_by_pool {
         return Ok(Planned { payees, ..Planned::default() });

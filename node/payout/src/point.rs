@@ -1,10 +1,11 @@
-//! Names for the moments right before and after everything others can see us do.
+//! Named points immediately before and after each externally visible action.
 
 use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-/// Called at every [`PayoutPoint`]; tests end the process in it, to prove that any moment will do.
+/// Called at every [`PayoutPoint`]. Tests kill the process in it to verify that a crash is safe at
+/// any point.
 pub type StepHook = Arc<dyn Fn(PayoutPoint) + Send + Sync>;
 
 /// The name is not one of [`PayoutPoint::ALL`].
@@ -14,19 +15,19 @@ pub struct UnknownPoint(String);
 
 macro_rules! points {
     ($($(#[$doc:meta])* $variant:ident = $name:literal,)*) => {
-        /// A moment in the life of a block, a payout or a daily run.
+        /// A point in the processing of a block, a payout or a daily run.
         ///
-        /// "After" means that the call has come back, with whatever answer.
+        /// An `After` point is reached when the call returns, whatever its result.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
         pub enum PayoutPoint {
             $($(#[$doc])* $variant,)*
         }
 
         impl PayoutPoint {
-            /// Every point, in the order a payout and then a block meets them.
+            /// All points, in the order that a payout and then a block pass them.
             pub const ALL: &'static [Self] = &[$(Self::$variant,)*];
 
-            /// The name in kebab case.
+            /// Returns the name in kebab case.
             pub fn as_str(self) -> &'static str {
                 match self {
                     $(Self::$variant => $name,)*
@@ -37,61 +38,47 @@ macro_rules! points {
 }
 
 points! {
-    /// A reservation is about to be proposed.
+    /// Before a reservation is proposed.
     BeforeReserve = "before-reserve",
-    /// The proposal of a reservation came back.
     AfterReserve = "after-reserve",
-    /// The wallet is about to be asked for a transaction.
+    /// Before the wallet builds a transaction.
     BeforeBuild = "before-build",
-    /// The wallet answered.
     AfterBuild = "after-build",
-    /// The signed bytes are about to be proposed.
+    /// Before the signed bytes are proposed.
     BeforeSign = "before-sign",
-    /// The proposal of the signed bytes came back.
     AfterSign = "after-sign",
-    /// Stored bytes are about to be sent to the daemons.
+    /// Before the stored bytes are sent to the daemons.
     BeforeSend = "before-send",
-    /// The daemons answered, or did not.
     AfterSend = "after-send",
-    /// The confirmation is about to be proposed.
+    /// Before a confirmation is proposed.
     BeforeConfirm = "before-confirm",
-    /// The proposal of the confirmation came back.
     AfterConfirm = "after-confirm",
-    /// The release of an unsigned payout is about to be proposed.
+    /// Before the release of an unsigned payout is proposed.
     BeforeRelease = "before-release",
-    /// The proposal of the release came back.
     AfterRelease = "after-release",
-    /// A stop of all payouts is about to be proposed.
+    /// Before a pause of all payouts is proposed.
     BeforePause = "before-pause",
-    /// The proposal of the stop came back.
     AfterPause = "after-pause",
-    /// The settlement of a block is about to be proposed.
+    /// Before the settlement of a block is proposed.
     BeforeSettle = "before-settle",
-    /// The proposal of the settlement came back.
     AfterSettle = "after-settle",
-    /// A further part of a settled block is about to be distributed.
+    /// Before the next part of a settled block is distributed.
     BeforeDistribute = "before-distribute",
-    /// The proposal of it came back.
     AfterDistribute = "after-distribute",
-    /// Orphaning a block is about to be proposed.
+    /// Before orphaning a block is proposed.
     BeforeOrphan = "before-orphan",
-    /// The proposal of that came back.
     AfterOrphan = "after-orphan",
-    /// A stray block is about to be reported.
+    /// Before a stray block is reported.
     BeforeReport = "before-report",
-    /// The proposal of the report came back.
     AfterReport = "after-report",
-    /// An orphaned block is about to be taken up again.
+    /// Before an orphaned block is reopened.
     BeforeReopen = "before-reopen",
-    /// The proposal of that came back.
     AfterReopen = "after-reopen",
-    /// A sample of the network's blocks is about to be proposed.
+    /// Before a sample of the network's blocks is proposed.
     BeforeSample = "before-sample",
-    /// The proposal of the sample came back.
     AfterSample = "after-sample",
-    /// A step of the daily run is about to be proposed.
+    /// Before a step of the daily run is proposed.
     BeforeCredit = "before-credit",
-    /// The proposal of the step came back.
     AfterCredit = "after-credit",
 }
 

@@ -1,4 +1,4 @@
-//! How safe the reserve is that PPS and FPPS are paid from, as alarms.
+//! Alarms for the level of the PPS and FPPS reserve.
 
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::reserve::{Reserve, ReserveLevel};
@@ -13,7 +13,7 @@ const EXHAUSTED: &str = "the PPS and FPPS reserve is exhausted, so new PPS and F
 const STOPPED: &str = "the PPS and FPPS reserve is exhausted and PPLNS is not offered, so new PPS \
     and FPPS shares are rejected: add funds to the reserve, or offer PPLNS";
 
-/// Raises what an operator must know of the reserve, and ends what is over.
+/// Raises or clears the reserve alarms according to the current level.
 pub(crate) fn show(alarms: &Alarms, settings: &Settings, reserve: Option<Reserve>, now_ms: u64) {
     let is_offered = settings.pps_offered || settings.fpps_offered;
     let level = reserve.filter(|_| is_offered).map(|reserve| reserve.level);

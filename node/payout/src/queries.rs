@@ -1,4 +1,4 @@
-//! Questions about payouts that the ledger alone cannot answer. Nothing is proposed for them.
+//! Read-only payout queries that need more than the ledger. None of them proposes a command.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::settler::{Payment, payment};
 use crate::surplus::surplus_atomic;
 use crate::wallet_move::defunct_payout_ids;
 
-/// Answers questions about payouts that the ledger alone cannot answer.
+/// Handle for payout queries that need the chain, the wallet or the driver's state.
 #[derive(Clone)]
 pub struct PayoutQueries {
     ctx: Arc<Context>,
@@ -26,41 +26,33 @@ impl PayoutQueries {
         Self { ctx, insight }
     }
 
-    /// What the chain says of the oldest signed payout's nonce; nothing unless this node leads and has
-    /// looked at a signed payout.
+    /// Returns the chain state of the oldest signed payout's nonce, or `None` unless this node is
+    /// the leader and has inspected a signed payout.
     pub fn nonce(&self) -> Option<NonceFacts> {
         self.insight.lock().slots.first().cloned()
     }
 
-    /// The same for any open payout.
+    /// Like [`Self::nonce`], for any open payout.
     pub fn nonce_of(&self, payout_id: u64) -> Option<NonceFacts> {
         let insight = self.insight.lock();
         insight.slots.iter().find(|it| it.payout_id == payout_id).cloned()
     }
 
-    /// What a payout run would do now. Nothing is proposed; the wallet is asked for an estimate.
-    ///
-    /// # Errors
-    /// When the ledger has no settings or cannot be read, in words.
+    /// Performs a dry run of the next payout, including a fee estimate from the wallet. Fails if
+    /// the ledger has no settings or cannot be read.
     pub async fn simulate(&self) -> Result<Simulation, String> {
         let insight = self.insight.lock().clone();
         let simulated = simulate(&self.ctx, insight).await;
         simulated.map_err(|obstacle| obstacle.to_string())
     }
 
-    /// Compares the books with the chain and the wallet, as after books were restored. Nothing is
-    /// proposed.
-    ///
-    /// # Errors
-    /// When one of them cannot be asked, in words.
+    /// Compares the ledger with the chain and the wallet, for example after a restore. Fails if any
+    /// of them is unavailable.
     pub async fn reconciliation(&self) -> Result<Reconciliation, String> {
         self.reconciliation_with(&Statements::default()).await
     }
 
-    /// The same with the payees that the operator has stated.
-    ///
-    /// # Errors
-    /// Like [`Self::reconciliation`].
+    /// Like [`Self::reconciliation`], with payees specified by the operator.
     pub async fn reconciliation_with(
         &self,
         statements: &Statements,
@@ -70,41 +62,31 @@ impl PayoutQueries {
         found.map_err(|obstacle| obstacle.to_string())
     }
 
-    /// What the chain pays for good for a recorded block that waits to be settled. Nothing is
-    /// proposed.
-    ///
-    /// # Errors
-    /// When that is not known, in words.
+    /// Returns the final on-chain payment for a recorded block that awaits settlement. Fails if it
+    /// is not known yet.
     pub async fn block_payment(&self, hash: [u8; 32]) -> Result<Payment, String> {
         let payment = payment(&self.ctx, hash).await;
         payment.map_err(|obstacle| obstacle.to_string())
     }
 
-    /// What the wallet holds beyond the ledger's accounts, in atomic units; below zero when it holds
-    /// less.
-    ///
-    /// # Errors
-    /// When no wallet or daemon can be asked, in words.
+    /// Returns the wallet's balance in excess of the ledger's accounts, in atomic units. A deficit
+    /// is negative. Fails if no wallet or daemon is available.
     pub async fn wallet_surplus_atomic(&self) -> Result<i128, String> {
         self.check_wallet_is_current()?;
         let surplus = surplus_atomic(&self.ctx).await;
         surplus.map_err(|obstacle| obstacle.to_string())
     }
 
-    /// What this node's wallet sent before the pool's first payout.
-    ///
-    /// # Errors
-    /// When the node has no wallet, or it is not ready.
+    /// Returns the payments that this node's wallet made before the pool's first payout. Fails if
+    /// the node has no wallet or it is not ready.
     pub async fn past_recipients(&self) -> Result<PastPayments, String> {
         self.check_wallet_is_current()?;
         let recipients = past_recipients(&self.ctx).await;
         recipients.map_err(|obstacle| obstacle.to_string())
     }
 
-    /// The payouts that were abandoned by force and can no longer execute.
-    ///
-    /// # Errors
-    /// When the daemons cannot tell.
+    /// Returns the forcibly abandoned payouts that can no longer execute. Fails if the daemons
+    /// cannot determine that.
     pub async fn defunct_payout_ids(&self) -> Result<Vec<u64>, String> {
         let ids = defunct_payout_ids(&self.ctx).await;
         ids.map_err(|obstacle| obstacle.to_string())
@@ -115,10 +97,8 @@ impl PayoutQueries {
         checked.map_err(|obstacle| obstacle.to_string())
     }
 
-    /// The timestamp of a block in milliseconds, and its network difficulty in big-endian bytes.
-    ///
-    /// # Errors
-    /// When the daemons do not respond or do not know it, in words.
+    /// Returns a block's timestamp in milliseconds and its network difficulty in big-endian bytes.
+    /// Fails if the daemons do not respond or do not know the block.
     pub async fn block_origin(&self, hash: [u8; 32]) -> Result<(u64, Vec<u8>), String> {
         let block = self.ctx.chain.block(hash).await;
         let block = block.map_err(|obstacle| obstacle.to_string())?;
@@ -126,16 +106,13 @@ impl PayoutQueries {
         Ok((block.timestamp_ms, block.difficulty))
     }
 
-    /// The topoheight up to which this node has looked for blocks of the pool that the books do not
-    /// have; none unless it leads and has looked.
+    /// Returns the topoheight up to which this node has scanned for pool blocks missing from the
+    /// ledger, or `None` unless it is the leader and has scanned.
     pub fn looked_up_to(&self) -> Option<u64> {
         *self.ctx.looked_up_to.lock()
     }
 
-    /// The topoheight up to which the chain is stable, as this node's daemons say.
-    ///
-    /// # Errors
-    /// When no daemon answers, in words.
+    /// Returns the stable topoheight reported by this node's daemons.
     pub async fn stable_topoheight(&self) -> Result<u64, String> {
         self.ctx.chain.stable_topoheight().await
     }

@@ -1,9 +1,9 @@
-//! What the chain executed and the books do not have: the finding that comes before restored books
-//! may pay again. Nothing is proposed here.
+//! Finds transactions that the chain executed but the ledger lacks. A restored ledger must be
+//! reconciled before payouts resume. Nothing is proposed here.
 //!
-//! The chain says how many nonces of the account are used for good and where a transaction was
-//! executed; the wallet's history says which transaction used a nonce, and whom it paid. Only when
-//! both account for every nonce is there a finding; anything missing is named instead.
+//! The chain provides the number of irreversibly used nonces and the position of each execution.
+//! The wallet's history provides the transaction that used each nonce and its payees. The result is
+//! complete only if both account for every nonce; otherwise the gaps are reported as problems.
 
 mod outputs;
 mod payees;
@@ -21,38 +21,39 @@ use crate::obstacle::Obstacle;
 
 pub use payees::{Statements, UncertainTransfer};
 
-/// What stands between the books and the chain.
+/// The differences between the ledger and the chain.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Reconciliation {
-    /// Why it cannot be booked now; empty when it can.
+    /// Reasons the result cannot be recorded now. Empty if it can.
     pub problems: Vec<String>,
-    /// Transactions that the books do not have, by rising nonce.
+    /// Transactions missing from the ledger, in ascending nonce order.
     pub spends: Vec<ExecutedSpend>,
     /// Their transfers whose payees are guessed or unknown.
     pub uncertain: Vec<UncertainTransfer>,
-    /// What is missing or wrong in the operator's statements; nothing may be recorded unless it is empty.
+    /// Errors and omissions in the operator's statements. Nothing may be recorded unless this is
+    /// empty.
     pub payee_problems: Vec<String>,
-    /// What used a nonce without paying anybody, in words: there is nothing to book of it.
+    /// Descriptions of transactions that used a nonce without making a payment, and so need no
+    /// record.
     pub unbooked: Vec<String>,
-    /// The first nonce that the books do not know as used.
+    /// The first nonce that the ledger does not record as used.
     pub books_nonce: u64,
-    /// The account's next nonce where the chain is stable, and at its top.
+    /// The account's next nonce at the stable topoheight.
     pub stable_nonce: u64,
-    /// The same at the top.
+    /// The account's next nonce at the chain tip.
     pub top_nonce: u64,
-    /// Up to this height and topoheight the chain does not change.
+    /// The height up to which the chain cannot be reorganized.
     pub stable_height: u64,
-    /// The same as a topoheight.
     pub stable_topoheight: u64,
-    /// What the wallet holds, in atomic units.
+    /// The wallet's balance, in atomic units.
     pub wallet_atomic: u64,
-    /// What the books owe to miners, in atomic units, before this is booked.
+    /// The amount owed to miners before this result is recorded, in atomic units.
     pub owed_atomic: u128,
 }
 
-/// What the ledger knows.
+/// The ledger state needed for reconciliation.
 struct Known {
-    /// The first nonce that it does not know as used; none before the first payout.
+    /// The first nonce not recorded as used, or `None` before the first payout.
     next: Option<u64>,
     owed_atomic: u128,
     /// Heights of recorded blocks that are not settled.
@@ -87,7 +88,7 @@ pub(crate) async fn find(
         Slots::Nonces(account) => (from, Nonces::read(account).await?),
         Slots::Outputs(_) => (0, Nonces { top: 0, stable: 0 }),
     };
-    // After the nonces: what was executed by then is below this or not stable.
+    // Read after the nonces, so that every execution they reflect is below this tip or unstable.
     let info = chain.daemons.info().await;
     let tip = info.map_err(Obstacle::daemon("info"))?.tip;
     let wallet = chain.wallet.clone().ok_or(Obstacle::NoWallet)?;
@@ -96,7 +97,8 @@ pub(crate) async fn find(
         let wanted = chain.pool().to_owned();
         return Err(Obstacle::WalletAddress { found, wanted });
     }
-    // Before the history: a transaction that is executed in between appears in both, not in neither.
+    // Read before the history, so that a transaction executed in between appears in both rather
+    // than in neither.
     let pending = match chain.has_outputs() {
         true => wallet.pending_inputs().await,
         false => Ok(Vec::new()),
@@ -121,8 +123,8 @@ pub(crate) async fn find(
         owed_atomic: known.owed_atomic,
     };
     finding.name_what_waits(&known);
-    // On a chain of outputs only the sending wallet knows the payees, and the finding must not depend
-    // on which wallet is read.
+    // On an output-based chain only the sending wallet knows the payees, and the result must not
+    // depend on which wallet is read.
     let transfers = history
         .iter()
         .filter(|_| !chain.has_outputs())
@@ -136,7 +138,8 @@ pub(crate) async fn find(
     Ok(finding)
 }
 
-/// A wallet that has not followed the chain to its top shows neither its balance nor its history.
+/// Checks that the wallet is online, synced and consistent with the ledger. Otherwise its balance
+/// and history are unreliable.
 async fn wallet_problems(
     ctx: &Context,
     wallet: &dyn Wallet,
@@ -187,7 +190,7 @@ impl Reconciliation {
         }
     }
 
-    /// Finds a transaction for every nonce that the chain has used and the books have not.
+    /// Finds a transaction for every nonce that is used on the chain but not in the ledger.
     async fn explain(
         &mut self,
         ctx: &Context,

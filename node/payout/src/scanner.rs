@@ -1,12 +1,11 @@
-//! Walks the stable blocks of the whole network in their order, from where the ledger stands.
+//! Scans the network's stable blocks in order, resuming from the position stored in the ledger.
 //!
-//! Each stretch becomes a published sample of what blocks pay in fees, and on the way every block
-//! that pays the pool is looked up in the books: one that they orphaned is followed again, and one
-//! that they do not have is reported. No money is ever booked by what is seen here.
+//! Each block range yields a published sample of transaction fees. Every block that pays the pool
+//! is also looked up in the ledger: an orphaned block is reopened, and an unknown one is reported.
+//! The scanner never moves funds.
 //!
-//! Stretches have a fixed number of blocks, so that every node cuts the chain at the same places.
-//! What a stretch says is read between two looks at the tip, and a second daemon must say the same
-//! where there is one.
+//! Ranges have a fixed number of blocks, so that every node uses the same boundaries. Each range is
+//! read between two reads of the tip, and is cross-checked with a second daemon if there is one.
 
 mod reading;
 mod strays;
@@ -35,13 +34,13 @@ use crate::wallet_start;
 pub struct Scanner {
     ctx: Arc<Context>,
     alarms: Arc<Alarms>,
-    /// Stretches that the daemons could not show.
+    /// Ranges that the daemons could not provide, keyed by first topoheight.
     unreadable: Sightings<u64>,
-    /// Where the newest sample ended when the orphaned blocks were looked at.
+    /// The end of the newest sample at the time the orphaned blocks were last checked.
     looked_at: Option<u64>,
-    /// The last block beyond the newest sample that was looked at.
+    /// The last topoheight scanned beyond the newest sample.
     ahead: Option<u64>,
-    /// The tip at which the record of the wallet's history was last brought up to date.
+    /// The tip at which the record of the wallet's history was last refreshed.
     refreshed_at: Option<u64>,
 }
 
@@ -50,7 +49,7 @@ impl ControlLoop for Scanner {
 
     const NAME: &'static str = "scans";
 
-    /// Looks at the next stretch, and publishes it or reports one block of it.
+    /// Reads the next range, and either publishes its sample or reports one of its blocks.
     async fn step(&mut self) -> ScanStep {
         if self.ctx.leading_term().is_none() {
             self.unreadable.clear();
@@ -67,7 +66,6 @@ impl ControlLoop for Scanner {
 }
 
 impl Scanner {
-    /// A scanner that continues from the ledger.
     pub fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
         let unreadable = Sightings::new(ctx.config.sighting_gap);
         Self { ctx, alarms, unreadable, looked_at: None, ahead: None, refreshed_at: None }
@@ -107,8 +105,9 @@ impl Scanner {
         self.publish(stretch, &sums).await
     }
 
-    /// Records the start long before a payout needs it, so that early backups have it too. A failure does
-    /// not hold up the scan: a reservation or reconciliation meets it again and reports it.
+    /// Records the wallet's start long before a payout needs it, so that early backups include it.
+    /// A failure does not block the scan; a later reservation or reconciliation hits the same error
+    /// and reports it.
     async fn refresh_wallet_history(&mut self, tip: &Tip) {
         if self.refreshed_at == Some(tip.topoheight) {
             return;
@@ -119,7 +118,7 @@ impl Scanner {
         }
     }
 
-    /// The next stretch, stable or not.
+    /// Returns the next range, which may not be stable yet.
     fn next_stretch(&self, fees: Option<NetworkFees>, tip: &Tip) -> Stretch {
         let first = match fees {
             Some(fees) => fees.last_topoheight.saturating_add(1),
@@ -130,8 +129,8 @@ impl Scanner {
         Stretch::new(first, self.ctx.config.sample_blocks, fees.is_none())
     }
 
-    /// Looks for blocks of the pool among those that are stable and not enough for a sample yet, each
-    /// once: whoever has restored books shall not wait for a sample to know what they lack.
+    /// Scans stable blocks that do not fill a sample yet for pool blocks, each once. After a
+    /// restore, this finds missing blocks without waiting for the next sample.
     async fn look_ahead(
         &mut self,
         sampled: Option<u64>,
@@ -145,7 +144,7 @@ impl Scanner {
             let blocks = match reading::read(&*self.ctx.chain.daemons, stretch, tip).await {
                 Ok(blocks) => blocks,
                 Err(Unreadable::Failed(obstacle)) => return Err(obstacle),
-                // The next sample waits for them, and says so.
+                // The next sample waits for these blocks and reports the problem.
                 Err(Unreadable::Pruned(_)) => {
                     return Ok(ScanStep::UpToDate { topoheight: sampled });
                 }
@@ -167,7 +166,7 @@ impl Scanner {
         Ok(ScanStep::UpToDate { topoheight })
     }
 
-    /// The tip after the blocks of a stretch were read, which must still be above them.
+    /// Rereads the tip after a range was read, and checks that the range is still stable.
     async fn check_still_stable(&self, stretch: Stretch) -> Result<Tip, Obstacle> {
         let after = self.ctx.synced_tip(&self.alarms).await?;
         if after.stable_topoheight < stretch.last {
@@ -180,8 +179,8 @@ impl Scanner {
         Ok(after)
     }
 
-    /// The blocks of a stretch, or of the first one that the daemons still have; none when that is
-    /// not stable yet.
+    /// Reads the blocks of `range`, or of the first range that the daemons have not pruned. Returns
+    /// `None` if that range is not stable yet.
     async fn read_stretch(
         &mut self,
         stretch: Stretch,
@@ -196,7 +195,7 @@ impl Scanner {
             Err(Unreadable::Failed(obstacle)) => return Err(obstacle),
             Err(Unreadable::Pruned(pruned)) => pruned,
         };
-        // Another daemon may only be away for the moment, and what is skipped is skipped for good.
+        // Skipping is permanent, and an unpruned daemon may be only briefly unreachable.
         let sightings = self.unreadable.add(&stretch.first);
         let detail = format!("blocks from topoheight {} onwards are unavailable", stretch.first);
         let obstacle = Obstacle::Pruned { pruned, detail };
@@ -236,10 +235,10 @@ impl Scanner {
         }
     }
 
-    /// Goes through when another daemon says the same, or there is none that says anything.
+    /// Succeeds if another daemon reports the same blocks, or if no other daemon responds.
     async fn compare(&self, stretch: Stretch, blocks: &[ChainBlock]) -> Result<(), Obstacle> {
         let daemons = self.ctx.chain.coin.opinions();
-        // The first one is who has answered already, as a rule.
+        // The first daemon is usually the one that provided the blocks.
         for daemon in daemons.iter().skip(1) {
             let Some(others) = reading::opinion(&**daemon, stretch).await else {
                 continue;
@@ -284,7 +283,7 @@ impl Scanner {
                 Ok(())
             }
             Err(obstacle) => {
-                // Another leader was first, or there is a better place for what is wrong.
+                // Another leader got there first, or the problem is reported elsewhere.
                 let is_ordinary = matches!(
                     obstacle,
                     Obstacle::Rejected {

@@ -1,4 +1,4 @@
-//! The control loops as one service: started, asked and stopped together.
+//! Starts, monitors and stops the control loops as one service.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ use crate::settler::BlockSettler;
 use crate::status::{BlockStep, PayoutStep, ScanStep, ServiceStatus};
 use crate::{PayoutConfig, StepHook};
 
-/// Everything the service works with.
+/// Dependencies of the payout service.
 pub struct PayoutParts {
     /// The replicated ledger.
     pub cluster: Arc<dyn Cluster>,
@@ -29,7 +29,6 @@ pub struct PayoutParts {
     pub clock: Arc<dyn Clock>,
     /// The chain and the wallets.
     pub coin: PayoutCoin,
-    /// Where the metrics are registered.
     pub registry: Registry,
     /// Called around every externally visible action.
     pub step_hook: Option<StepHook>,
@@ -38,20 +37,19 @@ pub struct PayoutParts {
 /// The service cannot be started.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// A value of the configuration makes no sense.
+    /// A configuration value is invalid.
     #[error("invalid payout configuration: {field} {problem}")]
     Config {
-        /// Which value.
         field: &'static str,
-        /// What would be right.
+        /// The violated constraint.
         problem: &'static str,
     },
-    /// The metrics could not be registered, because they are registered already.
+    /// The metrics are already registered.
     #[error("cannot register the payout metrics")]
     Metrics(#[source] prometheus::Error),
 }
 
-/// The running control loops. They act only while this node leads.
+/// The running control loops. They act only while this node is the leader.
 pub struct PayoutService {
     blocks: Running<BlockStep>,
     payouts: Running<PayoutStep>,
@@ -63,10 +61,7 @@ pub struct PayoutService {
 }
 
 impl PayoutService {
-    /// Starts the control loops on the present tokio runtime.
-    ///
-    /// # Errors
-    /// When the configuration makes no sense or the metrics are registered already.
+    /// Starts the control loops on the current tokio runtime.
     pub fn start(config: PayoutConfig, parts: PayoutParts) -> Result<Self, StartError> {
         let ctx = Arc::new(Context::new(config, parts)?);
         let (stop, stopped) = watch::channel(false);
@@ -88,7 +83,7 @@ impl PayoutService {
         })
     }
 
-    /// What each control loop did last, and every alarm that stands.
+    /// Returns each control loop's latest steps and all active alarms.
     pub fn status(&self) -> ServiceStatus {
         let (blocks, blocks_acted) = self.blocks.steps();
         let (payouts, payouts_acted) = self.payouts.steps();
@@ -113,12 +108,12 @@ impl PayoutService {
         }
     }
 
-    /// Questions about payouts that outlive a look at the service.
+    /// Returns a query handle that does not borrow the service.
     pub fn queries(&self) -> PayoutQueries {
         self.queries.clone()
     }
 
-    /// Stops the control loops. A step under way is abandoned, which is as safe as a crash.
+    /// Stops the control loops. A step in progress is cancelled, which is as safe as a crash.
     pub async fn shutdown(self) {
         self.stop.send_replace(true);
         self.blocks.ended().await;

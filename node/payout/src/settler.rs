@@ -1,9 +1,9 @@
-//! Follows every found block by its hash until the chain has paid it for good, or has not.
+//! Tracks each found block by its hash until it is settled or orphaned.
 //!
-//! Anything the daemon does not say clearly means "wait". A block is settled on one consistent
-//! set of stable facts, which every other daemon that can be trusted must share; it is orphaned
-//! only when it is missing again and again, far past stability, on all daemons of the configuration,
-//! which are known to be up to date and cannot have pruned it.
+//! Any ambiguous daemon response means waiting. A block is settled on one consistent, stable
+//! observation that every other trusted daemon confirms. It is orphaned only if it is repeatedly
+//! missing, well past stability, on all configured daemons, which must be up to date and cannot
+//! have pruned it.
 
 mod distribution;
 mod look;
@@ -29,13 +29,13 @@ use crate::status::BlockStep;
 pub use payment::Payment;
 pub(crate) use payment::payment;
 
-/// The control loop of found blocks.
+/// The control loop for found blocks.
 pub struct BlockSettler {
     ctx: Arc<Context>,
     alarms: Arc<Alarms>,
     missing: Sightings<[u8; 32]>,
-    /// Number of the block acted on last: the next look begins behind it, so that one block
-    /// that cannot be brought to an end never keeps the others waiting.
+    /// The number of the block last acted on. The next step starts after it, so that one stuck
+    /// block cannot starve the others.
     after: u64,
 }
 
@@ -44,7 +44,7 @@ impl ControlLoop for BlockSettler {
 
     const NAME: &'static str = "blocks";
 
-    /// Looks at the maturing blocks and settles or orphans at most one of them.
+    /// Inspects the maturing blocks and settles or orphans at most one of them.
     async fn step(&mut self) -> BlockStep {
         if self.ctx.leading_term().is_none() {
             self.missing.clear();
@@ -59,7 +59,6 @@ impl ControlLoop for BlockSettler {
 }
 
 impl BlockSettler {
-    /// A settler that remembers nothing.
     pub fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
         let missing = Sightings::new(ctx.config.sighting_gap);
         Self { ctx, alarms, missing, after: 0 }
@@ -117,8 +116,8 @@ impl BlockSettler {
         Ok(())
     }
 
-    /// Asks for one block between two looks at the tip. A block is orphaned only when every daemon of
-    /// the configuration misses it.
+    /// Evaluates one block between two reads of the tip. A block is orphaned only if it is missing
+    /// on every configured daemon.
     async fn fate_of(&mut self, block: &Block, before: &Tip) -> Result<BlockFate, Obstacle> {
         let seen = self.ctx.chain.block(block.hash).await?;
         let after = self.ctx.synced_tip(&self.alarms).await?;
@@ -205,7 +204,7 @@ impl BlockSettler {
                 Ok(())
             }
             Err(obstacle) => {
-                // Another node, or an earlier try whose answer was lost, was first.
+                // Another node, or an earlier attempt whose response was lost, got there first.
                 let done = matches!(
                     obstacle,
                     Obstacle::Rejected { rejection: Rejection::BlockFinal(_), .. }

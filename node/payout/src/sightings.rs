@@ -1,4 +1,4 @@
-//! Counting the same observation over time, for conclusions one look must not decide.
+//! Counts repeated observations, for decisions that must not rest on a single poll.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// How often in a row each thing was seen, looks that follow too closely counting once.
+/// Counts consecutive observations per key. Observations less than `gap` apart count once.
 ///
-/// Derived state: a new leader begins to count again.
+/// This is derived state: a new leader starts from zero.
 #[derive(Debug)]
 pub(crate) struct Sightings<K> {
     seen: HashMap<K, (u32, Instant)>,
@@ -20,7 +20,7 @@ impl<K: Eq + Hash + Clone> Sightings<K> {
         Self { seen: HashMap::new(), gap }
     }
 
-    /// Notes one more sighting and returns how many there are in a row.
+    /// Records an observation and returns the consecutive count.
     pub(crate) fn add(&mut self, key: &K) -> u32 {
         let now = Instant::now();
         match self.seen.get_mut(key) {
@@ -38,12 +38,11 @@ impl<K: Eq + Hash + Clone> Sightings<K> {
         }
     }
 
-    /// How many there are in a row.
     pub(crate) fn count(&self, key: &K) -> u32 {
         self.seen.get(key).map_or(0, |(count, _)| *count)
     }
 
-    /// The opposite was seen: counting starts anew.
+    /// Resets the count after a contradicting observation.
     pub(crate) fn forget(&mut self, key: &K) {
         self.seen.remove(key);
     }

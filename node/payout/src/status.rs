@@ -1,4 +1,4 @@
-//! What the control loops did last, for the API, the log and the operator.
+//! The latest steps of the control loops, as reported to the API and the log.
 
 use std::fmt;
 
@@ -7,45 +7,37 @@ use raftpool_ledger::coin::Currency;
 use crate::Alarm;
 use crate::control_loop::Step;
 
-/// What one look at the found blocks led to.
+/// The result of one step of the block settler.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum BlockStep {
-    /// Another node is in charge.
+    /// This node is not the leader.
     NotLeading,
     /// Every found block is final.
     NothingMaturing,
-    /// Blocks wait for stability.
+    /// Blocks are waiting to become stable.
     Maturing {
-        /// How many are not final.
+        /// Number of blocks that are not final.
         blocks: usize,
     },
-    /// Something is in the way.
+    /// The step is blocked for this reason.
     Waiting(String),
-    /// A block was settled.
     Settled {
-        /// Its hash.
         hash: String,
-        /// What the chain paid.
         amount_atomic: u64,
-        /// The currency of the amount.
         currency: Currency,
     },
-    /// Some more miners got their part of a settled block.
+    /// Part of a settled block was distributed to its miners.
     Distributed {
-        /// Its hash.
         hash: String,
     },
-    /// A block was orphaned.
     Orphaned {
-        /// Its hash.
         hash: String,
-        /// Why.
         reason: String,
     },
 }
 
 impl BlockStep {
-    /// Whether anything was changed, so that another look is worth while at once.
+    /// Returns whether the step changed anything, in which case the next step runs immediately.
     pub fn acted(&self) -> bool {
         matches!(self, Self::Settled { .. } | Self::Distributed { .. } | Self::Orphaned { .. })
     }
@@ -77,57 +69,48 @@ impl Step for BlockStep {
     }
 }
 
-/// What one look at the payouts led to.
+/// The result of one step of the payout driver.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PayoutStep {
-    /// Another node is in charge.
+    /// This node is not the leader.
     NotLeading,
-    /// There is nothing to do, or something is in the way.
+    /// The driver is idle or blocked for this reason.
     Waiting(String),
-    /// Balances were set aside.
+    /// Balances were reserved for a payout.
     Reserved {
-        /// The payout.
         payout_id: u64,
     },
     /// Signed bytes were stored.
     Signed {
-        /// The payout.
         payout_id: u64,
-        /// The transaction.
         tx_hash: String,
     },
     /// Stored bytes were sent.
     Sent {
-        /// The payout.
         payout_id: u64,
-        /// The transaction.
         tx_hash: String,
-        /// What the daemons said of it.
+        /// The daemons' response.
         answer: String,
     },
     /// A payout is final.
     Confirmed {
-        /// The payout.
         payout_id: u64,
         /// The transaction that was executed.
         tx_hash: String,
     },
-    /// An unsigned payout was undone, to be planned anew.
+    /// An unsigned payout was cancelled and will be planned again.
     Released {
-        /// The payout.
         payout_id: u64,
-        /// Why.
         reason: String,
     },
-    /// All payouts were stopped; an operator has to look.
+    /// All payouts were paused and need an operator's attention.
     Stopped {
-        /// Why.
         reason: String,
     },
 }
 
 impl PayoutStep {
-    /// Whether anything was changed, so that another look is worth while at once.
+    /// Returns whether the step changed anything, in which case the next step runs immediately.
     pub fn acted(&self) -> bool {
         !matches!(self, Self::NotLeading | Self::Waiting(_))
     }
@@ -166,41 +149,34 @@ impl Step for PayoutStep {
     }
 }
 
-/// What one look at the network's stable blocks led to.
+/// The result of one step of the scanner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ScanStep {
-    /// Another node is in charge.
+    /// This node is not the leader.
     NotLeading,
     /// The next sample is not complete yet.
     UpToDate {
-        /// The newest block that was looked at; none before the first.
+        /// The last topoheight scanned, or `None` before the first scan.
         topoheight: Option<u64>,
     },
-    /// Something is in the way.
+    /// The step is blocked for this reason.
     Waiting(String),
-    /// A block was reported that pays the pool and is not in its books.
+    /// A block that pays the pool but is not in the ledger was reported.
     Reported {
-        /// Its hash.
         hash: String,
-        /// What the chain paid for it.
         amount_atomic: u64,
-        /// The currency of the amount.
         currency: Currency,
     },
-    /// An orphaned block is followed again, because the chain pays it.
+    /// An orphaned block was reopened because the chain paid it.
     Reopened {
-        /// Its hash.
         hash: String,
     },
     /// A sample was published.
     Published {
-        /// Its first block.
         first_topoheight: u64,
-        /// Its last block.
         last_topoheight: u64,
-        /// The fees of its blocks.
+        /// The total transaction fees of the sampled blocks.
         fees_atomic: u64,
-        /// The currency of the amount.
         currency: Currency,
     },
 }
@@ -244,32 +220,31 @@ impl fmt::Display for ScanStep {
     }
 }
 
-/// A step and when it was taken.
+/// A step and the time at which it was taken.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Last<T> {
-    /// What was done.
     pub step: T,
-    /// When, in milliseconds since the Unix epoch.
+    /// Milliseconds since the Unix epoch.
     pub at_ms: u64,
 }
 
 /// A snapshot of the control loops.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServiceStatus {
-    /// Whether all control loops run; false after a shutdown or a fault in the program.
+    /// Whether all control loops are running. False after a shutdown or a panic.
     pub running: bool,
-    /// What the block settler did last; none before its first look.
+    /// The block settler's latest step, if any.
     pub blocks: Option<Last<BlockStep>>,
-    /// The newest action on a block since the start.
+    /// The latest action on a block since startup.
     pub blocks_acted: Option<Last<BlockStep>>,
-    /// What the driver of payouts did last; none before its first look.
+    /// The payout driver's latest step, if any.
     pub payouts: Option<Last<PayoutStep>>,
-    /// The newest action on a payout since the start.
+    /// The latest action on a payout since startup.
     pub payouts_acted: Option<Last<PayoutStep>>,
-    /// What the scanner of the network's blocks did last; none before its first look.
+    /// The scanner's latest step, if any.
     pub scans: Option<Last<ScanStep>>,
-    /// The newest sample or report since the start.
+    /// The latest sample or report since startup.
     pub scans_acted: Option<Last<ScanStep>>,
-    /// Everything an operator must look at.
+    /// All active alarms.
     pub alarms: Vec<Alarm>,
 }

@@ -1,17 +1,19 @@
-//! What the wallet holds beyond the ledger's accounts, which is the most that a deposit can be.
+//! Computes the wallet's balance in excess of the ledger's accounts, which is the upper limit for a
+//! deposit.
 
 use crate::context::Context;
 use crate::obstacle::Obstacle;
 use crate::wallet_start;
 
-/// How often the wallet is asked when its balance changes in between.
+/// Number of attempts if the wallet's balance changes during the query.
 const ATTEMPTS: usize = 3;
 
-/// In atomic units; below zero when the wallet lacks money. Stray blocks that are not acknowledged
-/// belong to their miners, and are no surplus.
+/// Returns the surplus in atomic units, negative for a deficit. Unacknowledged stray blocks belong
+/// to their miners and are not counted as surplus.
 pub(crate) async fn surplus_atomic(ctx: &Context) -> Result<i128, Obstacle> {
     if ctx.chain.has_outputs() {
-        // No backup may have a deposit without the funding that exposes a wallet that lacks it.
+        // Record the funding first, so that any backup containing a deposit can detect a wallet
+        // that lacks it.
         wallet_start::record_missing(ctx).await?;
     }
     for _ in 1..ATTEMPTS {
@@ -40,7 +42,7 @@ async fn compare(ctx: &Context) -> Result<i128, Obstacle> {
     for stray in strays.iter().filter(|stray| stray.acknowledgement.is_none()) {
         surplus -= i128::from(stray.amount_atomic);
     }
-    // An execution leaves the wallet before the ledger confirms it.
+    // An executed payout leaves the wallet before the ledger confirms it.
     for (payout, fee_atomic) in chain.spent_on(&open, &held).await? {
         let transfers = payout.payees.iter().map(|payee| payee.transfer_atomic);
         surplus += i128::from(transfers.sum::<u64>() + fee_atomic);

@@ -1,4 +1,4 @@
-//! The control loops one step at a time, for the tests of coins and the demo's sample history.
+//! Runs the control loops one step at a time, for the coins' tests and the demo's sample history.
 
 use std::sync::Arc;
 
@@ -12,12 +12,12 @@ pub use crate::scanner::Scanner;
 pub use crate::settler::BlockSettler;
 use crate::{Payment, PayoutQueries, Simulation};
 
-/// The alarms of a control loop.
+/// Creates the alarm set for a control loop.
 pub fn alarms_of(control_loop: &'static str, ctx: &Context) -> Alarms {
     Alarms::new(control_loop, ctx.metrics.alarm.clone())
 }
 
-/// The queries of a service with this driver.
+/// Returns a query handle backed by `driver`.
 pub fn queries(driver: &PayoutDriver) -> PayoutQueries {
     PayoutQueries::new(driver.context(), driver.insight())
 }

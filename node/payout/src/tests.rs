@@ -1,5 +1,5 @@
-//! The payout driver on a chain of outputs, against a real ledger in memory. The tests on a chain with
-//! nonces are those of the XELIS crate.
+//! Tests of the payout driver on an output-based chain, against a real in-memory ledger. The tests
+//! for nonce-based chains are in the XELIS crate.
 
 mod anchors;
 mod chain;

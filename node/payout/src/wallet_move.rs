@@ -1,10 +1,10 @@
-//! What the chain must confirm before a coin leaves its wallet (promise P3).
+//! Chain checks that must pass before a coin moves to another wallet (guarantee P3).
 
 use crate::context::Context;
 use crate::obstacle::Obstacle;
 
-/// The payouts that were abandoned by force and can no longer execute, because another transaction has
-/// used their nonce or anchor permanently.
+/// Returns the forcibly abandoned payouts that can no longer execute, because another transaction
+/// has irreversibly used their nonce or anchor.
 pub(crate) async fn defunct_payout_ids(ctx: &Context) -> Result<Vec<u64>, Obstacle> {
     let (chain, mut defunct) = (&ctx.chain, Vec::new());
     for id in ctx.read(|view| view.executable_abandoned_ids())? {

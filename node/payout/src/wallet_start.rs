@@ -1,8 +1,9 @@
-//! Where the pool's own history begins in its wallet: earlier spends belong to whoever used the wallet
-//! before, and the ledger must account for every later one (promise P3).
+//! Determines where the pool's own history begins in its wallet.
 //!
-//! The start is stored once. Until then, as in an old backup or during an upgrade, it is derived. The
-//! present is the start only for a ledger that cannot have lost a payout.
+//! Earlier spends belong to the wallet's previous user, and the ledger must account for every later
+//! one (guarantee P3). The start is stored once. Until then, as in an old backup or during an
+//! upgrade, it is derived. The current tip is used only for a ledger that cannot have lost a
+//! payout.
 
 use std::collections::BTreeMap;
 
@@ -17,19 +18,22 @@ use crate::chain::{Chain, Tip};
 use crate::context::Context;
 use crate::obstacle::Obstacle;
 
-/// How far the pool's clock may have been ahead of the timestamps of blocks.
+/// How far the pool's clock may have been ahead of block timestamps.
 const CLOCK_MARGIN_MS: u64 = 60_000;
-/// A wallet that the pool adopts so soon after a restore may have been the lost cluster's already.
+/// A wallet adopted within this time after a restore may already have been used by the lost
+/// cluster.
 const READOPTION_MS: u64 = 86_400_000;
-/// Timestamps need only exceed the median of so many blocks, so they may be out of order within them.
+/// A timestamp only has to exceed the median of this many blocks, so timestamps may be out of order
+/// within that window.
 const UNORDERED_BLOCKS: u64 = 60;
 
-/// What the ledger says about the start.
+/// The ledger's information about the start.
 struct Known {
     history: WalletHistory,
     /// The slot and height of the wallet's first payout.
     first_payout: Option<WalletStart>,
-    /// For a restored ledger, the earliest time at which a lost cluster can have paid from the wallet.
+    /// For a restored ledger, the earliest time at which the lost cluster could have paid from the
+    /// wallet.
     lost_since_ms: Option<u64>,
     must_reconcile: bool,
     is_finalized: bool,
@@ -61,7 +65,7 @@ impl Known {
     }
 }
 
-/// The first topoheight and nonce that belong to the pool. Nothing is proposed.
+/// Returns the first topoheight and nonce that belong to the pool, without proposing anything.
 pub(crate) async fn find(ctx: &Context) -> Result<WalletStart, Obstacle> {
     let known = ctx.read(Known::read)?;
     if let Some(start) = known.history.start.or(known.first_payout) {
@@ -72,13 +76,13 @@ pub(crate) async fn find(ctx: &Context) -> Result<WalletStart, Obstacle> {
         return present(&ctx.chain, &tip).await;
     };
     match at_time(&ctx.chain, &tip, since_ms.saturating_sub(CLOCK_MARGIN_MS)).await {
-        // A reconciliation on a node with a wallet has found no payout.
+        // A reconciliation on a node with a wallet has already found no payout.
         Err(Obstacle::NoWallet) if !known.must_reconcile => present(&ctx.chain, &tip).await,
         start => start,
     }
 }
 
-/// Stores what the ledger lacks of the start and the funding, once the command version allows it.
+/// Stores the start and the funding if the ledger lacks them and the finalized version allows it.
 pub(crate) async fn record_missing(ctx: &Context) -> Result<(), Obstacle> {
     let known = ctx.read(Known::read)?;
     match known.is_finalized && !known.is_complete(&ctx.chain) {
@@ -87,8 +91,8 @@ pub(crate) async fn record_missing(ctx: &Context) -> Result<(), Obstacle> {
     }
 }
 
-/// The same, and until the first payout it also corrects the funding: a reorganization may have undone
-/// it, or a wallet with a longer history may have become available.
+/// Like [`record_missing`], but also corrects the funding until the first payout. A reorganization
+/// may have undone it, or a wallet with a longer history may have become available.
 pub(crate) async fn refresh(ctx: &Context) -> Result<(), Obstacle> {
     let known = ctx.read(Known::read)?;
     let may_change = known.first_payout.is_none() && ctx.chain.has_outputs();
@@ -119,7 +123,8 @@ async fn record(ctx: &Context) -> Result<(), Obstacle> {
     Ok(())
 }
 
-/// The oldest funds of any wallet, unless the stored ones are as old and still on the chain.
+/// Returns the oldest output of any wallet, unless the stored funding is at least as old and still
+/// on the chain.
 async fn new_funding(
     ctx: &Context,
     stored: Option<WalletFunding>,
@@ -152,7 +157,7 @@ async fn at_time(chain: &Chain, tip: &Tip, time_ms: u64) -> Result<WalletStart, 
         Slots::Outputs(_) => None,
     };
     if next_nonce == Some(0) {
-        // The account has never spent anything, so no old block is needed.
+        // The account has never spent anything, so no old blocks are needed.
         return Ok(WalletStart::default());
     }
     let topoheight = first_block_since(chain, tip, time_ms).await?;
@@ -163,7 +168,8 @@ async fn at_time(chain: &Chain, tip: &Tip, time_ms: u64) -> Result<WalletStart, 
     Ok(WalletStart { topoheight, nonce })
 }
 
-/// The topoheight of the first block with this timestamp or a later one, or that of the next block.
+/// Returns the topoheight of the first block with a timestamp at or after `time_ms`, or of the next
+/// block if there is none.
 async fn first_block_since(chain: &Chain, tip: &Tip, time_ms: u64) -> Result<u64, Obstacle> {
     let blocks = |first, last| async move {
         let blocks = chain.daemons.ordered_blocks(first, last).await;

@@ -1,12 +1,12 @@
-//! Whether a wallet agrees with the ledger, so that its balance and history can be used (promises P3
-//! and P4).
+//! Checks that a wallet agrees with the ledger before its balance and history are used (guarantees
+//! P3 and P4).
 //!
-//! On a chain of outputs, a wallet knows only what happened from its restore height on. It scans without
-//! gaps, so the oldest and newest entries of the ledger stand for all of them.
+//! On an output-based chain, a wallet knows only the history since its restore height. It scans
+//! without gaps, so it is enough to check the ledger's oldest and newest entries.
 //!
-//! On a chain of accounts, the balance comes from the daemon and needs no history. But a wallet reads it
-//! again only when a new block concerns the account, so a reorganization leaves it stale. The wallet is
-//! then made to rescan.
+//! On an account-based chain, the balance comes from the daemon and needs no history. However, the
+//! wallet refreshes it only when a new block affects the account, so a reorganization leaves it
+//! stale. In that case a rescan is requested.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -22,17 +22,18 @@ use tokio::time::Instant;
 use crate::context::Context;
 use crate::obstacle::Obstacle;
 
-/// Payouts or blocks that are searched at each end of the ledger.
+/// Number of payouts or blocks searched at each end of the ledger.
 const SEARCHED: usize = 16;
-/// Time until a wallet whose nonce is still wrong is made to rescan again.
+/// Delay before another rescan of a wallet whose nonce is still wrong.
 const RESCAN_RETRY: Duration = Duration::from_secs(300);
 
-/// The newest rescan of each wallet, by its name. A node that has lost this requests another one.
+/// The latest rescan of each wallet, keyed by name. A node that loses this state requests another
+/// rescan.
 #[derive(Default)]
 pub(crate) struct Rescans(Mutex<HashMap<String, Rescan>>);
 
 struct Rescan {
-    /// What it has dealt with and is still so.
+    /// The signals that this rescan handled and that are still present.
     signs: Vec<Sign>,
     requested_at: Instant,
 }
@@ -40,18 +41,19 @@ struct Rescan {
 /// A reason to suspect a stale balance.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Sign {
-    /// A block of the pool is not part of the chain. It counts again when the ledger has orphaned it,
-    /// because the wallet's daemon may have learned of it later than this node's.
+    /// A pool block is not part of the chain. It counts as a new signal once the ledger has
+    /// orphaned it, because the wallet's daemon may have learned of it later than this node's.
     LostBlock { hash: [u8; 32], is_orphaned: bool },
-    /// The wallet's next nonce is this, and the chain's is another.
+    /// The wallet's next nonce, which differs from the chain's.
     Nonce(u64),
 }
 
-/// Checks a wallet that is the pool's and in step with the chain.
+/// Checks a wallet that is already known to be the pool's and in sync with the chain.
 ///
 /// # Errors
-/// [`Obstacle::WalletHistory`] if it disagrees with the ledger or the chain, and
-/// [`Obstacle::WalletRescanning`] while it corrects itself.
+///
+/// Returns [`Obstacle::WalletHistory`] if it disagrees with the ledger or the chain, and
+/// [`Obstacle::WalletRescanning`] during a rescan.
 pub(crate) async fn check(ctx: &Context, wallet: &dyn Wallet) -> Result<(), Obstacle> {
     let checked = match ctx.chain.coin.slots() {
         Slots::Nonces(account) => check_balance(ctx, wallet, account).await,
@@ -80,7 +82,8 @@ async fn check_history(ctx: &Context, wallet: &dyn Wallet) -> Result<(), Obstacl
         if call(ctx, "history", wallet.knows(entry)).await? {
             continue;
         }
-        // The funding may be recorded before it is stable, so the chain has the last word.
+        // The funding may have been recorded before it was stable, so check its position on the
+        // chain.
         let Some(topoheight) = position_of(ctx, entry).await? else {
             continue;
         };
@@ -106,7 +109,8 @@ async fn check_history(ctx: &Context, wallet: &dyn Wallet) -> Result<(), Obstacl
     Ok(())
 }
 
-/// The funding, and the first and newest confirmed payout and settled block of the current wallet.
+/// Returns the current wallet's funding, and its first and newest confirmed payout and settled
+/// block.
 fn expected_entries(view: &LedgerView<'_>) -> Result<Vec<HistoryEntry>, StateError> {
     let wallet = view.wallet_history()?;
     let funding = wallet.funding.as_ref().and_then(|funding| {
@@ -161,7 +165,7 @@ fn first_confirmed(
     Ok(None)
 }
 
-/// Where the daemons have an entry; none if it is not on the chain.
+/// Returns an entry's topoheight according to the daemons, or `None` if it is not on the chain.
 async fn position_of(ctx: &Context, entry: HistoryEntry) -> Result<Option<u64>, Obstacle> {
     if entry.kind != EntryKind::Reward {
         let execution = ctx.chain.execution(entry.hash).await?;
@@ -182,7 +186,7 @@ async fn check_balance(
     let top = account.nonce().await.map_err(Obstacle::daemon("nonce"))?;
     let mut wrong_nonce = nonce.filter(|nonce| *nonce != top);
     if let Some(nonce) = wrong_nonce.filter(|nonce| *nonce < top) {
-        // The wallet may be a few blocks behind an execution, but not behind a stable one.
+        // The wallet may lag an execution by a few blocks, but not a stable one.
         let stable = account.stable_nonce().await;
         let stable = stable.map_err(Obstacle::daemon("stable nonce"))?;
         wrong_nonce = (nonce < stable).then_some(nonce);
@@ -197,7 +201,8 @@ async fn check_balance(
         rescans.note(name, signs);
         return Err(Obstacle::WalletRescanning);
     }
-    // A wallet begins a rescan a moment after it has responded. From then on it is behind until it is done.
+    // A rescan starts shortly after the wallet responds. From then on the wallet lags until it has
+    // finished.
     if rescans.was_requested_within(&name, ctx.config.sighting_gap) {
         return Err(Obstacle::WalletRescanning);
     }
@@ -209,7 +214,8 @@ async fn check_balance(
     })
 }
 
-/// The lost blocks since the newest settled one, whose reward has made the wallet read its balance.
+/// Returns the lost blocks since the newest settled one, whose reward made the wallet refresh its
+/// balance.
 async fn lost_blocks(ctx: &Context) -> Result<Vec<Sign>, Obstacle> {
     let (blocks, wallet) =
         ctx.read(|view| Ok((view.blocks(None, SEARCHED)?, view.wallet_history()?)))?;
@@ -221,7 +227,7 @@ async fn lost_blocks(ctx: &Context) -> Result<Vec<Sign>, Obstacle> {
             BlockStatus::Orphaned { .. } => true,
             BlockStatus::Maturing => false,
         };
-        // A block that the daemon does not know may still be on its way there.
+        // A block unknown to the daemon may still be propagating.
         let is_unordered = |seen: ChainBlock| seen.ordered.is_none();
         if is_orphaned || ctx.chain.block(block.hash).await?.is_some_and(is_unordered) {
             let hash = block.hash;
@@ -232,7 +238,8 @@ async fn lost_blocks(ctx: &Context) -> Result<Vec<Sign>, Obstacle> {
 }
 
 impl Rescans {
-    /// Also forgets the signs that are gone, so that they count when they return.
+    /// Returns whether there is an unhandled signal. Also drops signals that have disappeared, so
+    /// that they count again if they return.
     fn is_due(&self, wallet: &str, signs: &[Sign]) -> bool {
         let mut rescans = self.0.lock();
         let Some(last) = rescans.get_mut(wallet) else {
@@ -256,7 +263,7 @@ impl Rescans {
     }
 }
 
-/// A wallet call with the deadline of those that build nothing.
+/// Runs a wallet request with the short query timeout.
 async fn call<T>(
     ctx: &Context,
     what: &'static str,

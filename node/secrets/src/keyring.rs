@@ -1,80 +1,81 @@
-//! The keys of a pool's accounts: the first one seals and hashes, all of them open and recognise.
+//! The keys that protect account data. The first key encrypts and hashes; all keys decrypt and
+//! verify.
 //!
-//! A sealed value is the key's id (4 bytes, big-endian), a random salt (32), and ChaCha20-Poly1305 of the
-//! text with its tag (16). Each value has a key of its own, derived from the salt, the purpose and the
-//! account, so it opens nowhere else and no number of values wears a key out.
+//! A sealed value consists of the key ID (4 bytes, big-endian), a random salt (32 bytes), and the
+//! ChaCha20-Poly1305 ciphertext with its tag (16 bytes). Each value has its own key, derived from
+//! the salt, the purpose and the account. It therefore cannot be decrypted in any other context,
+//! and there is no limit on the number of values per master key.
 
 use std::fmt;
 
 use ring::{aead, hmac};
 use subtle::ConstantTimeEq;
 
-/// Bytes by which a sealed value is longer than its text.
+/// Number of bytes that sealing adds to a plaintext.
 pub const SEALED_OVERHEAD: usize = 4 + SALT_BYTES + 16;
 
-/// In a comment behind a key, which older programs skip.
+/// Written in a comment after the key, so that older versions ignore it.
 const CHECKSUM_MARK: &str = "checksum=";
 const SALT_BYTES: usize = 32;
-/// Most keys of a file; a hash is compared under each.
+/// Maximum number of keys in a file. A hash is compared under each of them.
 const KEYS_MAX: usize = 16;
-/// A hash that is cut shorter could be guessed.
+/// Minimum length of a truncated hash. A shorter one could be guessed.
 const HASH_BYTES_MIN: usize = 16;
 
-/// What something is sealed or hashed for; it is good for nothing else. The word is part of what is
-/// stored, and never changes.
+/// Domain separator that binds a sealed value or a hash to one use. Stored data depends on the
+/// string, so it must never change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Purpose(pub &'static str);
 
 impl Purpose {
-    /// The hash of a password.
+    /// A password hash.
     pub const PASSWORD: Self = Self("password");
     /// The secret of an authenticator app.
     pub const TOTP: Self = Self("totp");
-    /// From where, and with what, somebody logged in.
+    /// The origin of a login, such as its IP address.
     pub const CLIENT: Self = Self("client");
-    /// A mailbox, a phone number, or another target of notices.
+    /// An email address, a phone number or another notification target.
     pub const CONTACT: Self = Self("contact");
     /// The PayPal or Stripe account to which an address is paid.
     pub const DESTINATION: Self = Self("destination");
-    /// The network that somebody registered from.
+    /// The network from which a user registered.
     pub const NETWORK: Self = Self("network");
 }
 
-/// Why a text is no key file. No error repeats a part of it.
+/// An invalid key file. Errors never include key material.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum KeyringError {
-    /// It has no key.
     #[error("no key found; each key is a line with a number, a colon and 64 hex digits")]
     Empty,
-    /// The line of this number does not begin with an id.
+    /// The given line does not begin with an ID.
     #[error("line {0} must begin with a positive number and a colon, such as \"1:\"")]
     Id(usize),
-    /// The line of this number has no key behind its id.
+    /// The given line has no valid key after its ID.
     #[error("line {0} must have 64 hex digits after the colon")]
     Key(usize),
-    /// Two lines have this id.
+    /// Two lines have this ID.
     #[error("duplicate key number {0}; give the new key a different number")]
     Repeated(u32),
-    /// The key in the line of this number is not the one that was written there.
+    /// The key on the given line does not match its checksum.
     #[error("the key on line {0} does not match its checksum; copy the file again")]
     Checksum(usize),
-    /// It has too many keys.
     #[error("too many keys; the maximum is {KEYS_MAX}")]
     TooMany,
 }
 
-/// Why a sealed value does not open.
+/// A failure to decrypt a sealed value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum OpenError {
-    /// The keyring has no key of this id.
+    /// The keyring has no key with this ID.
     #[error("the data is encrypted with key {0}, which is not in this node's key file")]
     UnknownKey(u32),
-    /// The key of that id is another one, or the value is changed or belongs elsewhere.
+    /// The key with that ID is different, or the value was modified or sealed for another purpose
+    /// or account.
     #[error("the data is corrupt, or was encrypted with a different key than this node's")]
     Damaged,
 }
 
-/// One key or several. Printed for debugging, it shows their ids alone.
+/// One or more keys. The `Debug` output shows only their IDs.
 #[derive(Clone)]
 pub struct Keyring {
     first: Key,
@@ -88,17 +89,14 @@ struct Key {
     hashing: hmac::Key,
 }
 
-/// The id of the key that a value is sealed with; none when it is too short to be sealed.
+/// Returns the ID of the key that sealed a value, or `None` if the value is too short.
 pub fn key_id_of(sealed: &[u8]) -> Option<u32> {
     let id = sealed.first_chunk()?;
     (sealed.len() >= SEALED_OVERHEAD).then(|| u32::from_be_bytes(*id))
 }
 
 impl Keyring {
-    /// Reads a key file: lines of `ID:HEX`, empty ones, and comments after `#`.
-    ///
-    /// # Errors
-    /// Which line is no key, or that there are none or too many.
+    /// Parses a key file, which consists of `ID:HEX` lines, blank lines and `#` comments.
     pub fn parse(text: &str) -> Result<Self, KeyringError> {
         let mut keys: Vec<Key> = Vec::new();
         for (line, number) in text.trim_start_matches('\u{feff}').lines().zip(1..) {
@@ -123,23 +121,23 @@ impl Keyring {
         Ok(Self { first: keys.next().ok_or(KeyringError::Empty)?, others: keys.collect() })
     }
 
-    /// The line of a key file for this key, without a line break.
+    /// Formats a key as a key file line, without a line break.
     pub fn line(id: u32, key: &[u8; 32]) -> String {
         let checksum = Key::new(id, key).checksum();
         format!("{id}:{} # {CHECKSUM_MARK}{checksum}", hex::encode(key))
     }
 
-    /// The ids of all keys, that of the sealing one first.
+    /// Returns the IDs of all keys, starting with the sealing key.
     pub fn ids(&self) -> Vec<u32> {
         self.keys().map(|key| key.id).collect()
     }
 
-    /// The id of the key that seals.
+    /// Returns the ID of the key used for new values.
     pub fn sealing_id(&self) -> u32 {
         self.first.id
     }
 
-    /// Seals a text for one purpose and one account. `random` must be fresh for every call.
+    /// Encrypts a value for one purpose and one account. `random` must be fresh for every call.
     pub fn seal(&self, purpose: Purpose, user: &[u8], plain: &[u8], random: [u8; 32]) -> Vec<u8> {
         let mut text = plain.to_vec();
         let cipher = self.first.cipher(purpose, user, &random);
@@ -149,10 +147,7 @@ impl Keyring {
         [&self.first.id.to_be_bytes()[..], &random, &text].concat()
     }
 
-    /// Opens what was sealed for this purpose and account.
-    ///
-    /// # Errors
-    /// When its key is not here, or it is not what was sealed.
+    /// Decrypts a value that was sealed for this purpose and account.
     pub fn open(&self, purpose: Purpose, user: &[u8], sealed: &[u8]) -> Result<Vec<u8>, OpenError> {
         let id = key_id_of(sealed).ok_or(OpenError::Damaged)?;
         let key = self.keys().find(|key| key.id == id);
@@ -164,19 +159,19 @@ impl Keyring {
         Ok(plain.map_err(|_| OpenError::Damaged)?.to_vec())
     }
 
-    /// A hash that nobody can compute without the first key (HMAC-SHA-256).
+    /// Returns the HMAC-SHA-256 of `parts` under the first key.
     pub fn hash(&self, purpose: Purpose, parts: &[&[u8]]) -> [u8; 32] {
         mac(&self.first.hashing, purpose, parts)
     }
 
-    /// The hash under every key, to find what was hashed before the first one came.
+    /// Returns the hash under every key, for finding values hashed before a key rotation.
     pub fn hashes(&self, purpose: Purpose, parts: &[&[u8]]) -> Vec<[u8; 32]> {
         let hashes = self.keys().map(|key| mac(&key.hashing, purpose, parts));
         hashes.collect()
     }
 
-    /// Whether `hash` is the hash under some key, or its first 16 bytes or more; the time does not
-    /// tell how much of it is right.
+    /// Returns whether `hash` is the hash under any key, or a prefix of at least 16 bytes of it.
+    /// The comparison takes constant time.
     pub fn is_hash(&self, purpose: Purpose, parts: &[&[u8]], hash: &[u8]) -> bool {
         let is_beginning = |whole: &[u8; 32]| {
             let beginning = whole.get(..hash.len());
@@ -224,12 +219,12 @@ impl Key {
     }
 }
 
-/// A derived key seals one value, so one nonce does.
+/// A fixed nonce is safe because each derived key seals only one value.
 fn only_nonce() -> aead::Nonce {
     aead::Nonce::assume_unique_for_key([0; aead::NONCE_LEN])
 }
 
-/// Each part comes after its length, so that no two lists of parts are the same bytes.
+/// Each part is prefixed with its length, so that different lists never have the same encoding.
 fn mac(key: &hmac::Key, purpose: Purpose, parts: &[&[u8]]) -> [u8; 32] {
     let mut context = hmac::Context::with_key(key);
     for part in std::iter::once(&purpose.0.as_bytes()).chain(parts) {

@@ -1,8 +1,9 @@
-//! Passkeys: what a relying party checks by sections 7.1 and 7.2 of Web Authentication.
+//! Passkey verification for a relying party, following sections 7.1 and 7.2 of Web Authentication.
 //!
-//! Attestation is not asked for and not looked at: any make of authenticator will do. User verification
-//! is required, so a passkey is two factors by itself. Whether a challenge is the pool's and unused, and
-//! whether a counter has risen, is the caller's affair: both are handed back.
+//! Attestation is neither requested nor checked, so any authenticator model is accepted. User
+//! verification is required, which makes a passkey two factors by itself. The challenge and the
+//! counter are returned to the caller, which must check that the challenge is the pool's and unused
+//! and that the counter has increased.
 
 mod cbor;
 mod cose;
@@ -17,9 +18,9 @@ use cose::PublicKey;
 
 pub use cose::ALGORITHMS;
 
-/// Most bytes of a credential's id, by the specification.
+/// Maximum length of a credential ID, per the specification.
 const ID_BYTES_MAX: usize = 1_023;
-/// Bytes that name the make of an authenticator.
+/// Length of the identifier of the authenticator model.
 const AAGUID_BYTES: usize = 16;
 
 const USER_PRESENT: u8 = 0x01;
@@ -28,66 +29,60 @@ const BACKUP_ELIGIBLE: u8 = 0x08;
 const BACKED_UP: u8 = 0x10;
 const HAS_CREDENTIAL: u8 = 0x40;
 
-/// The site that a passkey is used at.
+/// The site for which a passkey is used.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RelyingParty {
-    /// Its host name, such as `pool.example`.
+    /// The host name, such as `pool.example`.
     pub id: String,
-    /// Where its pages are, such as `https://pool.example:8443`.
+    /// The web origin, such as `https://pool.example:8443`.
     pub origin: String,
 }
 
-/// A passkey that an authenticator has just made.
+/// A newly created passkey.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Registered {
-    /// What the authenticator knows it by.
+    /// The credential ID.
     pub id: Vec<u8>,
-    /// To be stored for [`verify`]: the hash of its site's name, and its COSE key.
+    /// The relying party ID hash followed by the COSE key. Must be stored for [`verify`].
     pub public_key: Vec<u8>,
     /// One of [`ALGORITHMS`].
     pub algorithm: i32,
-    /// Its challenge and counter.
     pub answered: Answered,
 }
 
-/// What is left to check of a good answer.
+/// The parts of a valid response that the caller must still check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answered {
-    /// The challenge that it answers.
     pub challenge: Vec<u8>,
-    /// The authenticator's counter; always 0 for one that does not count.
+    /// The signature counter, always 0 if the authenticator does not keep one.
     pub sign_count: u32,
 }
 
-/// What `navigator.credentials.get` gives.
+/// The result of `navigator.credentials.get`.
 #[derive(Debug, Clone, Copy)]
 pub struct Assertion<'a> {
-    /// What the browser says.
     pub client_data_json: &'a [u8],
-    /// What the authenticator says.
     pub authenticator_data: &'a [u8],
-    /// The signature over both.
+    /// The signature over the authenticator data and the hash of the client data.
     pub signature: &'a [u8],
 }
 
-/// Why an authenticator's answer is not taken.
+/// The reason an authenticator's response was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum PasskeyError {
-    /// This part cannot be read.
+    /// The named part cannot be parsed.
     #[error("malformed {0}")]
     Malformed(&'static str),
-    /// It was made for another site, or in a frame of one.
+    /// The response was created for another site, or in a cross-origin frame.
     #[error("the response is for another site")]
     OtherSite,
-    /// Nobody was there, or nobody showed who he is.
+    /// The user presence or user verification flag is not set.
     #[error(
         "the authenticator did not verify the user with a PIN, fingerprint or face recognition"
     )]
     NotVerified,
-    /// The key is of another kind.
     #[error("unsupported key type: expected Ed25519, ES256, or RS256 with 2,048 to 4,096 bits")]
     Algorithm,
-    /// The signature is not the key's over this answer.
     #[error("invalid signature")]
     Signature,
 }
@@ -109,10 +104,8 @@ struct AuthenticatorData<'a> {
     rest: &'a [u8],
 }
 
-/// Checks what `navigator.credentials.create` gives.
-///
-/// # Errors
-/// When it is no new passkey for this site whose user was verified.
+/// Verifies the result of `navigator.credentials.create`. It must be a new passkey for this site,
+/// created with user verification.
 pub fn register(
     site: &RelyingParty,
     client_data_json: &[u8],
@@ -134,10 +127,8 @@ pub fn register(
     })
 }
 
-/// Checks an assertion against the `public_key` that [`register`] gave.
-///
-/// # Errors
-/// When that passkey has not signed it, for this site and with its user verified.
+/// Verifies an assertion against the `public_key` returned by [`register`]. It must be signed by
+/// that passkey for this site, with user verification.
 pub fn verify(
     site: &RelyingParty,
     public_key: &[u8],
@@ -195,7 +186,7 @@ impl<'a> AuthenticatorData<'a> {
         self.flags & flags == flags
     }
 
-    /// The id and the COSE key of a new credential; extensions may follow them.
+    /// Returns the ID and the COSE key of a new credential. Extensions may follow them.
     fn credential(&self) -> Option<(&'a [u8], &'a [u8])> {
         let (length, rest) = self.rest.get(AAGUID_BYTES..)?.split_first_chunk()?;
         let (id, rest) = rest.split_at_checked(u16::from_be_bytes(*length).into())?;

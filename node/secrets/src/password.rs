@@ -1,8 +1,9 @@
-//! Passwords: which ones are taken, and their hashes (argon2id, RFC 9106).
+//! Password policy and hashing (Argon2id, RFC 9106).
 //!
-//! A stored hash is its memory in KiB and its passes (4 bytes each, big-endian), 32 bytes of output, and
-//! the salt; so costs can rise without old hashes going bad. Hashing takes tens of milliseconds and
-//! never belongs on a thread that serves the network.
+//! A stored hash consists of the memory cost in KiB and the number of passes (4 bytes each,
+//! big-endian), 32 bytes of output, and the salt. The costs can therefore be raised without
+//! invalidating old hashes. Hashing takes tens of milliseconds and must not run on a network
+//! thread.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -11,18 +12,19 @@ use argon2::{Algorithm, Argon2, Block, Params, Version};
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 use subtle::ConstantTimeEq;
 
-/// Fewest characters, as NIST SP 800-63B-4 wants of a password that may be the only factor.
+/// Minimum length in characters, as NIST SP 800-63B-4 requires for a password that may be the only
+/// factor.
 pub const CHARS_MIN: usize = 15;
-/// Most characters.
+/// Maximum length in characters.
 pub const CHARS_MAX: usize = 256;
 
 /// One of the settings that OWASP recommends.
 const COST: Cost = Cost { memory_kib: 19_456, passes: 2 };
-/// What a stored hash may ask for.
+/// The highest cost accepted from a stored hash.
 const COST_MAX: Cost = Cost { memory_kib: 65_536, passes: 8 };
-/// Fewest characters that do not follow from those before them.
+/// Minimum number of distinct trigrams that are not part of the username or a common pattern.
 const SURPRISES_MIN: usize = 8;
-/// What people type to make a password long.
+/// Sequences commonly used to pad a password.
 const FILLERS: [&str; 9] = [
     "abcdefghijklmnopqrstuvwxyz",
     "01234567890",
@@ -35,19 +37,17 @@ const FILLERS: [&str; 9] = [
     "xelis",
 ];
 
-/// Why a password is not taken.
+/// The reason a password was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Weakness {
-    /// It has only so many characters.
+    /// The password has only this many characters.
     #[error(
         "must have at least {CHARS_MIN} characters, but has {0}; a few unrelated words make a good \
          password"
     )]
     Short(usize),
-    /// It has too many.
     #[error("must have at most {CHARS_MAX} characters")]
     Long,
-    /// It is long only by what anybody would try first.
     #[error(
         "consists mostly of repetition, a keyboard sequence or the username; use a few unrelated \
          words"
@@ -55,8 +55,8 @@ pub enum Weakness {
     Guessable,
 }
 
-/// Hashes one password after the other in the same 19 MiB. Taking and freeing them each time would have a
-/// thread of low priority hold the lock of the whole process's memory map.
+/// Hashes passwords one at a time in a reused 19 MiB buffer. Allocating and freeing it for each
+/// hash would make a low-priority thread hold the process-wide memory map lock.
 #[derive(Default)]
 pub struct Hasher {
     memory: Vec<Block>,
@@ -68,10 +68,8 @@ struct Cost {
     passes: u32,
 }
 
-/// Whether a new password will do for the account of this name.
-///
-/// # Errors
-/// What is wrong with it, for whoever typed it.
+/// Checks a new password for the account `name` against the policy. The error is suitable for
+/// showing to the user.
 pub fn check(password: &str, name: &str) -> Result<(), Weakness> {
     match password.chars().count() {
         count if count < CHARS_MIN => Err(Weakness::Short(count)),
@@ -81,13 +79,13 @@ pub fn check(password: &str, name: &str) -> Result<(), Weakness> {
     }
 }
 
-/// A stored hash that no password matches, and that takes as long to try as any other.
+/// Returns a stored hash that matches no password but takes as long to verify as a real one.
 pub fn decoy() -> Vec<u8> {
     stored(&[0; 32], &[0; 16])
 }
 
 impl Hasher {
-    /// What is stored of a password; `salt` must be fresh.
+    /// Returns the stored form of a password. `salt` must be fresh.
     pub fn hash(&mut self, password: &str, salt: &[u8; 16]) -> Vec<u8> {
         let output = self
             .argon2id(&canonical(password), salt, COST)
@@ -95,9 +93,9 @@ impl Hasher {
         stored(&output, salt)
     }
 
-    /// Whether this is the password of a stored hash.
+    /// Returns whether `password` matches a stored hash.
     pub fn matches(&mut self, password: &str, stored: &[u8]) -> bool {
-        // Hashes of 0.2.0 are of the form in which the password came.
+        // Release 0.2.0 hashed passwords without normalizing them.
         let composed = ComposingNormalizerBorrowed::new_nfc().normalize(password);
         let decomposed = DecomposingNormalizerBorrowed::new_nfd().normalize(password);
         let forms = [canonical(password), password.into(), composed, decomposed];
@@ -137,7 +135,7 @@ impl Hasher {
     }
 }
 
-/// NFKC, so that every device gives the same bytes.
+/// Normalizes to NFKC, so that every device produces the same bytes.
 fn canonical(password: &str) -> Cow<'_, str> {
     ComposingNormalizerBorrowed::new_nfkc().normalize(password)
 }
@@ -147,8 +145,8 @@ fn stored(output: &[u8; 32], salt: &[u8; 16]) -> Vec<u8> {
     [&memory_kib[..], &passes, output, salt].concat()
 }
 
-/// Counts the triples of characters that are neither repeated nor, in either direction, part of the
-/// name or of a filler.
+/// Counts the distinct trigrams that do not occur, forwards or backwards, in the username or a
+/// common pattern.
 fn surprises(password: &str, name: &str) -> usize {
     let triples = |text: &str| -> BTreeSet<[char; 3]> {
         let characters: Vec<char> = text.to_lowercase().chars().collect();

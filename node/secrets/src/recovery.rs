@@ -1,19 +1,19 @@
-//! Recovery codes, each of which stands in for a lost second factor once.
+//! Single-use recovery codes that replace a lost second factor.
 //!
-//! Their 80 bits need no slow hash. The hash has no key either, so that codes in a drawer outlive a
-//! change of keys.
+//! With 80 bits of entropy they need no slow hash. The hash is also unkeyed, so that the codes
+//! survive a key rotation.
 
 use data_encoding::BASE32_NOPAD;
 use ring::digest::{SHA256, digest};
 
 use crate::totp::without_separators;
 
-/// How many an account gets.
+/// Number of codes per account.
 pub const CODES: usize = 10;
 
 const CODE_BYTES: usize = 10;
 
-/// A new code of an account, such as `k3vq-7mzd-x2ha-p5rt`, and its hash.
+/// Returns a new code for an account, such as `k3vq-7mzd-x2ha-p5rt`, and its hash.
 pub fn make(user: &[u8], random: [u8; 32]) -> (String, [u8; 32]) {
     let bytes = &random[random.len() - CODE_BYTES..];
     let text = BASE32_NOPAD.encode(bytes).to_ascii_lowercase();
@@ -21,9 +21,10 @@ pub fn make(user: &[u8], random: [u8; 32]) -> (String, [u8; 32]) {
     (groups.join("-"), hash(user, bytes))
 }
 
-/// The hash of a code as it was typed from paper; none when the text cannot be one.
+/// Returns the hash of a code entered by the user, or `None` if the input is not a well-formed
+/// code.
 pub fn hash_of(user: &[u8], typed: &str) -> Option<[u8; 32]> {
-    // No code has these digits, so the letters that look like them are meant.
+    // Base32 has no 0 or 1, so read them as the letters they resemble.
     let text = without_separators(typed).to_ascii_uppercase();
     let text = text.replace('0', "O").replace('1', "L");
     let bytes = BASE32_NOPAD.decode(text.as_bytes()).ok()?;

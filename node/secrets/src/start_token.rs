@@ -7,17 +7,15 @@ use crate::{Keyring, Purpose};
 
 const PURPOSE: Purpose = Purpose("telegram start token");
 
-/// Names an unverified contact, and proves that its account issued the link.
+/// Identifies an unverified contact, and proves that its account issued the link.
 pub struct StartToken {
-    /// The account.
     pub user_id: u64,
-    /// The contact of that account.
     pub contact_id: u64,
     secret: u128,
 }
 
 impl StartToken {
-    /// A new token. `random` must be fresh for every call.
+    /// Creates a token. `random` must be fresh for every call.
     pub fn new(user_id: u64, contact_id: u64, random: [u8; 32]) -> Self {
         Self {
             user_id,
@@ -26,7 +24,7 @@ impl StartToken {
         }
     }
 
-    /// Reads what [`Self::text`] wrote.
+    /// Parses the output of [`Self::text`].
     pub fn parse(text: &str) -> Option<Self> {
         if text.len() != 64 || !text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
             return None;
@@ -38,18 +36,18 @@ impl StartToken {
         })
     }
 
-    /// The value of the link's `start` parameter.
+    /// Returns the value of the link's `start` parameter.
     pub fn text(&self) -> String {
         let (user_id, contact_id, secret) = (self.user_id, self.contact_id, self.secret);
         format!("{user_id:016x}{contact_id:016x}{secret:032x}")
     }
 
-    /// The hash to store with the contact.
+    /// Returns the hash to store with the contact.
     pub fn hash(&self, keys: &Keyring) -> [u8; 32] {
         keys.hash(PURPOSE, &[self.text().as_bytes()])
     }
 
-    /// Whether `hash` is this token's hash under any key.
+    /// Returns whether `hash` is this token's hash under any key.
     pub fn matches(&self, keys: &Keyring, hash: &[u8]) -> bool {
         keys.is_hash(PURPOSE, &[self.text().as_bytes()], hash)
     }

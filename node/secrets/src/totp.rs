@@ -1,21 +1,21 @@
-//! Codes of authenticator apps (RFC 6238) with the settings that all of them know: SHA-1, six digits,
-//! thirty seconds.
+//! TOTP codes (RFC 6238) with the settings that all authenticator apps support: SHA-1, six digits
+//! and a 30-second step.
 
 use data_encoding::BASE32_NOPAD;
 use ring::hmac;
 use subtle::ConstantTimeEq;
 
-/// Bytes of a secret: the 160 bits that RFC 4226 recommends.
+/// Secret length: the 160 bits that RFC 4226 recommends.
 pub const SECRET_BYTES: usize = 20;
-/// How long a code is shown.
+/// Length of one time step.
 pub const STEP_MS: u64 = 30_000;
 
-/// The number of the step that a moment lies in.
+/// Returns the time step that contains `now_ms`.
 pub fn step_at(now_ms: u64) -> u64 {
     now_ms / STEP_MS
 }
 
-/// The six digits of a step.
+/// Returns the six-digit code for a time step.
 pub fn code(secret: &[u8], step: u64) -> String {
     let key = hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, secret);
     let tag = hmac::sign(&key, &step.to_be_bytes());
@@ -25,8 +25,10 @@ pub fn code(secret: &[u8], step: u64) -> String {
     format!("{:06}", number % 1_000_000)
 }
 
-/// The step whose code was typed: the present one or a neighbour, because clocks differ and people take
-/// their time. Blanks and hyphens do not count. That a step is taken once is the caller's affair.
+/// Returns the time step whose code matches the input.
+///
+/// The current step and its neighbours are accepted, to allow for clock skew and typing delay.
+/// Whitespace and hyphens are ignored. The caller must ensure that each step is used only once.
 pub fn step_of(secret: &[u8], typed: &str, now_ms: u64) -> Option<u64> {
     let typed = without_separators(typed);
     let now = step_at(now_ms);
@@ -35,21 +37,22 @@ pub fn step_of(secret: &[u8], typed: &str, now_ms: u64) -> Option<u64> {
     steps.filter(is_typed).max()
 }
 
-/// A secret as people type it into an app.
+/// Encodes a secret in Base32 for manual entry into an app.
 pub fn text_of(secret: &[u8]) -> String {
     BASE32_NOPAD.encode(secret)
 }
 
-/// The secret of such a text, in any case and grouping; none when it has another length.
+/// Decodes a Base32 secret, ignoring case and grouping. Returns `None` if it is malformed or has
+/// the wrong length.
 pub fn secret_of(text: &str) -> Option<Vec<u8>> {
     let text = without_separators(text).to_ascii_uppercase();
     let secret = BASE32_NOPAD.decode(text.as_bytes()).ok()?;
     (secret.len() == SECRET_BYTES).then_some(secret)
 }
 
-/// What a QR code for an app says.
+/// Returns the `otpauth://` URI for an app's QR code.
 pub fn uri(secret: &[u8], issuer: &str, name: &str) -> String {
-    // Apps part issuer and name at the first colon, also at an escaped one.
+    // Apps split the issuer from the name at the first colon, even an escaped one.
     let (issuer, name) = (escaped(&issuer.replace(':', " ")), escaped(name));
     let secret = text_of(secret);
     format!("otpauth://totp/{issuer}:{name}?secret={secret}&issuer={issuer}")

@@ -1,4 +1,4 @@
-//! Finding remote backups, and assembling one as a local directory.
+//! Lists remote backups and downloads one into a local directory.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -15,11 +15,11 @@ use crate::progress::Progress;
 pub(crate) struct Downloaded {
     /// The number of files that were taken from a local backup.
     pub(crate) skipped: usize,
-    /// One error for each attached file that is missing or damaged remotely.
+    /// One error for each attached file that is missing or corrupt remotely.
     pub(crate) damage: Vec<anyhow::Error>,
 }
 
-/// The backups of all nodes and clusters in a location, ordered by log index.
+/// Lists the backups of all nodes and clusters in a location, ordered by log index.
 pub(crate) async fn list_remote(storage: &Storage) -> anyhow::Result<Vec<RemoteBackup>> {
     let indexes = storage.list("backups").await?;
     let mut backups: Vec<_> = indexes.iter().filter_map(RemoteBackup::of_index).collect();
@@ -27,11 +27,12 @@ pub(crate) async fn list_remote(storage: &Storage) -> anyhow::Result<Vec<RemoteB
     Ok(backups)
 }
 
-/// Assembles `backup` in `target` and checks each file's hash. A file that `checks` vouches for is
-/// taken from the backup of the same name in `local`, if possible.
+/// Assembles `backup` in `target` and verifies each file's hash. A file recently verified according
+/// to `checks` is taken from the backup of the same name in `local`, if possible.
 ///
 /// # Errors
-/// When a request fails, or a file of the ledger is missing or damaged; the error names the file.
+///
+/// Fails if a request fails or a ledger file is missing or corrupt. The error names the file.
 pub(crate) async fn download(
     storage: &Storage,
     backup: &RemoteBackup,

@@ -1,4 +1,5 @@
-//! Remote backups in a directory: sharing, retention beside another node, interruptions and damage.
+//! Tests of remote backups in a directory: deduplication, retention with multiple nodes,
+//! interruptions and corruption.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -9,7 +10,7 @@ use tempfile::TempDir;
 
 use super::*;
 
-/// Holds a backup that release 0.2.0 created.
+/// Contains a backup created by release 0.2.0.
 const RECORDED: &str = "../tests/testdata/data-directories/release-0.2.0.tar.gz";
 
 struct Scene {
@@ -77,7 +78,7 @@ async fn retention_deletes_only_this_nodes_files_that_no_kept_backup_needs() {
     let storage = &scene.storage;
     scene.upload(1, 1, 0).await.unwrap();
     let first = scene.files().await;
-    // As after interrupted uploads, of which that of node 10 may still be running.
+    // Simulate interrupted uploads. Node 10's may still be running.
     let orphans = [1, 10].map(|node| key_of_node(node, "files", "orphan"));
     for key in &orphans {
         storage.put(key, "x".into()).await.unwrap();

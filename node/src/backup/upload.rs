@@ -1,7 +1,8 @@
-//! Copying a backup to a remote location, and retention there.
+//! Uploads a backup to a remote location and applies retention there.
 //!
-//! Files are written before the index that names them, and an index is deleted before its files. An
-//! interruption at any point leaves only unreferenced files, which the next upload uses or deletes.
+//! Files are written before the index that lists them, and an index is deleted before its files. An
+//! interruption at any point leaves only unreferenced files, which the next upload reuses or
+//! deletes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -16,7 +17,7 @@ use super::{INDEX_VERSION, Index, RemoteBackup, remote_checks, subject_of};
 /// One attempt to copy a local backup.
 pub(crate) struct Upload {
     pub(crate) storage: Storage,
-    /// The running node, which owns what it uploads.
+    /// The identity of the running node, which owns the uploaded objects.
     pub(crate) identity: Identity,
     /// The local backup.
     pub(crate) path: PathBuf,
@@ -26,10 +27,11 @@ pub(crate) struct Upload {
 }
 
 impl Upload {
-    /// Uploads the files that are missing or damaged remotely, and then applies retention.
+    /// Uploads the files that are missing or corrupt remotely, and then applies retention.
     ///
     /// # Errors
-    /// When the local backup is damaged or a request fails; the upload can be repeated.
+    ///
+    /// Fails if the local backup is corrupt or a request fails. The upload is safe to retry.
     pub(crate) async fn run(&self) -> anyhow::Result<()> {
         let (node, now_ms, path) = (self.identity.node_id, self.now_ms, self.path.clone());
         let name = path.file_name().context("the backup has no name")?;
@@ -53,7 +55,7 @@ impl Upload {
         pruned.context("the backup was copied, but old remote backups cannot be deleted")
     }
 
-    /// Returns all of this node's remote files.
+    /// Uploads `files` as needed, and returns all of this node's remote files.
     async fn store_files(
         &self,
         backup: &RemoteBackup,
@@ -116,7 +118,8 @@ impl Upload {
         Ok(is_intact)
     }
 
-    /// A damaged file must not be stored under the hash of the intact one.
+    /// Verifies a local file, so that corrupt content is never stored under the hash of the intact
+    /// file.
     async fn verify_local(&self, file: &BackupFile) -> anyhow::Result<()> {
         let (file, backup, now_ms) = (file.clone(), self.path.clone(), self.now_ms);
         let verified = spawn_blocking(move || {
@@ -130,7 +133,7 @@ impl Upload {
         let prefix = format!("backups/{}", newest.owner);
         let indexes = self.storage.list(&prefix).await?;
         let mut kept: Vec<_> = indexes.iter().filter_map(RemoteBackup::of_index).collect();
-        // It is kept whatever its name, and even if the listing does not show it yet.
+        // Keep the new backup regardless of its name, even if the listing does not show it yet.
         kept.retain(|backup| backup.name != newest.name);
         kept.push(newest.clone());
         let kept_from = kept.len().saturating_sub(self.keep.max(1));
@@ -142,7 +145,7 @@ impl Upload {
         for backup in kept {
             match backup.index(&self.storage).await? {
                 Ok(index) => needed.extend(index.wanted().map(|file| backup.file_key(file))),
-                // It may need any file. It expires like any other backup.
+                // An unreadable index may reference any file. It expires like any other backup.
                 Err(error) => {
                     let error = format!("{error:#}");
                     tracing::warn!(error, "keeping all remote backup files");

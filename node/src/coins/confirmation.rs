@@ -1,15 +1,13 @@
-//! Confirms a coin's network and address before the ledger stores them, because rewards that are mined to
-//! a wrong address are lost.
+//! Confirms a coin's network and address before the ledger stores them, because rewards mined to a
+//! wrong address are lost.
 
 use anyhow::{Context, ensure};
 
 use crate::config::CoinConfig;
 
-/// Succeeds if a configured daemon is on the configured network and the configured wallet has the
-/// configured address. `config` has its secrets.
-///
-/// # Errors
-/// What is missing, does not respond or differs.
+/// Checks that a configured daemon is on the configured network and that the configured wallet has
+/// the configured address. Fails if either is missing or unreachable. `config` must include its
+/// secrets.
 pub(crate) async fn confirm(config: &CoinConfig) -> anyhow::Result<()> {
     let (sections, address_key) = (&config.sections, config.key("pool.address"));
     ensure!(

@@ -1,4 +1,4 @@
-//! Monero: its networks, addresses and configuration. `chain.rs` runs it.
+//! Monero's networks, addresses and configuration. The runtime is in `chain.rs`.
 
 mod chain;
 mod config;

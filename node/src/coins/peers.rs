@@ -1,7 +1,8 @@
 //! Requests to the same coin on other nodes.
 //!
 //! A request for a coin other than the default one is wrapped in a `CoinMessage`. A release without
-//! coins rejects that request type, whereas it would ignore a mere field and run the request on XELIS.
+//! multi-coin support rejects that request type, whereas it would ignore an extra field and run the
+//! request on XELIS.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,8 +18,8 @@ use raftpool_raft::{AskError, RaftNode};
 
 /// The transport to the other nodes, as a trait so that tests need no network.
 pub trait AskPeers: Send + Sync + 'static {
-    /// Sends an encoded `NodeRequest` to a node and waits for the encoded `NodeResponse`, no
-    /// longer than `timeout`.
+    /// Sends an encoded `NodeRequest` to a node and waits up to `timeout` for the encoded
+    /// `NodeResponse`.
     fn ask(
         &self,
         node_id: u64,
@@ -26,7 +27,7 @@ pub trait AskPeers: Send + Sync + 'static {
         timeout: Duration,
     ) -> BoxFuture<'_, Result<Bytes, AskError>>;
 
-    /// The ids of all other members as of now; empty in a node that runs alone.
+    /// Returns the IDs of all other current members. Empty on a standalone node.
     fn other_members(&self) -> Vec<u64>;
 }
 
@@ -52,7 +53,7 @@ pub struct CoinPeers {
 }
 
 impl CoinPeers {
-    /// The transport of `coin`, given the node's own.
+    /// Wraps the node's transport for `coin`.
     pub fn new(nodes: Arc<dyn AskPeers>, coin: CoinId) -> Self {
         Self { nodes, coin }
     }

@@ -1,4 +1,4 @@
-//! XELIS: its networks, addresses and configuration. `chain.rs` runs it.
+//! XELIS networks, addresses and configuration. The runtime is in `chain.rs`.
 
 mod chain;
 mod clock;
@@ -129,7 +129,7 @@ fn parse_network(name: &str) -> Result<Network, String> {
     })
 }
 
-/// `None` unless the text is an integrated address.
+/// Splits an integrated address into its plain address and data. Returns `None` for any other text.
 fn split_integrated(network: &str, text: &str) -> Option<Recipient> {
     let network = parse_network(network).ok()?;
     let address = Address::parse_payee(text, network).ok();

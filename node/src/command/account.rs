@@ -1,4 +1,4 @@
-//! `raftpool account`
+//! The `raftpool account` command.
 
 mod key;
 mod list;
@@ -150,7 +150,7 @@ pub(super) async fn execute(command: &AccountCommand) -> anyhow::Result<ExitCode
     Ok(ExitCode::SUCCESS)
 }
 
-/// 96 random bits, in groups that can be typed.
+/// Generates a password of 96 random bits, grouped for easy typing.
 fn new_password() -> String {
     rand::random::<[[u8; 3]; 4]>().map(hex::encode).join("-")
 }
@@ -261,7 +261,8 @@ impl PasswordArgs {
         }
     }
 
-    /// A password that was made here goes alone to standard output, so that a script gets nothing else.
+    /// Prints the result. A generated password is the only output on stdout, so that scripts can
+    /// capture it.
     fn tell(&self, what: &str, index: u64, password: &str) {
         let done = format!("{what} {} at log index {index}", self.account.name);
         if self.password_file.is_some() {

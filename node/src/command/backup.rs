@@ -126,7 +126,7 @@ async fn create(config_file: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Reads the data directory of a node that does not run.
+/// Creates a backup directly from the data directory of a stopped node.
 async fn create_stopped(config: &Config) -> anyhow::Result<()> {
     let section = section(config)?;
     let directory = &config.raw.node.data_directory;
@@ -188,7 +188,7 @@ async fn list(config: &Config) -> anyhow::Result<()> {
                 println!("{name}: remote, {}, {}", condition(info), described(info));
             }
             Ok(Err(error)) => println!("{name}: remote, NOT USABLE, {}", chain_of(&error)),
-            // Its node has deleted it since the listing.
+            // The node that owns the backup deleted it after it was listed.
             Err(error) if error.downcast_ref().is_some_and(StorageError::is_missing) => {}
             Err(error) => return Err(error),
         }
@@ -246,7 +246,8 @@ async fn verify(args: &VerifyArgs) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Names the archive files that a backup's ledger needs and the backup lacks; returns whether it has all.
+/// Prints the archive files that the backup's ledger references but the backup lacks. Returns
+/// `true` if none is missing.
 fn report_archive(path: &Path, segments: &[Segment]) -> anyhow::Result<bool> {
     let lacking = lacking_archive_files(segments, &backup_files(path)?.1);
     for name in &lacking {
@@ -262,7 +263,7 @@ async fn restore(args: &OneBackupArgs) -> anyhow::Result<()> {
     let path = &source.path;
     let progress = Progress::bytes("verifying", 0);
     let report = |done: u64, total: u64| progress.set(done, total);
-    // `restore_backup` reads every file in any case.
+    // Reusing earlier checks is safe, because `restore_backup` reads every file anyway.
     let mut checks = Checks::of_backup(path, now_ms());
     let (info, (mismatch, violations)) =
         verify_backup_ledger(path, &mut checks, &report, |state| {

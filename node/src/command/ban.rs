@@ -100,7 +100,7 @@ async fn list(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The node's answer with the bans of all its pages.
+/// Fetches all pages of bans and merges them into one response.
 async fn all_bans(client: &AdminClient) -> anyhow::Result<At<Bans>> {
     let mut answer = client.get(paths::BANS).await?;
     let mut bans = std::mem::take(&mut answer.value.bans);
@@ -166,10 +166,11 @@ async fn lift(args: &LiftArgs, option: &CoinOption) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A request, and whose ban it lifts.
+/// A lift request and a description of its target.
 type Lift = (LiftRequest, String);
 
-/// Lifts the cluster-wide ban of exactly this address or network, and this node's block.
+/// Builds the requests that lift the cluster-wide ban on exactly this IP address or network, and
+/// this node's local block.
 fn lifts_of_ip(
     all: &Bans,
     typed: &str,
@@ -206,7 +207,8 @@ fn lifts_of_ip(
     Ok(lifts)
 }
 
-/// Lifts the ban of one worker, or else that of the address and those of all its workers.
+/// Builds the requests that lift the ban on one worker or, if none is specified, the bans on the
+/// address and all its workers.
 fn lifts_of_miner(all: &Bans, args: &LiftArgs, blank: &LiftRequest) -> Vec<Lift> {
     let miner = spelling(all, &args.address);
     let mut request = blank.clone();
@@ -227,7 +229,8 @@ fn lifts_of_miner(all: &Bans, args: &LiftArgs, blank: &LiftRequest) -> Vec<Lift>
     lifts
 }
 
-/// An address as the bans spell it. Letter case cannot simply be dropped: some coins depend on it.
+/// Returns the address as it is written in the bans. It cannot simply be lowercased, because some
+/// coins have case-sensitive addresses.
 fn spelling(all: &Bans, typed: &str) -> String {
     let workers = all.bans.iter().map(|ban| ban.miner.as_str());
     let broad = all.broad.iter().filter_map(|ban| ban.miner.as_deref());
@@ -237,12 +240,11 @@ fn spelling(all: &Bans, typed: &str) -> String {
     found.unwrap_or(typed).to_owned()
 }
 
-/// The IP address in an argument that names an IP address or a network.
+/// Extracts the IP address from an argument that is an IP address or a network.
 fn ip_of(text: &str) -> Option<IpAddr> {
     parse_ip(text.split('/').next()?)
 }
 
-/// Names of the banned workers of a miner.
 fn banned_workers(all: &Bans, miner: &str) -> Vec<String> {
     let everywhere = all.bans.iter().map(|ban| (Some(&ban.miner), Some(&ban.worker)));
     let here = all.of_this_node.iter();
@@ -251,7 +253,7 @@ fn banned_workers(all: &Bans, miner: &str) -> Vec<String> {
     own.filter_map(|(_, worker)| worker.cloned()).collect()
 }
 
-/// The bans for people.
+/// Formats the bans for display.
 fn ban_listing(answer: &Bans, now_ms: u64) -> String {
     let (bans, of_node) = (&answer.bans, &answer.of_this_node);
     let mut text = String::new();
@@ -300,7 +302,8 @@ fn sentence(until_ms: u64, reason: &str, now_ms: u64) -> String {
     format!("{left} left, {}", harmless(reason))
 }
 
-/// Names and reasons may come from strangers, who must not steer the terminal.
+/// Replaces control characters. Names and reasons are untrusted and must not be able to control the
+/// terminal.
 fn harmless(text: &str) -> String {
     text.replace(char::is_control, " ")
 }

@@ -19,7 +19,8 @@ use crate::pool_coin::PoolCoin;
 use crate::system::{now_ms, user_name};
 use crate::words::{ago, counted, plain};
 
-/// Blocks that may have become stable since the last look.
+/// Number of unscanned blocks up to which the scan counts as complete. They may have become stable
+/// since the last scan.
 const JUST_STABLE: u64 = 5;
 
 /// List, distribute and acknowledge blocks that are not in the pool's ledger
@@ -187,7 +188,7 @@ async fn simulate(args: &SimulateArgs, option: &CoinOption) -> anyhow::Result<()
     client.show(question, args.look.output, text).await
 }
 
-/// The stray blocks for people.
+/// Formats the stray blocks for display.
 fn stray_listing(answer: &StrayBlocks, now_ms: u64, coin: &PoolCoin) -> String {
     let mut text = format!(
         "{} (paid to the pool but not in its ledger), {} unacknowledged\n",
@@ -210,7 +211,8 @@ fn stray_listing(answer: &StrayBlocks, now_ms: u64, coin: &PoolCoin) -> String {
     text + &how_far(answer)
 }
 
-/// How far the chain was looked at. Right after a restore nothing is listed because nobody has looked.
+/// Describes the progress of the chain scan. Right after a restore, the list is empty only because
+/// nothing has been scanned yet.
 fn how_far(answer: &StrayBlocks) -> String {
     let Some(stable) = answer.stable_topoheight else {
         return "no daemon is responding, so the progress of the scan is unknown\n".into();
@@ -242,7 +244,7 @@ fn looked_at(block: &StrayBlock, now_ms: u64) -> String {
     )
 }
 
-/// What a block would pay, for people.
+/// Formats a simulated block distribution for display.
 fn block_simulation(answer: &BlockProof, coin: &PoolCoin) -> String {
     let mut lines = format!(
         "a block of {} found now would pay {} in pool fees ({}.{:02} %) and {} to \

@@ -16,7 +16,8 @@ use crate::arguments::{LookArgs, reason};
 use crate::coin_option::{Access, CoinOption};
 use crate::system::user_name;
 
-/// More than the longest terms take in UTF-8; the ledger counts their characters.
+/// Size limit of the terms file. It exceeds the UTF-8 size of the longest valid terms; the ledger
+/// enforces a limit in characters.
 const TERMS_BYTES_MAX: usize = 80 * 1024;
 
 const EXAMPLES: &str = r"Examples:
@@ -101,7 +102,7 @@ pub(super) async fn execute(
         BrandingCommand::Set(args) => {
             let request = request_of(args)?;
             let mut client = AdminClient::of(&args.config)?;
-            // All coins share the other fields.
+            // Only the headline is per coin. All coins share the other fields.
             if request.headline.is_some() {
                 client = client.select(option, Access::Ordinary).await?;
             }
@@ -133,7 +134,7 @@ fn request_of(args: &SetArgs) -> anyhow::Result<BrandingRequest> {
 }
 
 impl SetArgs {
-    /// The value to send for a field: an empty one clears it.
+    /// Returns the value to send for a field. An empty value clears the field.
     fn value<T: Default>(&self, field: Field, given: Option<T>) -> anyhow::Result<Option<T>> {
         if !self.clear.contains(&field) {
             return Ok(given);

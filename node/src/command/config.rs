@@ -9,7 +9,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use super::examples;
 use crate::config::{Config, Membership, NewNode, NewWallet, environment, example, reference};
 
-/// Where the wallet's password is to be, beside the configuration.
+/// Name of the wallet password file, next to the configuration file.
 const PASSWORD_FILE: &str = "wallet-password";
 
 /// Create and validate configuration files

@@ -1,7 +1,8 @@
-//! `raftpool demo`: a whole pool on one machine and one screen.
+//! `raftpool demo`: runs a complete pool on one machine and shows it on one screen.
 //!
-//! Real processes of this very program (a simulated network, three nodes and miners) talk over
-//! loopback as they would in production; the screen reads the public API of a node that lives.
+//! The simulated network, three nodes and the miners are separate processes of this binary. They
+//! communicate over loopback as they would in production. The screen reads the public API of any
+//! running node.
 
 mod account;
 mod api;
@@ -43,7 +44,7 @@ use story::Story;
 
 const DEFAULT_DIRECTORY: &str = ".demo";
 
-/// How often the screen is brought up to date.
+/// Screen refresh interval.
 const REFRESH: Duration = Duration::from_millis(1_000);
 
 /// Run a complete pool on a simulated XELIS network
@@ -142,8 +143,8 @@ fn coin(text: &str) -> Result<DemoCoin, &'static str> {
     DemoCoin::from_str(text.trim(), true).map_err(|_| "expected xelis or monero")
 }
 
-/// Runs the demo until Ctrl-C, or until the wanted number of payouts; or does something to one
-/// that runs.
+/// Runs the demo until Ctrl-C or the requested number of payouts, or applies an action to a running
+/// demo.
 pub(super) async fn execute(args: &DemoArgs) -> anyhow::Result<ExitCode> {
     match &args.action {
         Some(DemoAction::Kill { node, directory }) => kill(directory, *node)?,
@@ -181,8 +182,8 @@ async fn run(args: &DemoRunArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The shortest length that the pool accepts, so that a login fits on one row. The demo listens only on
-/// loopback addresses.
+/// Generates a password of the minimum length that the pool accepts, so that a login fits on one
+/// row. The demo listens only on loopback addresses.
 fn new_password() -> String {
     let groups = rand::random::<[u16; 4]>().map(|bits| format!("{:03x}", bits >> 4));
     groups.join("-")
@@ -234,7 +235,7 @@ async fn show(args: &DemoRunArgs, pool: &mut DemoPool, access: Access) -> anyhow
             _ = &mut interrupted => return Ok(()),
         }
         pool.look_after().await?;
-        // While all nodes are away there is nothing to show.
+        // There is nothing to show while all nodes are down.
         let Some(scene) = pool.scene().await? else {
             continue;
         };

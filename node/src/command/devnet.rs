@@ -13,10 +13,10 @@ use crate::process::{DevnetAddresses, write_addresses};
 use crate::stop;
 use crate::system::now_ms;
 
-/// Further ahead, the simulated network refuses a block as the real one does.
+/// Like the real network, the simulated one rejects a block whose timestamp is further ahead.
 const MAX_CLOCK_AHEAD_MS: u64 = 2_000;
 
-/// The wallet's password when no file is given: fine on loopback, for coins worth nothing.
+/// The wallet's password if no file is given. Acceptable on loopback, for coins that have no value.
 const DEFAULT_PASSWORD: &str = "pool";
 
 /// Run a simulated XELIS network: daemon, wallet and control interface

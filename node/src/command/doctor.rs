@@ -9,7 +9,7 @@ use crate::arguments::{LookArgs, OutputFormat};
 use crate::config::{Config, environment};
 use crate::doctor::{Severity, examine, listing};
 
-/// Exit code when the node cannot work, or does not.
+/// Exit code when the node cannot work or is not working.
 const EXIT_PROBLEM: u8 = 2;
 
 /// Diagnose a running node, or a host before a node starts on it

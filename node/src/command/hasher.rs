@@ -70,7 +70,8 @@ fn serve() -> anyhow::Result<()> {
 }
 
 fn run_bench(args: &BenchArgs) -> anyhow::Result<()> {
-    // glibc reads its tunables at startup, and both sides must allocate memory in the same way.
+    // glibc reads its tunables at startup, and both measurements must allocate memory in the same
+    // way.
     if std::env::var_os(TUNABLES.0).is_none() {
         let error = this_binary().args(std::env::args_os().skip(1)).exec();
         return Err(error).context("cannot restart with the hasher's environment");

@@ -1,4 +1,4 @@
-//! `raftpool help`: the manual in the terminal, out of the program itself and the pages of `docs`.
+//! `raftpool help`: prints the help of a command, or a manual page embedded from `docs`.
 
 #[cfg(test)]
 mod reference;
@@ -35,7 +35,8 @@ pub(super) fn execute(HelpArgs { topic }: &HelpArgs) -> anyhow::Result<ExitCode>
     Ok(ExitCode::SUCCESS)
 }
 
-/// What was typed, with `help` in front: `raftpool cluster help add` is `raftpool help cluster add`.
+/// Moves `help` to the front of the arguments: `raftpool cluster help add` becomes `raftpool help
+/// cluster add`.
 pub(super) fn in_front(mut words: Vec<OsString>) -> Vec<OsString> {
     let root = Cli::command();
     let mut command = &root;
@@ -53,7 +54,7 @@ pub(super) fn in_front(mut words: Vec<OsString>) -> Vec<OsString> {
     words
 }
 
-/// The help of a command, or a page. `None` when there is neither.
+/// Returns the help of a command or the text of a page, or `None` if neither exists.
 fn help(words: &[String], manual: &[ManualPage]) -> Option<String> {
     let mut command = Cli::command();
     command.build();
@@ -70,7 +71,7 @@ fn help(words: &[String], manual: &[ManualPage]) -> Option<String> {
     page.map(|page| page.text.to_owned())
 }
 
-/// The list of pages.
+/// Formats the list of pages.
 fn topics(manual: &[ManualPage]) -> String {
     let lines = manual.iter().map(|page| format!("  {:<20} {}\n", page.topic, page.summary));
     format!("Pages (`raftpool help PAGE`):\n{}", lines.collect::<String>())
@@ -124,12 +125,12 @@ mod tests {
         }
     }
 
-    /// The words of a command line as a shell would pass them, placeholders replaced by what they
-    /// stand for.
+    /// Splits a command line into arguments as a shell would, and replaces placeholders with sample
+    /// values.
     fn arguments(line: &str) -> Vec<String> {
         let line = line.split(" #").next().unwrap_or_default();
         let line = line.split(" || ").next().unwrap_or_default();
-        // What stands between quotation marks is one word.
+        // Keep quoted text as one argument.
         let parts = line.split('"').zip([" ", "_"].into_iter().cycle());
         let plain = parts
             .map(|(part, blank)| part.replace(' ', blank))

@@ -31,9 +31,9 @@ use crate::config::{Config, environment};
 use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
 
-/// Largest CSV file; about two million rows.
+/// Maximum size of a CSV file; about two million rows.
 const CSV_BYTES_MAX: u64 = 256 << 20;
-/// How long a request is repeated while the cluster has no leader.
+/// How long a request is retried while the cluster has no leader.
 const RETRY_FOR: Duration = Duration::from_secs(30);
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -171,7 +171,7 @@ fn to_request(balance: &Balance) -> ImportedBalance {
     }
 }
 
-/// Sends a request that is safe to repeat, through a change of leader.
+/// Sends an idempotent request, retrying across leader changes.
 async fn post<B: Serialize, T: DeserializeOwned>(
     client: &AdminClient,
     path: impl Fn() -> Post<B, T>,

@@ -103,8 +103,7 @@ fn skip(config_file: &Path, index: u64) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Reads the books of a node that does not run, and changes none of its files: whoever looks may be
-/// root.
+/// Reads the ledger of a stopped node. Modifies none of its files, because the caller may be root.
 fn read_stopped<T>(
     config: &Config,
     query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError>,

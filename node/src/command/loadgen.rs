@@ -15,10 +15,10 @@ use raftpool_miner::load::{
 use crate::arguments::OutputFormat;
 use crate::stop;
 
-/// Open files besides connections.
+/// File descriptors needed in addition to the connections.
 const OTHER_FILES: u64 = 64;
 
-/// Longest time that makes sense, which is also one that can be counted.
+/// Upper bound for duration arguments, which keeps time arithmetic from overflowing.
 const SECONDS_MAX: f64 = 1e6;
 
 /// Load-test a pool with thousands of emulated miners
@@ -149,7 +149,7 @@ pub(crate) enum ProtocolName {
 pub(super) fn execute(args: &LoadgenArgs) -> anyhow::Result<ExitCode> {
     let runtime = super::runtime()?;
     let done = runtime.block_on(run(args));
-    // Not waited for: a read of the standard input may never end.
+    // Do not wait for the remaining tasks: a blocking read of standard input may never return.
     runtime.shutdown_background();
     done
 }

@@ -22,14 +22,15 @@ pub(super) fn execute(ManArgs { directory }: &ManArgs) -> anyhow::Result<ExitCod
     Ok(ExitCode::SUCCESS)
 }
 
-/// The library writes pages only into a directory, so it gets one of its own first.
+/// Writes the man pages and returns their count. `clap_mangen` can only write into a directory, so
+/// they are generated in a temporary one first.
 fn write_pages(directory: &Path) -> std::io::Result<usize> {
     let made = tempfile::tempdir()?;
     clap_mangen::generate_to(Cli::command(), made.path())?;
     let mut pages = 0;
     for page in std::fs::read_dir(made.path())? {
         let page = page?;
-        // The library puts the examples under a heading of its own choice.
+        // `clap_mangen` puts the examples under the heading EXTRA.
         let text = std::fs::read_to_string(page.path())?;
         let text = text.replace(".SH EXTRA\nExamples:\n", ".SH EXAMPLES\n");
         crate::files::write(&directory.join(page.file_name()), text.as_bytes())?;

@@ -1,4 +1,4 @@
-//! `raftpool miner`: mining, and what an operator sees and sets of a miner of the pool.
+//! `raftpool miner`: the CPU miner, and the operator commands that manage a miner of the pool.
 
 mod adjust;
 mod terms;
@@ -15,7 +15,6 @@ use crate::coin_option::CoinOption;
 use crate::stop;
 use terms::{SetMinerArgs, ShowMinerArgs};
 
-/// How often the status line is printed.
 const STATUS_EVERY: Duration = Duration::from_secs(10);
 
 /// Run a CPU miner, or manage a miner of this pool
@@ -39,7 +38,7 @@ pub(crate) struct MinerCommand {
 }
 
 impl MinerCommand {
-    /// Whether it manages a miner of the pool instead of mining.
+    /// Returns whether this is an operator subcommand rather than the CPU miner.
     pub(super) fn is_about_pool(&self) -> bool {
         self.action.is_some()
     }
@@ -117,7 +116,7 @@ async fn mine(args: &MinerArgs) -> anyhow::Result<ExitCode> {
                 println!("stopping: {}", reason?);
                 break;
             }
-            // A reader that lags misses lines, and nothing else.
+            // A lagging receiver only misses some output lines.
             Ok(event) = events.recv() => println!("{event}"),
             _ = ticks.tick() => println!("{}", status_line(&miner.stats())),
         }

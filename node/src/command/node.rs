@@ -17,7 +17,7 @@ use crate::arguments::{LookArgs, NodeArgs, OutputFormat};
 use crate::system::user_name;
 use crate::words::counted;
 
-/// Between two questions how far the node is.
+/// Interval between polls of the drain progress.
 const LOOK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Take a node out of service and return it to service, one node at a time

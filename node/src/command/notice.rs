@@ -79,7 +79,8 @@ fn way() -> impl TypedValueParser<Value = Way> {
     })
 }
 
-/// The way that a receiver's form tells. Digits alone may be a chat or a phone.
+/// Infers the transport from the format of a recipient. Digits alone are ambiguous: they may be a
+/// chat ID or a phone number.
 fn way_of(to: &str) -> Option<Way> {
     let to = trimmed(to);
     let url = Url::parse(to).ok();

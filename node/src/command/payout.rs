@@ -133,7 +133,7 @@ pub(super) async fn execute(
     Ok(ExitCode::SUCCESS)
 }
 
-/// How every list of payouts begins a payout's line.
+/// Formats the prefix of a payout's line, which is the same in all payout listings.
 fn headline(payout: &PayoutSummary, coin: &PoolCoin) -> String {
     let text = format!("payout {}, {}", payout.id, payout.status);
     match coin.shows_nonces() {

@@ -94,7 +94,7 @@ async fn set(args: &SetArgs, option: &CoinOption) -> anyhow::Result<()> {
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let client = AdminClient::new(&config, &args.config)?;
     let client = client.select(option, Access::Financial).await?;
-    // The node need not have the coin's sections.
+    // The coin may be missing from this node's configuration.
     let configured = config.coin(Some(&client.coin().name)).ok();
     let configured = configured.and_then(|coin| Some(coin.sections.price?.currency));
     let currency = args.currency.clone().or(configured);

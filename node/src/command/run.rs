@@ -65,7 +65,7 @@ pub(super) fn execute(args: &RunArgs, interfere: Interfere) -> anyhow::Result<Ex
             None => serve(args, config, interfere).await,
         }
     });
-    // Not waited for: a read of the standard input may never end.
+    // Do not wait for the remaining tasks: a blocking read of standard input may never return.
     runtime.shutdown_background();
     served
 }
@@ -73,7 +73,8 @@ pub(super) fn execute(args: &RunArgs, interfere: Interfere) -> anyhow::Result<Ex
 async fn serve(args: &RunArgs, config: Config, interfere: Interfere) -> anyhow::Result<ExitCode> {
     let mut stop = Stop::listen(args.exit_on_stdin_close)?;
     let node = Node::start(config, interfere()?).await?;
-    // Until the very end: a node that hangs while it stops is to be ended as well.
+    // Keep the watchdog until the very end, so that a node that hangs during shutdown is killed
+    // too.
     let _watched = supervisor::tell_ready();
     let ended = tokio::select! {
         () = wind_down(&node, &mut stop) => Ok(()),
@@ -89,8 +90,8 @@ async fn serve(args: &RunArgs, config: Config, interfere: Interfere) -> anyhow::
     Ok(ExitCode::SUCCESS)
 }
 
-/// Waits until the process is to stop. After a signal miners are let go in good order, unless there
-/// is a second one.
+/// Waits for a shutdown request. After a signal, disconnects the miners gracefully, unless a second
+/// signal arrives.
 async fn wind_down(node: &Node, stop: &mut Stop) {
     let asked = stop.asked().await;
     supervisor::tell_stopping();
@@ -106,20 +107,21 @@ async fn wind_down(node: &Node, stop: &mut Stop) {
     }
 }
 
-/// Ends the process where it stands. Nothing is saved by a graceful stop when the disk or the
-/// books have failed, and the database's threads may hang in a write that never returns; a plain
-/// exit would run destructors under them.
+/// Aborts the process. A graceful shutdown saves nothing once the disk or the ledger has failed.
+/// The database's threads may also be stuck in a write, and a normal exit would run destructors
+/// while they are still active.
 fn end_at_once(reason: &str) -> ! {
     eprintln!("raftpool: the node has stopped: {reason}");
-    // A dump of the memory would hold the keys of certificates and wallets; without this it is
-    // left to the system's settings.
+    // Disable core dumps, which would contain certificate and wallet keys. Otherwise this would
+    // depend on the system's settings.
     let _ = set_dumpable_behavior(DumpableBehavior::NotDumpable);
     std::process::abort();
 }
 
-/// Ends only with an error.
+/// Serves miners and publishes address changes. Returns only on error.
 async fn serve_miners(args: &RunArgs, node: &Node) -> anyhow::Result<()> {
-    // A node that may wait for long is found by those who could end that.
+    // A cluster node may wait a long time to be added, so publish its addresses first: they are
+    // needed to add it.
     if node.addresses().peer.is_some() {
         tell_addresses(args, node)?;
     }

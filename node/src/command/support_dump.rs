@@ -1,10 +1,10 @@
-//! `raftpool support-dump`: what somebody who helps from afar needs to see of a node, in one archive and
+//! `raftpool support-dump`: collects a node's diagnostics for remote support into one archive,
 //! without secrets.
 //!
-//! Whatever cannot be had is named in `missing.txt` and keeps nothing else from being there, so that
-//! a node that does not run, or hangs, can be told of as well. Left out on purpose: keys, passwords
-//! and tokens, which no file named here holds; lists of bans, which name IP addresses; people's
-//! accounts; the books.
+//! Anything that cannot be collected is listed in `missing.txt` and does not affect the rest, so
+//! the command also works for a stopped or hung node. The archive deliberately omits keys,
+//! passwords and tokens, which none of the collected files contains; ban lists, which contain IP
+//! addresses; user accounts; and the ledger.
 
 mod collect;
 mod redact;
@@ -71,7 +71,7 @@ pub(super) async fn execute(args: &SupportArgs) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The files of an archive, by name.
+/// The contents of an archive.
 #[derive(Debug, Default)]
 struct Dump {
     files: Vec<(String, Vec<u8>)>,
@@ -93,7 +93,8 @@ impl Dump {
         }
     }
 
-    /// Takes secrets out of what was not made with care for them: logs, answers and complaints.
+    /// Removes secrets from content that may contain them by accident: logs, responses and error
+    /// messages.
     fn scrub(&mut self, redaction: &Redaction) {
         for (_, content) in &mut self.files {
             *content = redaction.scrub(content);
@@ -104,20 +105,16 @@ impl Dump {
         }
     }
 
-    /// What could not be had, and why.
+    /// Returns the items that could not be collected, each with the reason.
     fn missing(&self) -> &[String] {
         &self.missing
     }
 
-    /// The names of the files.
     fn names(&self) -> impl Iterator<Item = &str> {
         self.files.iter().map(|(name, _)| name.as_str())
     }
 
-    /// Writes the archive to a new file that only this user may read.
-    ///
-    /// # Errors
-    /// When there is such a file already, or it cannot be written.
+    /// Writes the archive to a new file that only its owner can read. Fails if the file exists.
     fn write(mut self, file: &Path, made_at_ms: u64) -> anyhow::Result<()> {
         if !self.missing.is_empty() {
             let lines = self.missing.join("\n") + "\n";

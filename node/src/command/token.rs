@@ -117,7 +117,7 @@ pub(super) async fn execute(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Prints the token alone to standard output, so that a script gets nothing else.
+/// Creates a token. Only the token is printed to standard output, so that scripts can capture it.
 async fn make(args: &MakeTokenArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;

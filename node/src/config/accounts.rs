@@ -1,4 +1,4 @@
-//! The sections about people's accounts, and about the panel that operators log in to with theirs.
+//! The `[accounts]` and `[panel]` sections: user accounts and the admin panel.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -13,7 +13,7 @@ use super::public::check_url;
 use super::sections::{RawConfig, require};
 use super::{ConfigError, forms, secrets};
 
-/// The lowest priority that a thread can have.
+/// The nice value of the lowest thread priority.
 const NICE_MAX: u8 = 19;
 
 /// `[accounts]`
@@ -37,10 +37,7 @@ impl AccountsSection {
         NICE_MAX
     }
 
-    /// Reads the keys from their file.
-    ///
-    /// # Errors
-    /// When it cannot be read, or is no key file.
+    /// Reads the keyring from `key_file`.
     pub fn read_keys(&self) -> Result<Keyring, ConfigError> {
         let key = "accounts.key_file";
         let text = secrets::read_text(key, &self.key_file)?;
@@ -86,7 +83,6 @@ impl Default for PanelSection {
 }
 
 impl PanelSection {
-    /// Where the panel listens, and whom it serves.
     pub fn to_config(&self) -> PanelConfig {
         PanelConfig {
             listen: self.listen,
@@ -98,7 +94,7 @@ impl PanelSection {
 }
 
 impl RawConfig {
-    /// What links in notices begin with, without a slash at its end.
+    /// Returns the base URL of links in notifications, without a trailing slash.
     pub fn site_url(&self) -> Option<String> {
         let own = self.accounts.as_ref().and_then(|own| own.url.as_ref());
         let url = own.or(self.public.api_url.as_ref())?;
@@ -132,7 +128,7 @@ impl RawConfig {
             .map_err(|error| ConfigError::Value { key: "panel".into(), problem: error.to_string() })
     }
 
-    /// What works as it is written, and leaves people without something that it seems to give them.
+    /// Returns warnings about valid settings that leave an account feature unusable.
     pub(crate) fn doubts_about_accounts(&self) -> Vec<String> {
         let (notices, api) = (&self.notices, &self.api);
         let has_way = notices.mail.is_some() || notices.sms.is_some() || notices.telegram.is_some();

@@ -1,4 +1,4 @@
-//! The section about certificates that the node gets by itself.
+//! The `[api.tls.acme]` section: automatically obtained certificates.
 
 use std::path::PathBuf;
 
@@ -8,9 +8,9 @@ use serde::Deserialize;
 use super::sections::require;
 use super::{ConfigError, forms};
 
-/// Most names of a certificate, by the rules of Let's Encrypt.
+/// Maximum number of names per certificate at Let's Encrypt.
 const NAMES_MAX: usize = 100;
-/// Longest name of the DNS.
+/// Maximum length of a DNS name.
 const NAME_BYTES_MAX: usize = 253;
 
 /// How the pool proves that it answers for its names.
@@ -55,7 +55,7 @@ impl AcmeSection {
         "https://acme-v02.api.letsencrypt.org/directory".to_owned()
     }
 
-    /// `zone` is the one of the node's own name server.
+    /// `zone` is the zone of the node's own name server, if it has one.
     pub(super) fn check(&self, zone: Option<&str>) -> Result<(), ConfigError> {
         require(
             self.agrees_to_terms,

@@ -5,7 +5,8 @@ use serde_json::{Map, Value, json};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-/// The section (by its current name; empty at the top level), the alias, and the current name.
+/// Each entry has the section (by its current name; empty at the top level), the alias and the
+/// current name.
 pub(super) const ALIASES: [(&str, &str, &str); 11] = [
     ("", "notices", "notifications"),
     ("notifications", "refused_networks", "denied_networks"),
@@ -27,7 +28,7 @@ pub(super) struct Conflict {
     pub(super) message: String,
 }
 
-/// The dotted path of a key or subsection.
+/// Returns the dotted path of a key or subsection.
 pub(super) fn dotted(section: &str, name: &str) -> String {
     match section {
         "" => name.to_owned(),
@@ -35,8 +36,8 @@ pub(super) fn dotted(section: &str, name: &str) -> String {
     }
 }
 
-/// The aliases in one section, each with its current name. `[coins.NAME.SECTION]` has those of
-/// `[SECTION]`.
+/// Returns the aliases in one section, each with its current name. `[coins.NAME.SECTION]` has the
+/// same aliases as `[SECTION]`.
 fn of_section(section: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
     let of_coin = section.strip_prefix("coins.");
     let of_coin = of_coin.and_then(|rest| rest.split_once('.'));
@@ -45,7 +46,7 @@ fn of_section(section: &str) -> impl Iterator<Item = (&'static str, &'static str
     aliases.map(|(_, alias, current)| (alias, current))
 }
 
-/// The alias of a key or subsection, if it has one.
+/// Returns the alias of a key or subsection, if it has one.
 pub(super) fn alias_of(section: &str, name: &str) -> Option<&'static str> {
     of_section(section).find_map(|(alias, current)| (current == name).then_some(alias))
 }
@@ -60,8 +61,8 @@ pub(super) fn current_path<'a>(path: impl IntoIterator<Item = &'a str>) -> Vec<S
     names
 }
 
-/// Replaces the aliases in `table`, which is `section`, and in its subsections. Keys keep their
-/// positions, so later errors still point at the right line.
+/// Replaces the aliases in `table`, whose path is `section`, and in its subsections. Keys keep
+/// their spans, so later errors still point at the right line.
 pub(super) fn rename(table: &mut DeTable<'_>, section: &str) -> Result<(), Conflict> {
     for (alias, current) in of_section(section) {
         let Some((key, value)) = table.remove_entry(alias) else {
@@ -86,8 +87,8 @@ pub(super) fn rename(table: &mut DeTable<'_>, section: &str) -> Result<(), Confl
     Ok(())
 }
 
-/// The aliases as a part of the configuration's schema. A support dump takes the valid key names from
-/// that schema, and removes the value of any other key as a possible secret.
+/// Returns the aliases as a fragment of the configuration schema. A support dump takes the valid
+/// key names from that schema, and removes the value of any other key as a possible secret.
 pub(super) fn schema() -> Value {
     let aliases = ALIASES.map(|(_, alias, _)| (alias.to_owned(), json!({ "deprecated": true })));
     json!({ "properties": Map::from_iter(aliases) })

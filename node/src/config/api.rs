@@ -1,4 +1,4 @@
-//! The section about the HTTP side: where it listens, whom it serves how much, and its TLS.
+//! The `[api]` section: HTTP listeners, client limits and TLS.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -12,11 +12,10 @@ use super::acme::AcmeSection;
 use super::sections::require;
 use super::{ConfigError, forms};
 
-/// In the data directory: the certificate that the cluster got by itself, with its chain and key.
+/// The file in the data directory that holds the ACME certificate, with its chain and key.
 pub(crate) const CERTIFICATE_FILE: &str = "api-certificate.pem";
 
-/// Longest time for which browsers may be told to refuse plain HTTP: what they ask for to know a site
-/// as one of HTTPS alone.
+/// Maximum HSTS max-age: two years, the value that browsers ask for to list a site as HTTPS-only.
 const HSTS_SECONDS_MAX: u64 = 2 * 365 * 86_400;
 
 /// `[api]`
@@ -79,8 +78,8 @@ impl ApiTlsSection {
         true
     }
 
-    /// The files with the certificate and with its key, in which `data_directory` has what the node
-    /// got by itself.
+    /// Returns the certificate and key paths. With ACME, both are [`CERTIFICATE_FILE`] in
+    /// `data_directory`.
     pub(crate) fn files(&self, data_directory: &Path) -> [PathBuf; 2] {
         let own = || data_directory.join(CERTIFICATE_FILE);
         [&self.certificate, &self.key].map(|file| file.clone().unwrap_or_else(own))
@@ -141,7 +140,6 @@ impl Default for ApiSection {
 }
 
 impl ApiSection {
-    /// The limits of the API.
     pub fn to_config(&self) -> ApiConfig {
         let usual = ApiConfig::new(self.listen);
         ApiConfig {
@@ -151,14 +149,14 @@ impl ApiSection {
             requests_per_minute_per_ip_max: self.requests_per_minute_per_ip_max,
             event_streams_max: self.event_streams_max,
             event_streams_per_ip_max: self.event_streams_per_ip_max,
-            // A stream is a connection, and other questions need some as well.
+            // Each event stream occupies a connection, and other requests need connections too.
             connections_max: usual.connections_max + self.event_streams_max,
             connections_per_ip_max: usual.connections_per_ip_max + self.event_streams_per_ip_max,
             ..usual
         }
     }
 
-    /// `zone` is the one of the node's own name server.
+    /// `zone` is the zone of the node's own name server, if it has one.
     pub(super) fn check(&self, zone: Option<&str>) -> Result<(), ConfigError> {
         if let Some(tls) = &self.tls {
             tls.check(zone)?;

@@ -1,4 +1,4 @@
-//! The section about the archive of old history.
+//! The `[archive]` section: storage of pruned history.
 
 use std::path::PathBuf;
 
@@ -68,16 +68,14 @@ impl ArchiveSection {
 }
 
 impl Config {
-    /// The directory of this node's copy of the archive.
+    /// Returns the directory of this node's copy of the archive.
     pub fn archive_directory(&self) -> PathBuf {
         let configured = self.raw.archive.directory.clone();
         configured.unwrap_or_else(|| self.raw.node.data_directory.join("archive"))
     }
 
-    /// Opens `[archive.remote]`, if it is configured. Blocks, but sends no request.
-    ///
-    /// # Errors
-    /// When its credentials cannot be read.
+    /// Opens `[archive.remote]`, if it is configured. Blocks to read the credentials, but sends no
+    /// request.
     pub(crate) fn open_archive_remote(&self) -> Result<Option<Storage>, ConfigError> {
         let remote = self.raw.archive.remote.as_ref();
         let opened = remote.map(|remote| self.open_location(remote, &REMOTE_KEYS));

@@ -1,4 +1,4 @@
-//! The section about backups.
+//! The `[backup]` section.
 
 use std::path::PathBuf;
 
@@ -76,10 +76,8 @@ impl BackupSection {
 }
 
 impl Config {
-    /// Opens `[backup.remote]`, if it is configured. Blocks, but sends no request.
-    ///
-    /// # Errors
-    /// When its credentials cannot be read.
+    /// Opens `[backup.remote]`, if it is configured. Blocks to read the credentials, but sends no
+    /// request.
     pub(crate) fn open_backup_remote(&self) -> Result<Option<Storage>, ConfigError> {
         let backup = self.raw.backup.as_ref();
         let remote = backup.and_then(|backup| backup.remote.as_ref());

@@ -1,4 +1,4 @@
-//! The sections that make a node a member of a cluster, and say how it keeps its ledger.
+//! The `[cluster]` and `[storage]` sections: cluster membership, Raft timing and log retention.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
@@ -63,7 +63,7 @@ impl ClusterSection {
         Timing::default().election_timeout_ms
     }
 
-    /// What `finalize_after_minutes` is when it is not given: a day, in which an upgrade can be taken
+    /// The default of `finalize_after_minutes`: one day, during which an upgrade can be rolled
     /// back.
     pub const FINALIZE_AFTER: Duration = Duration::from_secs(86_400);
 
@@ -71,13 +71,14 @@ impl ClusterSection {
         Self::FINALIZE_AFTER.as_secs() / 60
     }
 
-    /// When the leader finalizes what every member knows; `None`: an operator does.
+    /// Returns the delay after which the leader finalizes a version that all members support, or
+    /// `None` if finalization is manual.
     pub fn finalize_after(&self) -> Option<Duration> {
         let minutes = self.finalize_after_minutes;
         (minutes > 0).then(|| Duration::from_secs(60 * minutes))
     }
 
-    /// When a lost leader is noticed.
+    /// Returns the heartbeat interval and the election timeout.
     pub fn timing(&self) -> Timing {
         Timing { heartbeat_ms: self.heartbeat_ms, election_timeout_ms: self.election_timeout_ms }
     }
@@ -146,7 +147,7 @@ impl Default for StorageSection {
 }
 
 impl StorageSection {
-    /// When snapshots are made and how much log is kept.
+    /// Returns the snapshot and log retention policy.
     pub fn log_policy(&self) -> LogPolicy {
         LogPolicy {
             snapshot_entries: self.snapshot_entries,
@@ -156,7 +157,7 @@ impl StorageSection {
         }
     }
 
-    /// Age of a running `fsync` at which the disk counts as failed.
+    /// Returns the `fsync` duration after which the disk is treated as failed.
     pub fn sync_stall_limit(&self) -> Duration {
         Duration::from_millis(self.sync_stall_ms)
     }

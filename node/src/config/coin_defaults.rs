@@ -1,4 +1,5 @@
-//! What a parsed file gets from its coins before it is deserialized: their defaults and their units.
+//! Merges each coin's defaults into a parsed file before it is deserialized, and looks up
+//! currencies for error messages.
 
 use raftpool_ledger::coin::{CoinParams, Currency};
 use toml::Spanned;
@@ -7,7 +8,7 @@ use toml::de::{DeTable, DeValue};
 use super::coins::{OPTIONAL_SECTIONS, kind_of_section};
 use super::document::{at, moved};
 
-/// Adds each coin's defaults to its section. An error has the byte offset of the coin's name.
+/// Adds each coin's defaults to its section. An error includes the byte offset of the coin's name.
 pub(super) fn add(document: &mut DeTable<'_>) -> Result<(), (usize, String)> {
     let Some(DeValue::Table(coins)) = document.get_mut("coins").map(Spanned::get_mut) else {
         return Ok(());
@@ -30,7 +31,7 @@ pub(super) fn add(document: &mut DeTable<'_>) -> Result<(), (usize, String)> {
     Ok(())
 }
 
-/// The currency of amounts in a section, given as its path.
+/// Returns the currency of the amounts in the section with this path.
 pub(super) fn currency_in(sections: &[String]) -> Currency {
     match sections {
         [first, name, ..] if first == "coins" => currency_of(name),
@@ -38,7 +39,7 @@ pub(super) fn currency_in(sections: &[String]) -> Currency {
     }
 }
 
-/// The currency of the value that begins at a byte offset of the file.
+/// Returns the currency of the value that starts at this byte offset in the file.
 pub(super) fn currency_at(text: &str, place: usize) -> Currency {
     let (document, _) = DeTable::parse_recoverable(text);
     if let Some(DeValue::Table(coins)) = document.get_ref().get("coins").map(Spanned::get_ref) {

@@ -1,4 +1,5 @@
-//! `[coins.NAME]`, and the complete configuration of one coin, wherever its sections are.
+//! The `[coins.NAME]` sections, and the complete configuration of a coin, whether it is in the
+//! top-level sections or under `[coins]`.
 
 use std::path::PathBuf;
 
@@ -16,7 +17,7 @@ use super::{
 };
 use crate::coins::{self, CoinKind};
 
-/// Sections whose absence has a meaning, so a coin's defaults do not create them.
+/// Sections whose absence is significant, so a coin's defaults do not create them.
 pub(super) const OPTIONAL_SECTIONS: [&str; 2] = ["wallet", "price"];
 
 /// The sections that exist once per coin.
@@ -25,25 +26,22 @@ pub(super) const OPTIONAL_SECTIONS: [&str; 2] = ["wallet", "price"];
 pub struct CoinSections {
     /// The network and the pool's address.
     pub pool: CoinPoolSection,
-    /// The coin's daemons.
     pub daemon: DaemonSection,
-    /// The wallet that signs its payouts.
+    /// The wallet that signs the coin's payouts.
     pub wallet: Option<WalletSection>,
-    /// Its mining server.
     #[serde(default)]
     pub stratum: StratumSection,
-    /// The timing of its payout service.
+    /// Timing of the payout service.
     #[serde(default)]
     pub payout: PayoutSection,
-    /// Its fees, windows and thresholds, with amounts in its own atomic unit.
+    /// Fees, windows and thresholds, with amounts in the coin's atomic units.
     #[serde(default)]
     pub settings: SettingsSection,
-    /// Its price feed.
     pub price: Option<PriceSection>,
-    /// Its explorer URLs, and overrides of `[public]`.
+    /// Explorer URLs, and overrides of `[public]`.
     #[serde(default)]
     pub public: PublicSection,
-    /// Keys that only this coin has; see [`CoinConfig::options`].
+    /// Coin-specific keys; see [`CoinConfig::options`].
     #[serde(default)]
     pub options: toml::Table,
 }
@@ -52,25 +50,24 @@ pub struct CoinSections {
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CoinPoolSection {
-    /// The network; after validation, under its name in the ledger.
+    /// The network. Validation normalizes it to the name that the ledger uses.
     pub network: String,
-    /// The address that receives block rewards; after validation, in canonical form.
+    /// The address that receives block rewards. Validation converts it to canonical form.
     pub address: String,
 }
 
 /// The complete configuration of one coin.
 #[derive(Debug, Clone)]
 pub struct CoinConfig {
-    /// The coin.
     pub kind: &'static dyn CoinKind,
-    /// Its sections, with defaults and inherited values filled in.
+    /// The coin's sections, with defaults and inherited values filled in.
     pub sections: CoinSections,
     /// The wallet's password; `None` without a password file, or if secrets were not loaded.
     pub wallet_password: Option<String>,
 }
 
 impl Config {
-    /// Every configured coin, beginning with the default coin.
+    /// Returns every configured coin, starting with the default coin.
     pub fn coins(&self) -> Vec<CoinConfig> {
         let mut all = self.raw.coin_configs();
         for coin in &mut all {
@@ -79,10 +76,8 @@ impl Config {
         all
     }
 
-    /// The configuration of the coin with this name or symbol in any letter case, or of the default coin.
-    ///
-    /// # Errors
-    /// When the coin is unknown or has no section.
+    /// Returns the configuration of the coin with this name or symbol (case-insensitive), or of the
+    /// default coin for `None`. Fails if the coin is unknown or not configured.
     pub fn coin(&self, name: Option<&str>) -> Result<CoinConfig, ConfigError> {
         let default = &coins::default_coin().coin().name;
         let name = forms::name(name.unwrap_or(default.as_str()));
@@ -100,7 +95,7 @@ impl Config {
 }
 
 impl RawConfig {
-    /// The top-level sections, without the secrets.
+    /// Returns the default coin's configuration from the top-level sections, without secrets.
     pub(super) fn default_coin(&self) -> CoinConfig {
         let sections = CoinSections {
             pool: CoinPoolSection {
@@ -119,7 +114,7 @@ impl RawConfig {
         CoinConfig::new(coins::default_coin(), sections)
     }
 
-    /// Every configured coin without its secrets, beginning with the default coin.
+    /// Returns every configured coin without its secrets, starting with the default coin.
     pub fn coin_configs(&self) -> Vec<CoinConfig> {
         let others = self.coins.iter().filter_map(|(name, sections)| {
             let mut sections = sections.clone();
@@ -129,7 +124,7 @@ impl RawConfig {
         std::iter::once(self.default_coin()).chain(others).collect()
     }
 
-    /// The password file of every coin's wallet, with the key that names it.
+    /// Returns the configuration key and the path of each wallet password file.
     pub(crate) fn wallet_password_files(&self) -> Vec<(String, PathBuf)> {
         let files = self.coin_configs().into_iter().filter_map(|coin| {
             let key = coin.key("wallet.password_file");
@@ -138,7 +133,7 @@ impl RawConfig {
         files.collect()
     }
 
-    /// Brings each coin's network and address into the form that the ledger stores.
+    /// Normalizes each coin's network and address to the form that the ledger stores.
     pub(super) fn normalize_coins(&mut self) -> Result<(), ConfigError> {
         for (name, sections) in &mut self.coins {
             let kind = kind_of_section(name).map_err(|it| ConfigError::value("coins", it))?;
@@ -153,11 +148,8 @@ impl CoinConfig {
         Self { kind, sections, wallet_password: None }
     }
 
-    /// The configuration of a node without the coin's section: the coin's defaults, the ledger's network
-    /// and address, and no daemons, wallet or listeners.
-    ///
-    /// # Errors
-    /// When the coin's defaults are invalid.
+    /// Creates the configuration for a node that has no section for the coin: the coin's defaults,
+    /// the ledger's network and address, and no daemons, wallet or listeners.
     pub fn remote(kind: &'static dyn CoinKind, settings: &Settings) -> anyhow::Result<Self> {
         let defaults: toml::Table = toml::from_str(kind.defaults())?;
         let mut table = serde_json::to_value(defaults)?;
@@ -170,7 +162,8 @@ impl CoinConfig {
         Ok(Self::new(kind, serde_json::from_value(table)?))
     }
 
-    /// The key, the configured value and the ledger's value, if the network or the address differs.
+    /// Returns the key, the configured value and the ledger's value if the network or the address
+    /// differs.
     pub(crate) fn identity_mismatch<'a>(
         &'a self,
         stored: &'a Settings,
@@ -184,15 +177,13 @@ impl CoinConfig {
         Some((self.key(key), configured.as_str(), stored.as_str()))
     }
 
-    /// The full name of a key, such as `coins.NAME.daemon.urls` for `daemon.urls`.
+    /// Returns the full name of a key, such as `coins.NAME.daemon.urls` for `daemon.urls`.
     pub fn key(&self, key: &str) -> String {
         full_key(self.kind, key)
     }
 
-    /// `[coins.NAME.options]` as the coin's own type, which should deny unknown fields.
-    ///
-    /// # Errors
-    /// When a key or value does not fit the type.
+    /// Deserializes `[coins.NAME.options]` into the coin's own type, which should deny unknown
+    /// fields.
     pub fn options<T: DeserializeOwned>(&self) -> Result<T, ConfigError> {
         let options = toml::Value::Table(self.sections.options.clone());
         T::deserialize(options).map_err(|error| {
@@ -200,10 +191,7 @@ impl CoinConfig {
         })
     }
 
-    /// Reads the wallet's password from its file; `None` if there is no such file.
-    ///
-    /// # Errors
-    /// When the file cannot be read, or is not text.
+    /// Reads the wallet's password, or returns `None` if no password file is configured.
     pub fn read_wallet_password(&self) -> Result<Option<String>, ConfigError> {
         let Some(wallet) = &self.sections.wallet else {
             return Ok(None);
@@ -245,7 +233,7 @@ impl CoinConfig {
     }
 }
 
-/// The coin of `[coins.NAME]`.
+/// Returns the coin that `[coins.NAME]` configures.
 pub(super) fn kind_of_section(name: &str) -> Result<&'static dyn CoinKind, String> {
     match coins::find(name) {
         Some(kind) if kind.coin().params.id.is_default() => Err(format!(
@@ -256,7 +244,7 @@ pub(super) fn kind_of_section(name: &str) -> Result<&'static dyn CoinKind, Strin
     }
 }
 
-/// Adds the coin's section to the key of an error.
+/// Prefixes the key of an error with the coin's section.
 pub(super) fn in_section(kind: &dyn CoinKind, error: ConfigError) -> ConfigError {
     match error {
         ConfigError::Value { key, problem } => ConfigError::value(&full_key(kind, &key), problem),
@@ -267,8 +255,8 @@ pub(super) fn in_section(kind: &dyn CoinKind, error: ConfigError) -> ConfigError
     }
 }
 
-/// The keys that `[coins]` adds, as a part of the configuration's schema. A support dump removes the value
-/// of any key that the schema lacks.
+/// Returns the keys under `[coins]` as a fragment of the configuration schema. A support dump
+/// removes the value of any key that the schema lacks.
 pub(super) fn schema() -> Value {
     let coin = |kind: &'static dyn CoinKind| {
         let options = kind.options_schema().unwrap_or_else(|| json!({}));

@@ -1,4 +1,4 @@
-//! The section about the name server for the pool's name.
+//! The `[dns]` section: the authoritative name server for the pool's domain.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -11,9 +11,9 @@ use super::sections::require;
 use super::{ConfigError, forms};
 use crate::dns::Zone;
 
-/// Longest time an answer may be remembered, in seconds: a day.
+/// Maximum TTL in seconds: one day.
 const TTL_S_MAX: u32 = 86_400;
-/// Longest text of a TXT record.
+/// Maximum length of a TXT record string.
 const TEXT_BYTES_MAX: usize = 255;
 
 /// `[dns]`: without the section there is no name server.
@@ -69,7 +69,7 @@ impl DnsSection {
         const { NonZeroU32::new(50).expect("50 is not 0") }
     }
 
-    /// The addresses that are configured for a node.
+    /// Returns the addresses configured for a node.
     pub(crate) fn addresses_of(&self, id: u64) -> Option<&[IpAddr]> {
         self.nodes.get(&id.to_string()).map(Vec::as_slice)
     }

@@ -1,7 +1,8 @@
-//! From the text of the file, and the variables that override keys of it, to the sections.
+//! Deserializes the configuration from the file's text and the environment overrides.
 //!
-//! Variables are put into the parsed file as if they stood behind its end, each at a place of its
-//! own: so a mistake always says whose it is, and those in the file keep their line and column.
+//! Each override is inserted into the parsed document at its own offset past the end of the file.
+//! An error's offset therefore identifies its source, and errors in the file keep their line and
+//! column.
 
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::text::is_hidden;
@@ -13,23 +14,21 @@ use super::environment::{Override, check_distinct};
 use super::sections::RawConfig;
 use super::{aliases, coin_defaults};
 
-/// What is wrong, and where.
+/// A parse error and its source.
 pub(super) enum Mistake {
-    /// In the file, with line and column.
+    /// An error in the file. The message includes the line and column.
     InFile(String),
-    /// In a variable.
+    /// An error in an environment variable.
     InVariable {
-        /// Its name.
         variable: String,
-        /// What is wrong.
         message: String,
     },
 }
 
-/// Reads the sections, with the overrides in place of what the file says.
+/// Deserializes the sections. Overrides take precedence over the file.
 pub(super) fn read(text: &str, overrides: &[Override]) -> Result<RawConfig, Mistake> {
     check_distinct(overrides)?;
-    // A value such as 3 is a number, unless the key wants a text.
+    // A value such as 3 is parsed as a number first, and retried as a string if the key rejects it.
     let mut are_texts = vec![false; overrides.len()];
     let mut as_other = None;
     loop {
@@ -73,7 +72,7 @@ pub(super) fn read(text: &str, overrides: &[Override]) -> Result<RawConfig, Mist
     }
 }
 
-/// Puts a variable's value at its key.
+/// Inserts a variable's value at its key.
 fn put<'t>(
     document: &mut DeTable<'t>,
     one: &'t Override,
@@ -109,7 +108,7 @@ pub(super) fn at<T>(place: usize, value: T) -> Spanned<T> {
     Spanned::new(place..place, value)
 }
 
-/// The value with everything in it at one place.
+/// Sets the spans of all nested keys and values to `offset`.
 pub(super) fn moved(value: DeValue<'_>, place: usize) -> DeValue<'_> {
     match value {
         DeValue::Array(values) => {
@@ -142,7 +141,7 @@ fn in_file(text: &str, error: &Error) -> Mistake {
         }
         None => reason,
     };
-    // The parser may notice only behind it.
+    // The parser may report the position just after the offending character.
     let before = text.get(..span.start).and_then(|text| text.char_indices().next_back());
     let places = [Some(span.start), before.map(|(place, _)| place)];
     let mut strangers = places.into_iter().flatten().map(|place| (place, stranger_at(text, place)));
@@ -154,7 +153,8 @@ fn in_file(text: &str, error: &Error) -> Mistake {
     Mistake::InFile(format!("{}: {reason}", place_of(text, place)))
 }
 
-/// Names the unit of a key that wants a whole number of it. `key` may have anything in front.
+/// Adds a hint about the unit if the key expects an integer in some unit. Only the suffix of `key`
+/// matters.
 fn with_unit(reason: String, key: &str, currency: Currency) -> String {
     let quarter = currency.one_atomic() / 4;
     let atomic = format!("atomic units: {quarter} for {}", currency.amount(quarter));
@@ -171,7 +171,7 @@ fn with_unit(reason: String, key: &str, currency: Currency) -> String {
     }
 }
 
-/// Line and column of a byte.
+/// Formats the line and column of a byte offset.
 pub(super) fn place_of(text: &str, byte: usize) -> String {
     let before = text.get(..byte).unwrap_or(text);
     let line = before.matches('\n').count() + 1;
@@ -179,8 +179,8 @@ pub(super) fn place_of(text: &str, byte: usize) -> String {
     format!("line {line}, column {column}")
 }
 
-/// A character that looks like one of TOML's, or like none, where the file is not understood: office
-/// programs, chats and web pages put them in.
+/// Returns a hint if the character at this offset is invisible or only resembles TOML syntax. Word
+/// processors, chat apps and web pages insert such characters.
 fn stranger_at(text: &str, byte: usize) -> Option<String> {
     let character = text.get(byte..)?.chars().next()?;
     let code = u32::from(character);
@@ -197,7 +197,8 @@ fn stranger_at(text: &str, byte: usize) -> Option<String> {
     }
 }
 
-/// Adds the nearest valid name to serde's "unknown field `x`, expected one of `a`, `b`".
+/// Rewrites serde's "unknown field `x`, expected one of `a`, `b`" to suggest the closest valid
+/// name.
 fn with_nearest_name(message: &str) -> String {
     let message = message.trim();
     let Some(rest) = message.strip_prefix("unknown field `") else {

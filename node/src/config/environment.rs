@@ -5,14 +5,10 @@ use toml::de::DeValue;
 use super::document::Mistake;
 use super::{ConfigError, aliases};
 
-/// What an override's variable begins with.
 const PREFIX: &str = "RAFTPOOL__";
 
-/// The variables of this process that are meant for the configuration. Others may hold anything, and
-/// need not be text.
-///
-/// # Errors
-/// When the value of one is not text.
+/// Returns the environment variables that override the configuration. Fails if the value of one is
+/// not UTF-8. All other variables are ignored, and need not be UTF-8.
 pub fn environment() -> Result<Vec<(String, String)>, ConfigError> {
     let variables = std::env::vars_os().filter_map(|(name, value)| {
         let name = name.into_string().ok()?;
@@ -29,16 +25,16 @@ pub fn environment() -> Result<Vec<(String, String)>, ConfigError> {
         .collect()
 }
 
-/// One variable that stands for a key.
+/// An environment variable that overrides a key.
 pub(super) struct Override {
     pub(super) variable: String,
-    /// Its sections, then its key, by their current names.
+    /// The section names followed by the key, with aliases resolved.
     names: Vec<String>,
     pub(super) value: String,
 }
 
-/// The variables of the environment that are meant for the configuration, in order of their keys: a
-/// whole section comes before the keys in it.
+/// Extracts the overrides from `environment`, sorted by path, so that a whole section precedes the
+/// keys in it.
 pub(super) fn overrides(environment: impl IntoIterator<Item = (String, String)>) -> Vec<Override> {
     let mut overrides: Vec<Override> = environment
         .into_iter()
@@ -51,7 +47,8 @@ pub(super) fn overrides(environment: impl IntoIterator<Item = (String, String)>)
     overrides
 }
 
-/// Rejects two of the sorted variables that set one key under both of its names.
+/// Fails if two variables set the same key under its current name and its alias. `overrides` must
+/// be sorted.
 pub(super) fn check_distinct(overrides: &[Override]) -> Result<(), Mistake> {
     for (one, next) in overrides.iter().zip(overrides.iter().skip(1)) {
         if one.names == next.names && !one.variable.eq_ignore_ascii_case(&next.variable) {
@@ -66,7 +63,7 @@ pub(super) fn check_distinct(overrides: &[Override]) -> Result<(), Mistake> {
 }
 
 impl Override {
-    /// The sections, outermost first, and the key.
+    /// Returns the sections, outermost first, and the key.
     pub(super) fn path(&self) -> Result<(&[String], &str), Mistake> {
         match self.names.split_last() {
             Some((key, sections)) if !sections.is_empty() && !key.is_empty() => Ok((sections, key)),
@@ -74,12 +71,12 @@ impl Override {
         }
     }
 
-    /// Whether it stands for this key, named with its sections.
+    /// Returns whether this variable overrides `key`, which is a full dotted path.
     pub(super) fn is_of(&self, key: &str) -> bool {
         key.split('.').eq(&self.names)
     }
 
-    /// The value as TOML reads it (number, boolean, list), or as plain text.
+    /// Parses the value as TOML (number, boolean or list), falling back to a plain string.
     pub(super) fn typed_value(&self) -> DeValue<'_> {
         let text = self.value.trim();
         if let Ok(value) = DeValue::parse(text) {
@@ -92,7 +89,7 @@ impl Override {
         }
     }
 
-    /// What is wrong with it.
+    /// Creates an error attributed to this variable.
     pub(super) fn mistake(&self, message: String) -> Mistake {
         Mistake::InVariable { variable: self.variable.clone(), message }
     }

@@ -1,4 +1,4 @@
-//! What is wrong with the files of the API's certificate, in words for operators.
+//! Checks the API's certificate and key files, and describes their problems for operators.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -9,19 +9,19 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::rustls::server::ParsedCertificate;
 
-/// Readable by users that are neither the owner nor of the group.
+/// The read permission bit for users other than the owner and the group.
 pub(super) const READABLE_BY_ALL: u32 = 0o004;
 
-/// One of them.
+/// A problem with the certificate or its key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Fault {
-    /// What was seen.
     pub(crate) seen: String,
-    /// What to do about it.
+    /// The recommended fix.
     pub(crate) advice: &'static str,
 }
 
-/// Everything that is wrong. `api_url` is how browsers reach this API. Blocks.
+/// Returns all problems. `api_url` is the URL at which browsers reach this API. Performs blocking
+/// I/O.
 pub(crate) fn of(certificate: &Path, key: &Path, api_url: Option<&str>, now_ms: u64) -> Vec<Fault> {
     let mut faults = Vec::new();
     match ServerCertificate::open(certificate, key) {
@@ -40,7 +40,7 @@ pub(crate) fn of(certificate: &Path, key: &Path, api_url: Option<&str>, now_ms: 
     faults
 }
 
-/// What does not keep the node from speaking TLS. Blocks.
+/// Returns the problems that do not prevent the node from serving TLS. Performs blocking I/O.
 pub(crate) fn unseen_by_tls(certificate: &Path, key: &Path, api_url: Option<&str>) -> Vec<Fault> {
     let mut faults = Vec::new();
     let mode = key.metadata().map(|found| found.permissions().mode());
@@ -74,7 +74,7 @@ pub(crate) fn unseen_by_tls(certificate: &Path, key: &Path, api_url: Option<&str
     faults
 }
 
-/// The host in what follows `https://`.
+/// Extracts the host from the part of a URL after `https://`.
 fn host_of(rest: &str) -> &str {
     let authority = rest.split('/').next().unwrap_or_default();
     match authority.strip_prefix('[') {
@@ -83,7 +83,7 @@ fn host_of(rest: &str) -> &str {
     }
 }
 
-/// Whether browsers take the certificate for this host; nothing when either cannot be read.
+/// Returns whether the certificate is valid for `host`, or `None` if either cannot be parsed.
 fn is_for(certificate: &Path, host: &str) -> Option<bool> {
     let certificate = CertificateDer::from_pem_file(certificate).ok()?;
     let certificate = ParsedCertificate::try_from(&certificate).ok()?;

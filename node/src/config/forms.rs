@@ -1,5 +1,5 @@
-//! Values in the forms in which people write them: one instead of a list, names in any letter case,
-//! blanks around them.
+//! Lenient deserializers, which accept a single value instead of a list, names in any letter case,
+//! and surrounding whitespace.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Formatter};
@@ -12,7 +12,7 @@ use serde::de::{
     self, DeserializeSeed, Deserializer, IntoDeserializer, MapAccess, SeqAccess, Visitor,
 };
 
-/// Reads a text with a function, whose problem then has its place in the file.
+/// A visitor that parses a string with a function, so that errors carry their position in the file.
 struct Text<T> {
     wanted: &'static str,
     read: fn(&str) -> Result<T, String>,
@@ -46,7 +46,8 @@ impl<'de, T> DeserializeSeed<'de> for Text<T> {
     }
 }
 
-/// A list of them. A text alone stands for a list of one, or of several with commas between them.
+/// A visitor for a list of strings. A single string is accepted as a list of one or, with
+/// `splits_on_commas`, as a comma-separated list.
 struct List<T> {
     of: Text<T>,
     has_commas: bool,
@@ -116,49 +117,49 @@ const WORDS: Text<String> = Text { wanted: "a string", read: |text| Ok(text.to_o
 const HOST: Text<String> =
     Text { wanted: "a host name or an IP address", read: |text| Ok(host_of(text).to_owned()) };
 
-/// An address to listen on.
+/// Deserializes a listen address.
 pub(super) fn address<'de, D: Deserializer<'de>>(value: D) -> Result<SocketAddr, D::Error> {
     value.deserialize_any(ADDRESS)
 }
 
-/// Addresses to listen on.
+/// Deserializes a list of listen addresses.
 pub(super) fn addresses<'de, D: Deserializer<'de>>(value: D) -> Result<Vec<SocketAddr>, D::Error> {
     value.deserialize_any(List::of(ADDRESS))
 }
 
-/// The URL of a daemon or wallet, which speaks HTTP when it does not say.
+/// Deserializes the URL of a daemon or wallet. The scheme defaults to HTTP.
 pub(super) fn url<'de, D: Deserializer<'de>>(value: D) -> Result<String, D::Error> {
     value.deserialize_any(URL)
 }
 
-/// URLs of daemons.
+/// Deserializes a list of daemon URLs.
 pub(super) fn urls<'de, D: Deserializer<'de>>(value: D) -> Result<Vec<String>, D::Error> {
     value.deserialize_any(List::of(URL))
 }
 
-/// Networks. An address alone is one of itself.
+/// Deserializes a list of networks. A bare IP address is a single-host network.
 pub(super) fn networks<'de, D: Deserializer<'de>>(value: D) -> Result<Vec<IpNet>, D::Error> {
     value.deserialize_any(List::of(NETWORK))
 }
 
-/// Texts.
+/// Deserializes a list of strings.
 pub(super) fn texts<'de, D: Deserializer<'de>>(value: D) -> Result<Vec<String>, D::Error> {
     value.deserialize_any(List::of(WORDS))
 }
 
-/// The name or address of a host, out of whatever leads there.
+/// Deserializes a host name or IP address, stripping any scheme, port or trailing slash.
 pub(super) fn host<'de, D: Deserializer<'de>>(value: D) -> Result<Option<String>, D::Error> {
     value.deserialize_any(HOST).map(Some)
 }
 
-/// By name: addresses.
+/// Deserializes a table of IP address lists.
 pub(super) fn ips_by_name<'de, D: Deserializer<'de>>(
     value: D,
 ) -> Result<BTreeMap<String, Vec<IpAddr>>, D::Error> {
     lists_by_name(value, || List::of(IP))
 }
 
-/// By name: texts, which may have commas in them.
+/// Deserializes a table of string lists. The strings may contain commas.
 pub(super) fn texts_by_name<'de, D: Deserializer<'de>>(
     value: D,
 ) -> Result<BTreeMap<String, Vec<String>>, D::Error> {
@@ -198,7 +199,7 @@ impl<'de, T> DeserializeSeed<'de> for List<T> {
     }
 }
 
-/// One of a few names, in any letter case.
+/// Deserializes an enum variant in any letter case.
 pub(crate) fn word<'de, D, T>(value: D) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
@@ -208,7 +209,7 @@ where
     T::deserialize(name(&text).into_deserializer())
 }
 
-/// The same where none may be given.
+/// Like [`case_insensitive`], for an optional value.
 pub(super) fn optional_word<'de, D, T>(value: D) -> Result<Option<T>, D::Error>
 where
     D: Deserializer<'de>,
@@ -217,12 +218,13 @@ where
     word(value).map(Some)
 }
 
-/// A name as this program spells it: in lower case.
+/// Normalizes a name by trimming and lowercasing it.
 pub(super) fn name(text: &str) -> String {
     trimmed(text).to_lowercase()
 }
 
-/// Reads what is to be listened on. "localhost" is the one name that always means the same.
+/// Parses a listen address. "localhost" is the only accepted host name, because it always resolves
+/// the same way.
 pub(super) fn listen_address(text: &str) -> Result<SocketAddr, String> {
     if let Ok(address) = text.parse() {
         return Ok(address);
@@ -243,7 +245,7 @@ pub(super) fn listen_address(text: &str) -> Result<SocketAddr, String> {
     }
 }
 
-/// People copy it with what stands around it: a scheme, a port, a slash.
+/// Strips the scheme, port and trailing slash that users tend to copy along with a host.
 fn host_of(text: &str) -> &str {
     let behind = text.split_once("://").map_or(text, |(_, rest)| rest);
     let host = behind.trim_end_matches('/');

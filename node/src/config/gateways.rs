@@ -1,4 +1,5 @@
-//! The sections with the credentials of the payment providers. The terms of sales are pool settings.
+//! The `[gateways]` sections: credentials of the payment providers. The terms of sales are pool
+//! settings.
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -91,10 +92,11 @@ impl GatewaysSection {
 }
 
 impl RawConfig {
-    /// Reads a provider's credentials and creates its client; `None` without its section. Blocks.
+    /// Reads a provider's credentials and creates its client, or returns `None` if it is not
+    /// configured. Performs blocking I/O.
     ///
-    /// # Errors
-    /// When the secret is unreadable or is one of the pool's own, or the system trusts no CA.
+    /// Fails if the secret is unreadable or is one of the pool's own secrets, or if the system
+    /// trusts no CA.
     pub(crate) fn provider(
         &self,
         id: ProviderId,
@@ -116,7 +118,8 @@ impl RawConfig {
         Ok(Some(Stripe::new(transport, &secret)))
     }
 
-    /// Whether the provider's section names something that pays no real money. Blocks.
+    /// Returns whether the provider is configured with a sandbox or a simulation, which pays no
+    /// real money. Performs blocking I/O.
     pub(crate) fn is_sandbox(&self, id: ProviderId) -> bool {
         let is_test_key = |key: String| key.split('_').nth(1) == Some("test");
         match (id, &self.gateways.paypal, &self.gateways.stripe) {
@@ -162,7 +165,8 @@ fn transport(url: &str) -> Result<Transport, ConfigError> {
     })
 }
 
-/// The credentials can move money, so they go only to the provider or to this host.
+/// The credentials can move money, so they may be sent only to the provider or to a loopback
+/// address.
 fn check_loopback(key: &'static str, url: Option<&str>) -> Result<(), ConfigError> {
     let problem = "invalid URL: expected a loopback address, such as \"http://127.0.0.1:8080\"";
     require(url.is_none_or(is_loopback), key, problem.into())

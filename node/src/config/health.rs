@@ -1,4 +1,4 @@
-//! The section about the listener for probes.
+//! The `[health]` section: the listener for probes and metrics.
 
 use std::net::SocketAddr;
 
@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer};
 
 use super::forms::{listen_address, name};
 
-/// What `listen` says when there is no listener.
+/// The value of `listen` that disables the listener.
 const OFF: &str = "off";
 
 /// `[health]`

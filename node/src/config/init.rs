@@ -1,69 +1,62 @@
-//! A configuration for a new node: the commented example, with what is known of the node filled in.
+//! Generates the configuration of a new node by filling its values into the commented example.
 
 use std::path::Path;
 
 use super::{Config, ConfigError, example};
 
-/// What a new node is to be.
+/// The values to configure for a new node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewNode {
     /// mainnet, testnet, stagenet or devnet.
     pub network: String,
-    /// The address that blocks pay to.
+    /// The address that receives block rewards.
     pub pool_address: String,
-    /// Its number in the cluster.
+    /// The node's ID in the cluster.
     pub id: u32,
-    /// Where it keeps the ledger.
+    /// The directory that stores the ledger.
     pub data_directory: String,
-    /// `http://host:port` of its daemons, the preferred one first.
+    /// Daemon URLs (`http://host:port`), in order of preference.
     pub daemons: Vec<String>,
-    /// Its place in a cluster; `None` when it runs alone.
+    /// `None` for a standalone node.
     pub membership: Option<Membership>,
-    /// The wallet that pays; `None` when this node never pays.
+    /// `None` if the node sends no payouts.
     pub wallet: Option<NewWallet>,
 }
 
-/// How the other nodes find a new one, and it finds them.
+/// The cluster addresses of a new node and its peers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Membership {
-    /// By what the others find it: host and port, or a service name.
+    /// The address advertised to the other nodes: a host and port, or a service name.
     pub address: String,
-    /// The others.
+    /// Addresses of the other nodes.
     pub peers: Vec<String>,
 }
 
-/// The wallet of a new node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewWallet {
-    /// `http://host:port` of its RPC server.
+    /// URL of the RPC server (`http://host:port`).
     pub url: String,
-    /// Its user name.
     pub username: String,
-    /// The file that will have its password, relative to the configuration.
+    /// Path of the password file, relative to the configuration file. It need not exist yet.
     pub password_file: String,
 }
 
-/// Why no configuration was made.
 #[derive(Debug, thiserror::Error)]
 pub enum InitError {
-    /// A value is not acceptable; the error names its key.
+    /// A value is invalid; the error names its key.
     #[error(transparent)]
     Value(#[from] ConfigError),
-    /// The example lacks a key: a mistake of the program.
+    /// The example lacks a key, which is a bug.
     #[error("the example configuration has no key {key} in [{section}]; please report this bug")]
     Example {
-        /// The section.
         section: &'static str,
-        /// The key.
         key: &'static str,
     },
 }
 
 impl NewNode {
-    /// The file for this node. Its `path` appears in errors only; nothing is written.
-    ///
-    /// # Errors
-    /// When a value is not acceptable in a configuration.
+    /// Generates and validates the text of the configuration file. `path` is used only in errors;
+    /// nothing is written.
     pub fn to_text(&self, path: &Path) -> Result<String, InitError> {
         let mut example = Example::new();
         example.set("pool", "network", self.network.as_str())?;
@@ -82,13 +75,13 @@ impl NewNode {
             example.set("wallet", "password_file", wallet.password_file.as_str())?;
         }
         let text = example.to_text();
-        // The operator has yet to write the password's file.
+        // Skip the secrets, because the operator has not created the password file yet.
         Config::parse_without_secrets(path, &text, [])?;
         Ok(text)
     }
 }
 
-/// The lines of the example.
+/// The example configuration, as editable lines.
 struct Example {
     lines: Vec<String>,
 }
@@ -98,7 +91,7 @@ impl Example {
         Self { lines: example().lines().map(str::to_owned).collect() }
     }
 
-    /// Gives a key a value, in its place, also where it or its section was commented out.
+    /// Sets a key in place, uncommenting it and its section if necessary.
     fn set(
         &mut self,
         section: &'static str,
@@ -110,14 +103,14 @@ impl Example {
         Ok(())
     }
 
-    /// Has a key, and its section, count with the value that the example shows.
+    /// Uncomments a key and its section, keeping the example's value.
     fn enable(&mut self, section: &'static str, key: &'static str) -> Result<(), InitError> {
         let line = self.find(section, key)?;
         self.lines[line] = uncommented(&self.lines[line]).to_owned();
         Ok(())
     }
 
-    /// The line of a key. Its section counts from now on.
+    /// Returns the line index of a key, and uncomments its section header.
     fn find(&mut self, section: &'static str, key: &'static str) -> Result<usize, InitError> {
         let missing = InitError::Example { section, key };
         let header = format!("[{section}]");

@@ -1,4 +1,4 @@
-//! Every address that a node listens on.
+//! Lists a node's listen addresses and checks them for conflicts.
 
 use std::net::SocketAddr;
 
@@ -6,7 +6,7 @@ use super::ConfigError;
 use super::sections::RawConfig;
 
 impl RawConfig {
-    /// Keys and the addresses they name.
+    /// Returns every listen address with its configuration key.
     pub fn listening(&self) -> Vec<(String, SocketAddr)> {
         let usual = self.stratum.listen.iter();
         let mut listening: Vec<_> = usual.map(|one| ("stratum.listen", *one)).collect();
@@ -34,7 +34,7 @@ impl RawConfig {
         listening
     }
 
-    /// Two that take the same port cannot both have it.
+    /// Fails if two listeners would bind the same port.
     pub(super) fn check_listening(&self) -> Result<(), ConfigError> {
         let listening = self.listening();
         for (place, (key, address)) in listening.iter().enumerate() {
@@ -50,7 +50,8 @@ impl RawConfig {
 }
 
 fn overlap(one: SocketAddr, other: SocketAddr) -> bool {
-    // Whether all of IPv6 takes IPv4 along is the system's choice, and found out at the start.
+    // Whether the IPv6 wildcard also binds IPv4 depends on the system, so such a conflict is
+    // detected only at startup.
     let is_same_family = one.is_ipv4() == other.is_ipv4();
     let is_for_all = one.ip().is_unspecified() || other.ip().is_unspecified();
     one.port() != 0

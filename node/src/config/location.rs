@@ -1,4 +1,4 @@
-//! A section that names a directory or an S3-compatible bucket.
+//! Configuration section that selects a directory or an S3-compatible bucket.
 
 use std::path::PathBuf;
 
@@ -55,7 +55,7 @@ pub(crate) struct LocationKeys {
     pub(super) ca_file: &'static str,
 }
 
-/// The [`LocationKeys`] of the section with this name.
+/// Builds the [`LocationKeys`] for the named section.
 macro_rules! location_keys {
     ($section:literal) => {
         $crate::config::location::LocationKeys {
@@ -74,9 +74,10 @@ macro_rules! location_keys {
 pub(super) use location_keys;
 
 impl LocationSection {
-    /// No error quotes a value, because a credential may have been pasted into the wrong key.
+    /// Validates the section. Errors never quote a value, because a credential may have been pasted
+    /// into the wrong key.
     pub(super) fn check(&self, keys: &LocationKeys) -> Result<(), ConfigError> {
-        // Each key of a bucket, whether it is set, and whether it is required.
+        // Each entry is (key, is set, is required).
         let of_bucket = [
             (keys.url, self.url.is_some(), true),
             (keys.bucket, self.bucket.is_some(), true),
@@ -126,7 +127,7 @@ impl LocationSection {
         )
     }
 
-    /// The paths other than that of the secret, each with its key.
+    /// Returns every configured path except the secret file, each with its key.
     pub(super) fn paths_mut(&mut self, keys: &LocationKeys) -> Vec<(&'static str, &mut PathBuf)> {
         let directory = self.directory.as_mut().map(|path| (keys.directory, path));
         let ca_file = self.ca_file.as_mut().map(|path| (keys.ca_file, path));
@@ -143,10 +144,7 @@ impl LocationSection {
 }
 
 impl Config {
-    /// Reads the credentials of a location in this configuration. Blocks, but sends no request.
-    ///
-    /// # Errors
-    /// When a file that the section names cannot be used.
+    /// Opens a storage location, reading its credential files. Blocks, but sends no request.
     pub(crate) fn open_location(
         &self,
         section: &LocationSection,
@@ -185,13 +183,13 @@ fn is_server(url: &str) -> bool {
     url.parse().is_ok_and(is_valid) && reqwest::Url::parse(url).is_ok()
 }
 
-/// A text without surrounding whitespace; an empty one counts as not set.
+/// Deserializes a trimmed string. An empty string counts as unset.
 fn text<'de, D: Deserializer<'de>>(value: D) -> Result<Option<String>, D::Error> {
     let text = trimmed(&String::deserialize(value)?).to_owned();
     Ok(Some(text).filter(|text| !text.is_empty()))
 }
 
-/// The same without surrounding slashes.
+/// Like [`text`], but also trims surrounding slashes.
 fn path_like<'de, D: Deserializer<'de>>(value: D) -> Result<Option<String>, D::Error> {
     let path = text(value)?.map(|text| text.trim_matches('/').to_owned());
     Ok(path.filter(|path| !path.is_empty()))

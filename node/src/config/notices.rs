@@ -1,4 +1,4 @@
-//! The sections about the ways on which notices go out. Credentials are in files of their own.
+//! The `[notifications]` sections. Credentials are stored in separate files.
 
 mod sms;
 
@@ -21,7 +21,7 @@ use sms::SmsSection;
 const MAIL_PASSWORD: &str = "notifications.mail.password_file";
 const TELEGRAM_TOKEN: &str = "notifications.telegram.token_file";
 
-/// The ports for submitting mail (RFC 8314).
+/// Mail submission ports (RFC 8314).
 const STARTTLS_PORT: u16 = 587;
 const PLAIN_PORT: u16 = 25;
 const TLS_PORT: u16 = 465;
@@ -114,11 +114,11 @@ pub struct TelegramSection {
 }
 
 impl RawConfig {
-    /// Reads the credentials and makes the ways of sending; nobody is called. Blocks.
+    /// Reads the credentials and creates the notification transports. Blocks, but sends no request.
     ///
     /// # Errors
-    /// When a file cannot be read, a way cannot work as it is configured, or its credential is one of
-    /// the pool's own secrets.
+    /// Fails if a file is unreadable, a transport is misconfigured, or a credential is one of the
+    /// pool's own secrets.
     pub(crate) fn ways(&self) -> Result<Ways, ConfigError> {
         if let Some(leak) = self.clone().remove_leaking_channels().pop() {
             return Err(leak);
@@ -143,8 +143,8 @@ impl RawConfig {
         })
     }
 
-    /// Removes each channel that would present the wallet's password or the accounts key to its
-    /// provider, and returns the reasons. Blocks.
+    /// Removes each channel that would send a wallet password or the accounts key to its provider,
+    /// and returns the reasons. Blocks.
     pub(crate) fn remove_leaking_channels(&mut self) -> Vec<ConfigError> {
         let mut leaks = Vec::new();
         for (key, file) in self.notices.clone().secret_files_mut() {
@@ -185,7 +185,7 @@ impl MailSection {
     fn check(&self) -> Result<(), ConfigError> {
         let host = trimmed(&self.host);
         let is_name = !host.is_empty() && !host.contains([':', '/', '@', ' ']);
-        // Not quoted: a URL in its place may have a password in it.
+        // The error omits the value, which could be a URL that contains a password.
         require(
             is_name || host.parse::<std::net::IpAddr>().is_ok(),
             "notifications.mail.host",
@@ -221,7 +221,7 @@ impl MailSection {
 }
 
 impl TelegramSection {
-    /// The bot's name, out of a mention of it or a link to it.
+    /// Returns the bot's username, which may be configured as an @mention or a link.
     pub fn bot_name(&self) -> &str {
         let typed = trimmed(&self.bot).trim_end_matches('/');
         typed.rsplit(['@', '/']).next().unwrap_or(typed)
@@ -229,7 +229,7 @@ impl TelegramSection {
 
     fn check(&self) -> Result<(), ConfigError> {
         let name = self.bot_name();
-        // Not quoted: it may be the token.
+        // The error omits the value, which could be the token.
         require(
             !name.is_empty() && name.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'_'),
             "notifications.telegram.bot",

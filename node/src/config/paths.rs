@@ -1,4 +1,4 @@
-//! Where the files and directories of the configuration are.
+//! Resolves the paths in the configuration.
 
 use std::path::{Path, PathBuf};
 
@@ -9,8 +9,8 @@ use super::coins::in_section;
 use super::sections::{RawConfig, require};
 use super::{ConfigError, StratumSection, WalletSection};
 
-/// Makes every path one that does not depend on where the program is started: in the file they are
-/// relative to the file.
+/// Resolves every path against the directory of the configuration file, so that none depends on the
+/// working directory.
 pub(super) fn resolve(raw: &mut RawConfig, config: &Path) -> Result<(), ConfigError> {
     let resolve = |key, path: &mut PathBuf| {
         *path = resolved(config, key, path)?;
@@ -82,7 +82,7 @@ fn resolve_coin(
     Ok(())
 }
 
-/// An option whose name ends in `_file` is a path.
+/// Resolves the options whose names end in `_file`.
 fn resolve_options(config: &Path, options: &mut toml::Table) -> Result<(), ConfigError> {
     for (name, value) in options.iter_mut() {
         if let toml::Value::String(text) = value
@@ -95,7 +95,8 @@ fn resolve_options(config: &Path, options: &mut toml::Table) -> Result<(), Confi
     Ok(())
 }
 
-/// A path that only a shell would understand is refused, unless there is something of that name.
+/// Resolves one path. A path that needs shell expansion or has surrounding whitespace is rejected
+/// unless it exists literally.
 fn resolved(config: &Path, key: &str, path: &Path) -> Result<PathBuf, ConfigError> {
     let resolved = config.parent().unwrap_or(Path::new("")).join(path);
     let text = path.to_string_lossy();

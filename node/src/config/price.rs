@@ -1,4 +1,4 @@
-//! The section about the price feed.
+//! The `[price]` section, which configures the price feed.
 
 use hyper::Uri;
 use raftpool_api::typed::trimmed;
@@ -47,7 +47,7 @@ pub struct PriceSource {
 }
 
 impl PriceSection {
-    /// The currency of a pool that configures none.
+    /// Returns the currency that is used if none is configured.
     pub(crate) fn default_currency() -> String {
         "USD".into()
     }
@@ -107,8 +107,8 @@ impl PriceSection {
 }
 
 impl PriceSource {
-    /// The name of the source in messages, because the rest of the URL may contain an API key.
-    /// `None` if the URL is not usable.
+    /// Returns the URL's host, or `None` if the URL is unusable. Messages identify a source by its
+    /// host, because the rest of the URL may contain an API key.
     pub(crate) fn host(&self) -> Option<String> {
         let uri: Uri = self.url.parse().ok()?;
         let has_user = uri.authority()?.as_str().contains('@');
@@ -118,7 +118,7 @@ impl PriceSource {
 }
 
 impl CoinConfig {
-    /// Why the gateways that this file offers would get no price from its feed.
+    /// Returns a warning if the configured gateways would get no usable price from the feed.
     pub(crate) fn gateway_price_warning(&self) -> Option<String> {
         let missing = || {
             self.sale_currency()?;
@@ -133,7 +133,7 @@ impl CoinConfig {
         self.price_currency_mismatch().or_else(missing)
     }
 
-    /// The same, only for a feed in another currency.
+    /// Returns a warning if the feed and the gateways use different currencies.
     pub(crate) fn price_currency_mismatch(&self) -> Option<String> {
         let quoted = &self.sections.price.as_ref()?.currency;
         let needed = self.sale_currency().filter(|it| it != quoted)?;

@@ -1,4 +1,4 @@
-//! The section about what strangers are told of this node and of the pool.
+//! The `[public]` section: information about this node and the pool that is shown to everyone.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -6,7 +6,7 @@ use serde::Deserialize;
 use super::sections::require;
 use super::{ConfigError, forms};
 
-/// Longest name or address in this section.
+/// Maximum length of a name or URL in this section.
 const TEXT_BYTES_MAX: usize = 256;
 
 /// `[public]`: all of it is shown to everybody.
@@ -40,7 +40,7 @@ pub struct PublicSection {
 }
 
 impl PublicSection {
-    /// A coin's section, completed with the keys of `[public]` that are not specific to a coin.
+    /// Fills in a coin's section with the keys of `[public]` that are not specific to a coin.
     pub(crate) fn inheriting(self, node: &Self) -> Self {
         let node = node.clone();
         Self {
@@ -93,7 +93,8 @@ impl PublicSection {
     }
 }
 
-/// What is wrong here would be a dead link on a page, or a hole in its policy of what it may load.
+/// Validates a URL. An invalid one would be a dead link on the site or weaken its Content Security
+/// Policy.
 pub(super) fn check_url(
     key: &'static str,
     url: &str,

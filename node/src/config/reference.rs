@@ -1,5 +1,5 @@
-//! The reference of every key, made from the types that read the file and from their documentation; the
-//! example has from it what nobody has explained there.
+//! Generates the configuration reference from the section types and their doc comments. Keys that
+//! the example file omits are added to it from the same source.
 
 use std::fmt::Write;
 
@@ -32,7 +32,7 @@ A coin inherits nothing from the top-level sections, except `pool_name`, `miner_
 `public.node_name`, `public.region`, `public.api_url`, `settings.registration` and `settings.operator_second_factor` exist only at the top level.
 ";
 
-/// The reference as Markdown: a table for each section.
+/// Renders the reference as Markdown, with one table per section.
 pub fn reference() -> String {
     let schema = schema_for!(RawConfig).to_value();
     let schema = Schema { root: &schema };
@@ -47,7 +47,7 @@ pub fn reference() -> String {
     text
 }
 
-/// The defaults and the options of a coin.
+/// Writes a coin's defaults and options.
 fn write_coin(text: &mut String, kind: &dyn CoinKind) {
     let (name, defaults) = (&kind.coin().name, kind.defaults().trim());
     // Writing to a string cannot fail.
@@ -63,13 +63,13 @@ fn write_coin(text: &mut String, kind: &dyn CoinKind) {
     }
 }
 
-/// The commented example, with every key.
+/// Returns the commented example file, with every key.
 pub fn example() -> String {
     with_every_key(EXAMPLE)
 }
 
-/// Puts the keys that a section does not name at its end, with what the reference says of them. Those
-/// without a default are left out: what shows their use is somebody's choice.
+/// Appends each key that the example omits to its section, with its description from the reference.
+/// Keys without a default are skipped, because their example values must be chosen manually.
 pub(super) fn with_every_key(example: &str) -> String {
     let schema = schema_for!(RawConfig).to_value();
     let schema = Schema { root: &schema };
@@ -95,7 +95,7 @@ pub(super) fn with_every_key(example: &str) -> String {
     text
 }
 
-/// A JSON schema whose parts refer to each other.
+/// A JSON schema, with its root for resolving `$ref`.
 struct Schema<'a> {
     root: &'a Value,
 }
@@ -107,7 +107,7 @@ struct Field<'a> {
 }
 
 impl<'a> Schema<'a> {
-    /// Follows references, and what may be left out, to the type itself.
+    /// Resolves `$ref` and optional wrappers to the underlying type.
     fn resolve(&self, schema: &'a Value) -> &'a Value {
         if let Some(Value::String(reference)) = schema.get("$ref") {
             let pointer = reference.trim_start_matches('#');
@@ -135,7 +135,7 @@ impl<'a> Schema<'a> {
         fields.collect()
     }
 
-    /// A section, and those within it after it.
+    /// Writes a section, followed by its subsections.
     fn write_section(&self, text: &mut String, name: &str, section: Field<'a>, is_list: bool) {
         let table = self.resolve(section.schema);
         let heading = match is_list {
@@ -185,7 +185,7 @@ impl<'a> Schema<'a> {
         let _ = writeln!(text, "| `{key}` | {kind} | {default} | {about}{alias} |");
     }
 
-    /// What may be written, in words.
+    /// Describes the accepted type or values for the table's "Type" column.
     fn kind(&self, schema: &'a Value) -> String {
         let schema = self.resolve(schema);
         let names = schema["oneOf"].as_array().into_iter().flatten();
@@ -218,7 +218,7 @@ impl<'a> Schema<'a> {
     }
 }
 
-/// The sentence that ends the description of a renamed key or section.
+/// Returns the sentence that is appended to the description of a renamed key or section.
 fn alias_note(section: &str, name: &str) -> String {
     alias_of(section, name).map_or_else(String::new, |alias| format!(" Alias: `{alias}`."))
 }
@@ -227,7 +227,7 @@ fn is_table(schema: &Value) -> bool {
     schema.get("properties").is_some_and(Value::is_object)
 }
 
-/// The type; that of what may be left out is a list with "null".
+/// Returns the schema's type, ignoring the "null" of an optional value.
 fn type_name(schema: &Value) -> Option<&str> {
     match &schema["type"] {
         Value::String(name) => Some(name),
@@ -236,7 +236,7 @@ fn type_name(schema: &Value) -> Option<&str> {
     }
 }
 
-/// The documentation as one line of a table.
+/// Returns the schema's description, formatted for a table cell.
 fn meaning(schema: &Value) -> String {
     let text = schema["description"].as_str().unwrap_or_default();
     text.replace('\n', " ").replace('|', "\\|")

@@ -1,5 +1,5 @@
-//! The files with the keys of the accounts and the credentials of other services. No error quotes
-//! from one.
+//! Reads the files that hold the accounts key and credentials for other services. Errors never
+//! quote their contents.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use super::faults::READABLE_BY_ALL;
 use super::sections::{RawConfig, require};
 use super::text::decode;
 
-/// The text of the file that `key` names.
+/// Reads the text file that is configured under `key`.
 pub(super) fn read_text(key: &'static str, file: &Path) -> Result<String, ConfigError> {
     let shown = file.display();
     let bytes = std::fs::read(file).map_err(|error| ConfigError::Value {
@@ -25,7 +25,8 @@ pub(super) fn read_text(key: &'static str, file: &Path) -> Result<String, Config
     Ok(read.text)
 }
 
-/// A password or token, without what an editor or a clipboard has put around it.
+/// Reads a password or token, trimming stray characters that an editor or clipboard added around
+/// it.
 pub(crate) fn read_secret(key: &'static str, file: &Path) -> Result<String, ConfigError> {
     let text = read_text(key, file)?;
     let secret = trimmed(&text);
@@ -38,7 +39,7 @@ pub(crate) fn read_secret(key: &'static str, file: &Path) -> Result<String, Conf
 }
 
 impl RawConfig {
-    /// Each of these files with the key that names it.
+    /// Returns each secret file with its configuration key.
     pub(crate) fn secret_files(&self) -> Vec<(&'static str, PathBuf)> {
         let mut copy = self.clone();
         let files = copy.secret_files_mut().into_iter();

@@ -1,4 +1,4 @@
-//! The sections of the file as they are written, with their defaults and bounds.
+//! The sections of the configuration file, with their defaults and limits.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -187,7 +187,7 @@ pub struct DaemonSection {
 }
 
 impl DaemonSection {
-    /// What its daemons need to be believed.
+    /// Returns whether a daemon must have peers to be used.
     pub fn peers_needed(&self, network: Network) -> PeersNeeded {
         match self.peers_needed {
             None => PeersNeeded::on(network),
@@ -240,10 +240,7 @@ pub struct WalletSection {
 }
 
 impl WalletSection {
-    /// Reads the password from its file; `None` if the wallet has no authentication.
-    ///
-    /// # Errors
-    /// When the file cannot be read, or is no text.
+    /// Reads the password file. Returns `None` if the wallet has no authentication.
     pub fn read_password(&self) -> Result<Option<String>, ConfigError> {
         let Some(file) = &self.password_file else {
             return Ok(None);
@@ -292,7 +289,7 @@ pub struct PayoutSection {
 }
 
 impl PayoutSection {
-    /// The payout service's defaults, with this timing.
+    /// Returns the payout service's default configuration with this section's timing.
     pub fn to_config(&self) -> PayoutConfig {
         PayoutConfig {
             step_interval: Duration::from_millis(self.step_interval_ms),
@@ -345,7 +342,7 @@ impl Default for LogSection {
 }
 
 impl RawConfig {
-    /// Checks the bounds that types cannot express.
+    /// Checks the constraints that the types cannot express.
     pub(super) fn check(&self) -> Result<(), ConfigError> {
         require(self.node.id > 0, "node.id", "must be at least 1".into())?;
         require(
@@ -374,7 +371,7 @@ impl RawConfig {
     }
 }
 
-/// Nothing when it holds, otherwise that the key's value has a problem.
+/// Returns an error for `key` unless `condition` is true.
 pub(super) fn require(holds: bool, key: &str, problem: String) -> Result<(), ConfigError> {
     match holds {
         true => Ok(()),

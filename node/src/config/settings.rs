@@ -1,4 +1,4 @@
-//! The section that is proposed as a command: what changes money.
+//! Converts `[settings]` to ledger settings. They affect funds, so they are proposed as a command.
 
 use raftpool_api::dto::settings::Choice;
 use raftpool_api::dto::settings::incentives::spell_addresses;
@@ -10,20 +10,18 @@ use super::sections::RawConfig;
 use super::{CoinConfig, ConfigError};
 
 impl RawConfig {
-    /// The default coin's settings as the ledger knows them.
-    ///
-    /// # Errors
-    /// See [`CoinConfig::ledger_settings`].
+    /// Returns the default coin's ledger settings. See [`CoinConfig::ledger_settings`].
     pub fn ledger_settings(&self) -> Result<Settings, ConfigError> {
         self.default_coin().ledger_settings()
     }
 }
 
 impl CoinConfig {
-    /// The settings as the ledger knows them.
+    /// Converts the coin's `[settings]` to ledger settings.
     ///
     /// # Errors
-    /// When an address in them does not belong to the network, or the ledger would reject them.
+    /// Fails if an address does not belong to the network, or if the ledger would reject the
+    /// settings.
     pub fn ledger_settings(&self) -> Result<Settings, ConfigError> {
         let (pool, params) = (self.sections.pool.clone(), &self.kind.coin().params);
         let invalid = |problem: String| ConfigError::value(&self.key("settings"), problem);

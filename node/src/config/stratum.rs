@@ -1,4 +1,4 @@
-//! The section about miners: where they connect, and on which terms.
+//! The `[stratum]` section: miner listeners, difficulty, limits and bans.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -123,7 +123,6 @@ impl Default for BansSection {
 }
 
 impl BansSection {
-    /// In the terms of the miners' side.
     pub fn to_rules(self) -> BanConfig {
         BanConfig {
             window_ms: self.window_ms,
@@ -248,10 +247,8 @@ impl Default for StratumSection {
 }
 
 impl StratumSection {
-    /// Every listener, those of `listen` first.
-    ///
-    /// # Errors
-    /// When one names an unknown scheme.
+    /// Returns all listeners, starting with those in `listen`. Fails if one names an unknown
+    /// scheme.
     pub fn listeners(&self) -> Result<Vec<Listener>, ConfigError> {
         let usual = self.listen.iter().map(|address| {
             Ok(Listener { encryption: self.usual_encryption(), ..Listener::plain(*address) })

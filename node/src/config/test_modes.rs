@@ -16,7 +16,7 @@ pub(crate) const MAINNET: &str = "mainnet";
 pub(crate) struct TestMode {
     /// The key or section that selects it.
     pub(crate) key: String,
-    /// What is wrong, and what the node does instead.
+    /// The problem, and how the node overrides the setting.
     pub(crate) problem: &'static str,
     /// How to correct it.
     pub(crate) advice: &'static str,
@@ -44,7 +44,7 @@ impl CoinConfig {
         self.sections.pool.network == MAINNET
     }
 
-    /// The verification mode that the node uses.
+    /// Returns the effective verification mode.
     pub(crate) fn verification(&self) -> VerificationMode {
         match self.is_mainnet() {
             true => VerificationMode::Full,
@@ -52,7 +52,7 @@ impl CoinConfig {
         }
     }
 
-    /// The configured verification mode, if the node overrides it.
+    /// Returns the configured verification mode as a test setting, if the node overrides it.
     pub(crate) fn overridden_verification(&self) -> Option<TestMode> {
         (self.verification() != self.sections.stratum.verification).then(|| TestMode {
             key: self.key("stratum.verification"),
@@ -64,7 +64,7 @@ impl CoinConfig {
 }
 
 impl RawConfig {
-    /// The providers that are configured with a sandbox or an imitation. Blocks.
+    /// Returns the providers that are configured with a sandbox or a mock. Blocks.
     pub(crate) fn sandboxes(&self) -> Vec<Provider> {
         let providers = PROVIDERS.into_iter();
         providers.filter(|id| self.is_sandbox(*id)).collect()
@@ -74,7 +74,7 @@ impl RawConfig {
         self.coin_configs().iter().any(CoinConfig::is_mainnet)
     }
 
-    /// The test settings that affect a coin on mainnet. Blocks.
+    /// Returns the test settings that affect a coin on mainnet. Blocks.
     pub(crate) fn test_modes_on_mainnet(&self) -> Vec<TestMode> {
         let coins = self.coin_configs();
         let verification = coins.iter().filter_map(CoinConfig::overridden_verification);

@@ -1,5 +1,5 @@
-//! Goal: each mistake an operator can make in the file gets an answer that says where and what.
-//! Method: parse small files with one mistake each and compare the message.
+//! Tests that each configuration error reports its location and cause, by parsing small files with
+//! one error each.
 
 mod accounts;
 mod aliases;

@@ -1,20 +1,20 @@
-//! From the bytes of a file to its text, in whatever form an editor has saved it.
+//! Detects the encoding of a text file and decodes it.
 //!
-//! UTF-8 with and without a mark, and UTF-16, tell what they are. Older code pages do not: a letter
-//! beyond ASCII could be any, so it may stand in a comment, and nowhere else.
+//! UTF-8, with or without a BOM, and UTF-16 can be detected. Legacy code pages cannot, so their
+//! non-ASCII characters are ambiguous and allowed only in comments.
 
 use toml::de::{DeTable, DeValue};
 
 use super::document::place_of;
 
-/// A text, and whether it has letters that could not be read.
+/// Decoded text, and whether any characters were undecodable.
 #[derive(Debug, PartialEq)]
 pub(super) struct Decoded {
     pub(super) text: String,
     pub(super) has_unreadable: bool,
 }
 
-/// Reads text. Letters that cannot be read are U+FFFD in it.
+/// Decodes `bytes`, replacing undecodable characters with U+FFFD.
 pub(super) fn decode(bytes: &[u8]) -> Decoded {
     if let Some(order) = utf_16(bytes) {
         let units = bytes.chunks(2).map(|pair| match pair {
@@ -36,8 +36,8 @@ pub(super) fn decode(bytes: &[u8]) -> Decoded {
     Decoded { has_unreadable: std::str::from_utf8(bytes).is_err(), text: plain(&text) }
 }
 
-/// The order of its bytes, if this is UTF-16: by its mark, or because half of the bytes of plain
-/// letters are 0, which no other text has.
+/// Returns the code unit decoder if `bytes` is UTF-16. It is recognized by its BOM, or by the zero
+/// byte in a leading ASCII character, which no other text has.
 fn utf_16(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
     match bytes {
         [0xff, 0xfe, ..] | [1..=255, 0, ..] => Some(u16::from_le_bytes),
@@ -46,7 +46,7 @@ fn utf_16(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
     }
 }
 
-/// Without its mark, and with line ends that every reader knows: old ones have carriage returns alone.
+/// Strips the BOM and converts CR-only line endings to LF.
 fn plain(text: &str) -> String {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     match text.contains('\n') {
@@ -55,8 +55,8 @@ fn plain(text: &str) -> String {
     }
 }
 
-/// Where a letter that could not be read matters: in a key or a value. Nothing when all of them are in
-/// comments, or the file has other mistakes, which come first.
+/// Returns an error message for the first undecodable character in a key or value. Returns `None`
+/// if all are in comments, or if the file has a syntax error, which takes precedence.
 pub(super) fn first_unreadable(text: &str) -> Option<String> {
     let document = DeTable::parse(text).ok()?;
     let byte = in_table(document.get_ref())?;

@@ -12,12 +12,12 @@ use crate::words::counted;
 
 const PERIOD_MS: u64 = 6 * 3_600_000;
 const PERIODS_MAX: u64 = 14 * 4;
-/// Two days, so that a daily cycle is not taken for growth.
+/// Two days, so that a daily cycle is not mistaken for growth.
 const PERIODS_MIN: usize = 8;
 const DAY_MS: u64 = 86_400_000;
 const FORECAST_MS_MAX: u64 = 3_650 * DAY_MS;
 
-/// The forecast for the disk with this name, for an operator.
+/// Formats the forecast for the named disk.
 pub(crate) fn forecast_text(disk: &str, left_ms: u64) -> String {
     let left = match left_ms {
         FORECAST_MS_MAX.. => "more than 10 years".to_owned(),
@@ -26,7 +26,7 @@ pub(crate) fn forecast_text(disk: &str, left_ms: u64) -> String {
     format!("the {disk} disk has {left} left at its current growth")
 }
 
-/// The lowest usage of a volume in bytes, by the number of the period since the Unix epoch.
+/// A volume's lowest usage in bytes, keyed by period number since the Unix epoch.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Usage(BTreeMap<u64, u64>);
 
@@ -39,8 +39,8 @@ impl Usage {
         *lowest = used_bytes.min(*lowest);
     }
 
-    /// Time until `free_bytes` are used up, at most ten years. `None` if the history is too short or
-    /// the usage is not growing.
+    /// Returns the time until `free_bytes` are used up, capped at ten years. Returns `None` if the
+    /// history is too short or usage is not growing.
     pub(crate) fn full_in_ms(&self, free_bytes: u64) -> Option<u64> {
         let growth = u128::try_from(self.growth_bytes_per_period()?).ok()?;
         let left_ms = (u128::from(free_bytes) * u128::from(PERIOD_MS)).checked_div(growth)?;
@@ -73,12 +73,13 @@ mod tests {
     const HOUR_MS: u64 = 3_600_000;
     const MIB: u64 = 1 << 20;
 
-    /// The forecast in days for 2,400 MiB of free space, given the usage in MiB at some hours.
+    /// Returns the forecast in days for 2,400 MiB of free space, given the usage in MiB at each
+    /// hour.
     fn days(hours: impl Iterator<Item = u64>, used: impl Fn(u64) -> u64) -> Option<u64> {
         let mut usage = Usage::default();
         for hour in hours {
             usage.observe(hour * HOUR_MS, used(hour) * MIB);
-            // As across a restart.
+            // Round-trip through JSON, as a restart does.
             usage = serde_json::from_slice(&serde_json::to_vec(&usage).unwrap()).unwrap();
         }
         assert!(usage.0.len() as u64 <= PERIODS_MAX + 1);

@@ -1,34 +1,32 @@
-//! From the bytes of a question to the bytes of its answer.
+//! Decodes a DNS query and encodes its response.
 
 use hickory_proto::op::{Edns, Message, MessageType, OpCode, ResponseCode};
 
 use super::roster::Roster;
 use super::zone::Zone;
 
-/// Most bytes over UDP, whatever the other side can take: larger ones may be broken into pieces on
-/// their way and lost (DNS flag day 2020).
+/// Maximum UDP response size, even if the client advertises more. Larger responses may be
+/// fragmented and lost (DNS flag day 2020).
 const UDP_BYTES_MAX: u16 = 1_232;
-/// Most bytes over UDP for those who do not say.
+/// Maximum UDP response size for clients without EDNS.
 const PLAIN_UDP_BYTES_MAX: u16 = 512;
 
-/// How the question came.
+/// The transport and rate limit status of a query.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Way {
-    /// Over UDP.
     Udp,
-    /// Over UDP, and its sender shall come over TCP.
+    /// UDP from a rate-limited source, which must retry over TCP.
     OverLimit,
-    /// Over TCP.
     Tcp,
 }
 
-/// Answers one message; `None` when it deserves none.
+/// Returns the response to one message, or `None` if it must be ignored.
 pub(super) fn answer(question: &[u8], zone: &Zone, roster: &Roster, way: Way) -> Option<Vec<u8>> {
     let question = match Message::from_vec(question) {
         Ok(question) => question,
         Err(_) => return malformed(question),
     };
-    // An answer to an answer could go on for ever.
+    // Responding to a response could cause an endless loop.
     if question.metadata.message_type != MessageType::Query {
         return None;
     }
@@ -88,7 +86,7 @@ fn set_code(answer: &mut Message, code: ResponseCode) {
     }
 }
 
-/// Tells a sender whose message cannot be read, as far as it can be told whose it is.
+/// Returns FORMERR for an undecodable message, if its header has an ID and marks it as a query.
 fn malformed(question: &[u8]) -> Option<Vec<u8>> {
     let [high, low, flags, ..] = *question else {
         return None;

@@ -1,7 +1,7 @@
-//! How many answers one source gets over UDP, where anybody can write anybody's address.
+//! Per-source rate limiting for UDP, where source addresses can be spoofed.
 //!
-//! Beyond the limit every second question gets an empty, truncated answer, which is no larger than
-//! the question and makes an honest resolver come back over TCP; the others get none.
+//! Above the limit, every second query gets an empty, truncated response, which is no larger than
+//! the query and makes a legitimate resolver retry over TCP. The others are dropped.
 
 use std::net::IpAddr;
 use std::num::NonZeroU32;
@@ -10,25 +10,22 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use governor::{DefaultKeyedRateLimiter, Quota, RateLimiter};
 use ipnet::IpNet;
 
-/// What counts as one source.
+/// Prefix lengths that identify one source.
 const SOURCE_BITS_V4: u8 = 24;
 const SOURCE_BITS_V6: u8 = 56;
-/// Sources that are remembered; when there are more, all are over the limit. They are forgotten
-/// within seconds.
+/// Maximum number of tracked sources. While the table is full, every source counts as over the
+/// limit. Idle sources are evicted within seconds.
 const SOURCES_MAX: usize = 100_000;
 
-/// What becomes of a question over UDP.
+/// How to handle a UDP query.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fate {
-    /// It is answered.
     Answer,
-    /// Its sender is told to come over TCP.
+    /// Send a truncated response, so that the client retries over TCP.
     Truncate,
-    /// Nothing.
     Drop,
 }
 
-/// Counts questions by source.
 pub(super) struct Limit {
     rates: DefaultKeyedRateLimiter<IpNet>,
     refused: AtomicU64,
@@ -53,7 +50,7 @@ impl Limit {
         }
     }
 
-    /// Forgets sources that have not asked lately; to be called every few seconds.
+    /// Evicts sources without recent queries. Call this every few seconds.
     pub(super) fn forget_idle(&self) {
         self.rates.retain_recent();
         self.rates.shrink_to_fit();
@@ -66,7 +63,7 @@ fn network_of(source: IpAddr) -> IpNet {
         IpAddr::V4(_) => SOURCE_BITS_V4,
         IpAddr::V6(_) => SOURCE_BITS_V6,
     };
-    // Both lengths fit their kind of address.
+    // Both prefix lengths are valid for their address family.
     IpNet::new(source, bits).map_or_else(|_| source.into(), |network| network.trunc())
 }
 

@@ -1,29 +1,25 @@
-//! What became of questions.
+//! DNS query metrics.
 
 use prometheus::{IntCounterVec, Opts, Registry};
 
-/// Counts of questions by what they got.
+/// Query counts by transport and result.
 #[derive(Clone)]
 pub(super) struct Metrics {
     questions: IntCounterVec,
 }
 
-/// What a question got. The label set is closed: names that are asked for never become labels.
+/// The result label of a query. The set is closed: queried names never become labels.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Got {
-    /// An answer, positive or not.
+    /// A positive or negative response.
     Answer,
-    /// The advice to come over TCP.
+    /// A truncated response that directs the client to TCP.
     Truncated,
-    /// Nothing: its source asks too often, too many connections are open, or it deserves none.
+    /// No response, because of the rate limit, the connection limit or an invalid message.
     Nothing,
 }
 
 impl Metrics {
-    /// Registers the counts.
-    ///
-    /// # Errors
-    /// When their name is taken.
     pub(super) fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
         let name = "raftpool_dns_questions_total";
         let help = "DNS queries received, by transport and result";

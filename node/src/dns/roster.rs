@@ -1,8 +1,8 @@
-//! The nodes that the pool's name can point to, and in which order they are told.
+//! The nodes that the pool's domain resolves to, and their order in a response.
 //!
-//! Most resolvers and miners take the first address, so whoever comes first gets the miner. The
-//! order is drawn anew for each answer: the chance of a node to come first is in proportion to
-//! `1 / (connections + 10)`. The 10 keeps an empty node from getting everybody at once.
+//! Most resolvers and miners use the first address, so the order is randomized for each response. A
+//! node comes first with a probability proportional to `1 / (connections + 10)`. The constant keeps
+//! an empty node from receiving all miners at once.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -10,31 +10,31 @@ use std::time::SystemTime;
 
 use rand::Rng;
 
-/// Connections that every node is taken to have besides its own.
+/// Added to each node's connection count when it is weighted.
 const CONNECTIONS_ASSUMED: u64 = 10;
 
-/// One member.
+/// A cluster member.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Host {
-    /// Its id.
     pub(crate) id: u64,
-    /// Where miners reach it; empty when that is not known, or no address.
+    /// IP addresses at which miners reach the node. Empty if they are unknown or the node announces
+    /// a host name.
     pub(crate) addresses: Vec<IpAddr>,
-    /// Whether the configuration or the node itself has said where miners reach it.
+    /// Whether the node's addresses are configured or the node has reported its endpoints.
     pub(crate) is_known: bool,
-    /// Whether miners are to be sent to it.
+    /// Whether miners should be directed to the node.
     pub(crate) is_ready: bool,
-    /// Miners' connections.
+    /// Number of miner connections.
     pub(crate) connections: u64,
 }
 
-/// All members at one moment.
+/// A snapshot of all members.
 #[derive(Debug, Clone)]
 pub(crate) struct Roster {
     hosts: Vec<Host>,
-    /// The members as seen by each coin, by its name; empty in a pool with one coin.
+    /// Per-coin snapshots, keyed by coin name. Empty in a pool with one coin.
     coins: BTreeMap<String, Roster>,
-    /// Serial number of the zone: seconds since the Unix epoch when this was first so.
+    /// The zone's serial number: the snapshot's creation time in seconds since the Unix epoch.
     pub(super) serial: u32,
 }
 
@@ -45,7 +45,6 @@ impl Default for Roster {
 }
 
 impl Roster {
-    /// The members as of now.
     pub(crate) fn new(hosts: Vec<Host>) -> Self {
         let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH);
         let seconds = since.map_or(0, |since| since.as_secs());
@@ -57,7 +56,7 @@ impl Roster {
         }
     }
 
-    /// The same roster with a name for each coin, which points to the nodes that serve that coin.
+    /// Adds a name for each coin, which resolves to the nodes that serve that coin.
     pub(crate) fn with_coins(self, coins: BTreeMap<String, Vec<Host>>) -> Self {
         let coins = coins.into_iter();
         let coins = coins.map(|(name, hosts)| (name, Self::new(hosts)));
@@ -65,16 +64,15 @@ impl Roster {
         Self { coins, ..self }
     }
 
-    /// The roster of a coin's name. Until the members are known, every supported coin has an empty one,
-    /// so that resolvers do not cache the absence of its name.
+    /// Returns the members for a coin's name. Until the members are known, every supported coin has
+    /// an empty set, so that resolvers do not cache the absence of its name.
     pub(super) fn of_coin(&self, name: &str) -> Option<&Self> {
         let is_pending = self.hosts.is_empty() && crate::coins::find(name).is_some();
         self.coins.get(name).or(is_pending.then_some(self))
     }
 
-    /// The addresses of one family that the pool's name points to, in the order to tell them. When
-    /// nobody is ready they are those of all: some of them may be wrong about that, and nowhere to
-    /// go is no better.
+    /// Returns the ready nodes' addresses of one family, in response order. If no node is ready,
+    /// returns all of them: some statuses may be wrong, and an empty response is no better.
     pub(super) fn addresses(&self, is_family: fn(&IpAddr) -> bool) -> Vec<IpAddr> {
         let has_ready = self.hosts.iter().any(|host| host.is_ready && !host.addresses.is_empty());
         let mut drawn: Vec<(f64, &Host)> = self
@@ -88,27 +86,26 @@ impl Roster {
         addresses.copied().filter(is_family).collect()
     }
 
-    /// Whether nothing is known to point to.
     pub(super) fn is_blank(&self) -> bool {
         self.hosts.iter().all(|host| host.addresses.is_empty())
     }
 
-    /// Whether it is too early to say what a node's name stands for: nobody is known yet, or this
-    /// member has not been heard of.
+    /// Returns whether it is too early to resolve a node's name: no members are known yet, or this
+    /// one has not reported.
     pub(super) fn is_open(&self, id: u64) -> bool {
         let mut hosts = self.hosts.iter();
         self.hosts.is_empty() || hosts.any(|host| host.id == id && !host.is_known)
     }
 
-    /// The addresses of one node, ready or not; `None` when there is no such node.
+    /// Returns a node's addresses, whether or not it is ready, or `None` if there is no such node.
     pub(super) fn addresses_of(&self, id: u64) -> Option<&[IpAddr]> {
         let host = self.hosts.iter().find(|host| host.id == id)?;
         Some(&host.addresses)
     }
 }
 
-/// A waiting time until a node's turn, exponentially distributed: of several, each is the shortest
-/// with a chance in proportion to its rate.
+/// Samples an exponentially distributed sort key. Among several samples, each is the smallest with
+/// a probability proportional to its rate.
 fn draw(connections: u64) -> f64 {
     let uniform: f64 = rand::rng().random();
     -(1.0 - uniform).ln() * connections.saturating_add(CONNECTIONS_ASSUMED) as f64
@@ -152,7 +149,7 @@ mod tests {
 
     #[test]
     fn a_node_with_fewer_connections_comes_first_more_often() {
-        // Rates 1/10 and 1/90: nine of ten.
+        // With rates 1/10 and 1/90, node 1 comes first 90 % of the time.
         let roster = Roster::new(vec![host(1, true, 0), host(2, true, 80)]);
         let firsts = (0..4_000).filter(|_| last_bytes(&roster)[0] == 1).count();
         assert!((3_450..3_750).contains(&firsts), "{firsts} of 4000");

@@ -1,4 +1,4 @@
-//! Listening for questions over UDP and TCP.
+//! Serves DNS queries over UDP and TCP.
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -19,30 +19,30 @@ use super::roster::Roster;
 use super::sockets::{self, RECEIVED_BYTES_MAX, UdpDoor};
 use super::zone::Zone;
 
-/// Open TCP connections; more are closed at once.
+/// Maximum number of open TCP connections. Further ones are closed immediately.
 const CONNECTIONS_MAX: usize = 128;
-/// Questions over one connection.
+/// Maximum number of queries per connection.
 const QUESTIONS_MAX: usize = 32;
-/// For one question, or one answer, over TCP.
+/// Timeout for reading one query or writing one response over TCP.
 const TCP_TIMEOUT: Duration = Duration::from_secs(5);
-/// Pause after the system failed, so that a lack of file descriptors is not a busy loop.
+/// Delay after a socket error, so that running out of file descriptors does not cause a busy loop.
 const PAUSE: Duration = Duration::from_millis(50);
-/// How often sources that have not asked lately are forgotten.
+/// Interval for evicting idle sources from the rate limiter.
 const FORGET_INTERVAL: Duration = Duration::from_secs(5);
 
-/// A running name server. It ends when it is dropped.
+/// A running name server, which stops when dropped.
 pub(crate) struct DnsServer {
     address: SocketAddr,
     _tasks: JoinSet<()>,
 }
 
-/// What all questions are answered from.
+/// State shared by all server tasks.
 struct Shared {
     zone: Zone,
     roster: watch::Receiver<Arc<Roster>>,
     limit: Limit,
     metrics: Metrics,
-    /// For TCP connections.
+    /// Limits the number of TCP connections.
     places: Arc<Semaphore>,
 }
 
@@ -50,11 +50,8 @@ const UDP: &str = "udp";
 const TCP: &str = "tcp";
 
 impl DnsServer {
-    /// Listens on `listen`, UDP and TCP, and answers with what `roster` has at the time. An address
-    /// that stands for all of its family stands for those of the other one as well.
-    ///
-    /// # Errors
-    /// When the address is taken, or is not to be listened on, or the registry has these metrics.
+    /// Binds `listen` for UDP and TCP, and serves the zone with the latest value of `members`. A
+    /// wildcard address binds both IPv4 and IPv6.
     pub(crate) async fn start(
         listen: SocketAddr,
         zone: Zone,
@@ -85,7 +82,7 @@ impl DnsServer {
         Ok(Self { address, _tasks: tasks })
     }
 
-    /// Where it listens, for UDP as for TCP.
+    /// Returns the bound address, which is the same for UDP and TCP.
     pub(crate) fn local_addr(&self) -> SocketAddr {
         self.address
     }
@@ -97,7 +94,7 @@ impl Shared {
         answer(question, &self.zone, &roster, way)
     }
 
-    /// Nothing for what deserves no answer, and for some of those who ask too often.
+    /// Returns `None` for messages that are ignored or dropped by the rate limit.
     fn answer_over_udp(&self, question: &[u8], from: IpAddr) -> Option<Vec<u8>> {
         let way = match self.limit.judge(from) {
             Fate::Answer => Way::Udp,
@@ -129,7 +126,7 @@ async fn serve_udp(door: UdpDoor, shared: Arc<Shared>) {
                 continue;
             }
         };
-        // An empty datagram has no length, and asks nothing.
+        // An empty datagram has a stride of 0 and contains no query.
         for question in buffer[..received.len].chunks(received.stride.max(1)) {
             let answer = shared.answer_over_udp(question, received.addr.ip());
             if let Some(answer) = answer {
@@ -154,7 +151,7 @@ async fn serve_tcp(listener: TcpListener, shared: Arc<Shared>) {
                 };
                 let shared = shared.clone();
                 connections.spawn(async move {
-                    // What a client breaks off or sends amiss is its own affair.
+                    // A disconnect or invalid input affects only this client.
                     let _ = converse(stream, &shared).await;
                     drop(place);
                 });
@@ -167,7 +164,7 @@ async fn serve_tcp(listener: TcpListener, shared: Arc<Shared>) {
     }
 }
 
-/// Answers the questions of one connection, each with its length before it.
+/// Responds to the length-prefixed queries on one connection.
 async fn converse(mut stream: TcpStream, shared: &Shared) -> io::Result<()> {
     let late = |_| io::Error::from(io::ErrorKind::TimedOut);
     for _ in 0..QUESTIONS_MAX {

@@ -1,8 +1,8 @@
-//! The sockets of the name server, over which each answer leaves from the address that was asked.
+//! The name server's sockets, which send each response from the address that was queried.
 //!
-//! A host may have several addresses, and an answer that comes from another one than was asked is
-//! dropped. TCP sees to that by itself; over UDP the system tells the address with each question,
-//! and takes it back with the answer.
+//! A host may have several addresses, and clients drop a response that comes from a different one.
+//! TCP handles this itself. For UDP, the kernel reports each query's destination address, which is
+//! then set as the response's source.
 
 use std::io::{self, ErrorKind, IoSliceMut};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -12,24 +12,21 @@ use socket2::{Domain, Socket, Type};
 use tokio::io::Interest;
 use tokio::net::{TcpListener, UdpSocket};
 
-/// Ports are tried so often when the system chooses, until one is free for all.
+/// Maximum number of retries to find an ephemeral port that is free for all sockets.
 const PORT_TRIES: usize = 16;
-/// Connections that wait to be accepted.
+/// TCP listen backlog.
 const BACKLOG: i32 = 128;
-/// The system may hand over several questions of one sender at once, as many bytes as this at most.
+/// Receive buffer size. The kernel may deliver several queries from one sender at once.
 pub(super) const RECEIVED_BYTES_MAX: usize = 1 << 16;
 
-/// One address, or all of one family.
+/// The UDP and TCP sockets for one address.
 pub(super) struct Doors {
     pub(super) udp: UdpDoor,
     pub(super) tcp: TcpListener,
 }
 
-/// Listens on `listen`. An address that stands for every one of its family stands for those of the
-/// other family as well; when these cannot be had, as on hosts without IPv6, the log says so.
-///
-/// # Errors
-/// When `listen` itself is taken, or is not to be listened on.
+/// Binds `listen`. A wildcard address also binds the wildcard of the other family. If only that
+/// fails, as on a host without IPv6, it logs a warning.
 pub(super) fn open(listen: SocketAddr) -> io::Result<Vec<Doors>> {
     let mut tries = 0;
     loop {
@@ -67,7 +64,7 @@ fn is_taken(error: &io::Error) -> bool {
 }
 
 impl Doors {
-    /// The same port for both.
+    /// Binds TCP and UDP to the same port.
     fn open(address: SocketAddr) -> io::Result<Self> {
         let tcp = socket(address, Type::STREAM)?;
         tcp.listen(BACKLOG)?;
@@ -81,11 +78,11 @@ impl Doors {
 fn socket(address: SocketAddr, kind: Type) -> io::Result<Socket> {
     let socket = Socket::new(Domain::for_address(address), kind, None)?;
     if address.is_ipv6() {
-        // The other family has a socket of its own, whatever the system's usual choice is.
+        // IPv4 has its own socket, regardless of the system default.
         socket.set_only_v6(true)?;
     }
     if kind == Type::STREAM {
-        // Or connections that have ended keep a restarted node from listening.
+        // Otherwise, connections in TIME_WAIT would prevent a restarted node from binding.
         socket.set_reuse_address(true)?;
     }
     socket.set_nonblocking(true)?;
@@ -93,15 +90,15 @@ fn socket(address: SocketAddr, kind: Type) -> io::Result<Socket> {
     Ok(socket)
 }
 
-/// A UDP socket that knows which address was asked.
+/// A UDP socket that reports the destination address of each datagram.
 pub(super) struct UdpDoor {
     socket: UdpSocket,
     state: UdpSocketState,
 }
 
 impl UdpDoor {
-    /// Waits for questions. They lie in `buffer` one after the other, each with the length
-    /// [`RecvMeta::stride`] but for the last, which may be shorter.
+    /// Receives queries into `buffer`, back to back. Each is [`RecvMeta::stride`] bytes long,
+    /// except the last, which may be shorter.
     pub(super) async fn receive(&self, buffer: &mut [u8]) -> io::Result<RecvMeta> {
         let mut from = [RecvMeta::default()];
         let receive = || {
@@ -112,8 +109,8 @@ impl UdpDoor {
         Ok(from[0])
     }
 
-    /// Sends an answer from where the question arrived. One that gets lost is asked for again;
-    /// nobody is waited for.
+    /// Sends a response from the query's destination address. Never waits, because the client
+    /// retries if a response is lost.
     pub(super) fn answer(&self, question: &RecvMeta, answer: &[u8]) {
         let answer = Transmit {
             destination: question.addr,
@@ -133,7 +130,8 @@ impl UdpDoor {
 mod tests {
     use super::*;
 
-    /// Asks from a socket that hears only whom it has asked, as resolvers do.
+    /// Sends a query from a connected socket which, like a resolver, accepts responses only from
+    /// the queried address.
     async fn echo(door: &UdpDoor, asked: SocketAddr) -> Vec<u8> {
         let client = match asked {
             SocketAddr::V4(_) => UdpSocket::bind("127.0.0.1:0").await.unwrap(),
@@ -156,7 +154,7 @@ mod tests {
     async fn an_answer_comes_from_the_address_that_was_asked() {
         let doors = open("0.0.0.0:0".parse().unwrap()).unwrap();
         let port = doors[0].tcp.local_addr().unwrap().port();
-        // All of 127.0.0.0/8 is this host's, and the system prefers the first address for answers.
+        // All of 127.0.0.0/8 is local, and by default the kernel replies from 127.0.0.1.
         for ip in [[127, 0, 0, 1], [127, 0, 0, 53]] {
             assert_eq!(echo(&doors[0].udp, (ip, port).into()).await, b"question");
         }

@@ -1,4 +1,5 @@
-//! What the zone has: the pool's name, a name for each node and coin, and what the configuration adds.
+//! The zone's records: the pool's domain, a name for each node and coin, and the configured TXT
+//! records.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -12,30 +13,27 @@ use tokio::sync::watch;
 use super::roster::Roster;
 use crate::config::DnsSection;
 
-/// How long a node's own name, and the names of the name servers, may be remembered.
+/// TTL of per-node address records and NS records.
 const STABLE_TTL_S: u32 = 300;
-/// What the names of nodes begin with.
 const NODE_PREFIX: &str = "node-";
-/// Below a name: what proves who answers for it.
+/// Label under which ACME DNS challenges are published.
 const CHALLENGE_LABEL: &str = "_acme-challenge";
-/// What "all records" are, by the document that says how to keep them to oneself.
+/// CPU field of the HINFO record that is returned for ANY queries (RFC 8482).
 const ANY_REFUSED: &str = "RFC8482";
-/// Times of the zone for servers that copy it, which nobody may: only their presence is required.
+/// SOA timers for secondary servers. Zone transfers are disabled, but the fields are mandatory.
 const REFRESH_S: i32 = 3_600;
 const RETRY_S: i32 = 600;
 const EXPIRE_S: i32 = 86_400;
 
-/// A name of the zone is none.
+/// An invalid DNS name in the zone configuration.
 #[derive(Debug, thiserror::Error)]
 #[error("invalid DNS name `{text}`: {reason}")]
 pub(crate) struct ZoneError {
-    /// What was given.
     text: String,
-    /// What is wrong.
     reason: String,
 }
 
-/// The zone as configured.
+/// The configured zone.
 #[derive(Debug)]
 pub(crate) struct Zone {
     apex: Name,
@@ -43,26 +41,23 @@ pub(crate) struct Zone {
     hostmaster: Name,
     ttl_s: u32,
     texts: BTreeMap<Name, Vec<String>>,
-    /// What authorities ask for at present, before they give a certificate for a name of the zone.
+    /// Pending ACME DNS challenges.
     challenges: Option<watch::Receiver<Vec<ChallengeText>>>,
 }
 
-/// What a question gets.
+/// The response code and records for one query.
 #[derive(Debug, PartialEq)]
 pub(super) struct Reply {
     pub(super) code: ResponseCode,
     pub(super) answers: Vec<Record>,
-    /// The SOA of a negative answer.
+    /// The SOA record of a negative response.
     pub(super) authority: Option<Record>,
-    /// Addresses of the name servers.
+    /// Glue records for the name servers.
     pub(super) additionals: Vec<Record>,
 }
 
 impl Zone {
-    /// The zone of a configuration.
-    ///
-    /// # Errors
-    /// When a name is none.
+    /// Builds the zone from its configuration. Fails if a name is invalid.
     pub(crate) fn new(section: &DnsSection) -> Result<Self, ZoneError> {
         let apex = name(&section.zone)?;
         let name_servers = section.name_servers.iter().map(|text| name(text));
@@ -87,13 +82,13 @@ impl Zone {
         })
     }
 
-    /// The same zone, which also has the texts that prove who answers for its names (RFC 8555, 8.4).
+    /// Also serves the TXT records of ACME DNS challenges (RFC 8555, section 8.4).
     pub(crate) fn with_challenges(self, texts: watch::Receiver<Vec<ChallengeText>>) -> Self {
         let challenges = Some(texts);
         Self { challenges, ..self }
     }
 
-    /// All texts at a name; `None` when there are none.
+    /// Returns all TXT values at `name`, or `None` if there are none.
     fn texts_at(&self, name: &Name) -> Option<Vec<String>> {
         let mut texts = self.texts.get(&name.to_lowercase()).cloned();
         for (_, text) in self.proofs().into_iter().filter(|(at, _)| at == name) {
@@ -102,7 +97,7 @@ impl Zone {
         texts
     }
 
-    /// What authorities ask for at present, with the names at which it stands.
+    /// Returns the owner name and TXT value of each pending ACME challenge.
     fn proofs(&self) -> Vec<(Name, String)> {
         let Some(challenges) = &self.challenges else {
             return Vec::new();
@@ -116,14 +111,15 @@ impl Zone {
         proofs.collect()
     }
 
-    /// Whether texts stand below a name, which then exists, even if it has nothing of its own.
+    /// Returns whether there are TXT records below `name`, in which case it exists even without
+    /// records of its own.
     fn has_names_below(&self, name: &Name) -> bool {
         let proofs = self.proofs();
         let mut owners = self.texts.keys().chain(proofs.iter().map(|(at, _)| at));
         owners.any(|owner| name.zone_of(owner))
     }
 
-    /// Answers one question.
+    /// Resolves one query.
     pub(super) fn reply(
         &self,
         name: &Name,
@@ -137,8 +133,8 @@ impl Zone {
             RecordType::AXFR | RecordType::IXFR => return Reply::failed(ResponseCode::Refused),
             _ => {}
         }
-        // A node that has only just begun knows of nobody yet. "No address" and "no such name" would
-        // be remembered, so resolvers are sent to another name server.
+        // A node that has just started does not know the members yet. Resolvers would cache NODATA
+        // or NXDOMAIN, whereas SERVFAIL sends them to another name server.
         let wants_addresses = matches!(kind, RecordType::A | RecordType::AAAA);
         let is_too_early = match self.node_of(name) {
             Some(id) => roster.is_open(id),
@@ -165,7 +161,7 @@ impl Zone {
         }
     }
 
-    /// The records of one kind at a name; `None` when the name does not exist.
+    /// Returns the records of one type at `name`, or `None` if the name does not exist.
     fn records(&self, name: &Name, kind: RecordType, roster: &Roster) -> Option<Vec<Record>> {
         let is_apex = *name == self.apex;
         let texts = self.texts_at(name);
@@ -190,14 +186,14 @@ impl Zone {
                 servers.map(record).collect()
             }
             (RecordType::SOA, _) if is_apex => vec![self.soa(roster)],
-            // The most amplifying question, which nobody needs answered: one small record says so.
+            // ANY amplifies the most and no client needs it, so it gets one small record.
             (RecordType::ANY, _) if pool.is_some() || node.is_some() || texts.is_some() => {
                 let refusal = HINFO::new(ANY_REFUSED.into(), String::new());
                 vec![record(name, STABLE_TTL_S, RData::HINFO(refusal))]
             }
             (RecordType::TXT, _) => {
                 let texts = texts.into_iter().flatten();
-                // Their length is checked where they come from.
+                // Lengths are validated at the source.
                 texts
                     .filter_map(|text| TXT::try_new([text.into_bytes()].into_iter()).ok())
                     .map(|text| record(name, self.ttl_s, RData::TXT(text)))
@@ -217,7 +213,7 @@ impl Zone {
         addresses.map(|address| record(name, self.ttl_s, data_of(address))).collect()
     }
 
-    /// Addresses of the name servers that are nodes.
+    /// Returns address records for the name servers that are nodes.
     fn glue(&self, roster: &Roster) -> Vec<Record> {
         let glue = self.name_servers.iter().filter_map(|server| {
             let addresses = roster.addresses_of(self.node_of(server)?)?;
@@ -240,7 +236,7 @@ impl Zone {
         record(&self.apex, self.ttl_s, RData::SOA(soa))
     }
 
-    /// The nodes that the pool's name or a coin's name points to.
+    /// Returns the nodes that `name` resolves to, if it is the pool's domain or a coin's name.
     fn pool_at<'a>(&self, name: &Name, roster: &'a Roster) -> Option<&'a Roster> {
         match *name == self.apex {
             true => Some(roster),
@@ -248,7 +244,7 @@ impl Zone {
         }
     }
 
-    /// The label of a name directly below the apex, in lower case.
+    /// Returns the lowercase label of a name directly below the apex.
     fn label_of(&self, name: &Name) -> Option<String> {
         if !self.apex.zone_of(name) || name.num_labels() != self.apex.num_labels() + 1 {
             return None;
@@ -257,11 +253,11 @@ impl Zone {
         Some(label.to_ascii_lowercase())
     }
 
-    /// The id in `node-N` below the apex.
+    /// Parses the ID from `node-N` directly below the apex.
     fn node_of(&self, name: &Name) -> Option<u64> {
         let label = self.label_of(name)?;
         let id = label.strip_prefix(NODE_PREFIX)?;
-        // One name for one node.
+        // Accept only the canonical spelling, so that each node has one name.
         id.parse().ok().filter(|number: &u64| number.to_string() == id)
     }
 }
@@ -288,7 +284,7 @@ fn data_of(address: IpAddr) -> RData {
     }
 }
 
-/// A whole name, with or without its last dot.
+/// Parses a fully qualified name, with or without the trailing dot.
 fn name(text: &str) -> Result<Name, ZoneError> {
     let mut name = Name::from_ascii(text).map_err(|error| problem(text, &error))?;
     name.set_fqdn(true);
@@ -298,7 +294,7 @@ fn name(text: &str) -> Result<Name, ZoneError> {
     }
 }
 
-/// A mailbox, in which the DNS writes a dot for the @.
+/// Parses a mailbox name, in which DNS represents the `@` as a dot.
 fn mailbox(text: &str) -> Result<Name, ZoneError> {
     match text.split_once('@') {
         Some((person, domain)) => name(&format!("{}.{domain}", person.replace('.', "\\."))),
@@ -385,7 +381,7 @@ mod tests {
         let none = |code, has_soa| (code, Vec::new(), has_soa);
         assert_eq!(ask("pool.example.", RecordType::A), found(&["192.0.2.1", "192.0.2.3"]));
         assert_eq!(ask("POOL.example.", RecordType::AAAA), found(&["2001:db8::1", "2001:db8::3"]));
-        // A node's own name stays, so that it can be reached while nobody is sent to it.
+        // A node's own name still resolves while the node is not ready.
         assert_eq!(ask("Node-2.pool.example.", RecordType::A), found(&["192.0.2.2"]));
         let servers = found(&["node-1.pool.example.", "ns.other.example."]);
         assert_eq!(ask("pool.example.", RecordType::NS), servers);
@@ -438,8 +434,8 @@ mod tests {
         assert_eq!(ask("_ACME-challenge.pool.example."), apex);
         let below = found(&["one", "two", "three"]);
         assert_eq!(ask("_acme-challenge.www.pool.example."), below);
-        // Some resolvers ask for the name above first, and believe that nothing is below one that
-        // does not exist.
+        // Some resolvers query the parent name first, and assume that nothing exists below an
+        // NXDOMAIN.
         assert_eq!(ask("eu.pool.example."), found(&[]));
     }
 
@@ -458,7 +454,7 @@ mod tests {
             let code = ask("node-1.pool.example.", kind, &nobody);
             assert_eq!(code, ResponseCode::ServFail, "{kind}");
         }
-        // A member that was not heard of has an address all the same, and no member has none.
+        // A member that has not reported yet does have an address, whereas a non-member has none.
         let silent =
             Host { id: 2, addresses: Vec::new(), is_known: false, is_ready: false, connections: 0 };
         let some = Roster::new(vec![silent]);

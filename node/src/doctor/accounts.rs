@@ -1,4 +1,4 @@
-//! The files that accounts and notices need. Nothing is sent.
+//! Checks the key and credential files for accounts and notifications. Sends nothing.
 
 use super::finding::{Finding, chain_of};
 use crate::config::RawConfig;

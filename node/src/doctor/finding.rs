@@ -1,4 +1,4 @@
-//! What a look has found.
+//! The results of `doctor` checks and their formatting.
 
 use std::fmt::Write;
 
@@ -11,29 +11,28 @@ const RELEASED_SUBJECTS: [(&str, &str); 3] = [
     ("latency", "distances"),
 ];
 
-/// How bad it is; the worst is the smallest.
+/// Severity of a finding. The most severe sorts first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Severity {
-    /// The node will not work like this, or does not.
+    /// The node does not work, or will not work, in this state.
     Problem,
-    /// It works, and this will cost something some day.
+    /// The node works, but this may cause problems later.
     Warning,
-    /// All is well.
+    /// The check passed.
     Fine,
 }
 
-/// One finding.
+/// The result of one check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Finding {
-    /// How bad it is.
     pub(crate) severity: Severity,
-    /// What was looked at.
+    /// The component or configuration key that was checked.
     #[serde(serialize_with = "released_subject")]
     pub(crate) subject: String,
-    /// What was seen.
+    /// The observation.
     pub(crate) seen: String,
-    /// What to do; nothing when all is well.
+    /// The suggested fix, or `None` if the check passed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) advice: Option<String>,
 }
@@ -66,7 +65,7 @@ fn released_subject<S: Serializer>(subject: &str, serializer: S) -> Result<S::Ok
     serializer.serialize_str(renamed.map_or(subject, |(_, released)| released))
 }
 
-/// The findings for people.
+/// Formats the findings for the terminal.
 pub(crate) fn listing(findings: &[Finding]) -> String {
     let mut text = String::new();
     for finding in findings {
@@ -90,7 +89,7 @@ pub(crate) fn listing(findings: &[Finding]) -> String {
     text
 }
 
-/// An error and its causes on one line.
+/// Formats an error and its causes on one line.
 pub(crate) fn chain_of(error: impl Into<anyhow::Error>) -> String {
     crate::words::chain_of(&error.into())
 }

@@ -1,4 +1,4 @@
-//! Whether the payment providers accept this node's credentials. No money moves.
+//! Checks that the payment providers accept this node's credentials. Makes no payment.
 
 use raftpool_gateway::ProviderError;
 use raftpool_ledger::command::Provider as ProviderId;

@@ -1,4 +1,4 @@
-//! The machine: its limits, its disk, and the addresses a node is to listen on.
+//! Checks the host's limits, disk and listen addresses.
 
 use std::fs::{File, OpenOptions};
 use std::io::Write;
@@ -12,15 +12,15 @@ use crate::config::Config;
 use crate::disk::{Level, Space};
 use crate::system::{OTHER_FILES, allow_open_files};
 
-/// How often the disk is written to, and with how much: about a batch of shares.
+/// Number and size of the benchmark's writes. Each is about the size of a share batch.
 const SYNCS: usize = 50;
 const SYNC_BYTES: usize = 4_096;
-/// A batch of shares waits for one `fsync`; a good disk takes below a millisecond.
+/// Each share batch waits for one `fsync`, which takes under a millisecond on a good disk.
 const SYNC_SLOW: Duration = Duration::from_millis(10);
-/// Longer ones stop miners from being answered in time, and heartbeats from being kept.
+/// Above this latency, responses to miners and heartbeats are late.
 const SYNC_TOO_SLOW: Duration = Duration::from_millis(100);
 
-/// What matters also while a node runs.
+/// Runs the checks that also apply while a node is running.
 pub(super) fn examine(config: &Config) -> Vec<Finding> {
     let mut findings = vec![space(&existing(&config.raw.node.data_directory))];
     if let Some(backup) = &config.raw.backup {
@@ -32,8 +32,8 @@ pub(super) fn examine(config: &Config) -> Vec<Finding> {
     findings
 }
 
-/// What would keep a node from starting well. One that runs has limits of its own, not those of this
-/// process, says how fast its disk is in its metrics, and would have to wait for these writes.
+/// Runs the checks that apply only before startup. A running node has its own limits, reports disk
+/// latency in its metrics, and would be slowed by the benchmark.
 pub(super) async fn examine_for_start(config: &Config) -> Vec<Finding> {
     let mut findings = vec![
         open_files(config.raw.stratum.connections_max as u64),
@@ -43,7 +43,7 @@ pub(super) async fn examine_for_start(config: &Config) -> Vec<Finding> {
     findings
 }
 
-/// The directory, or the one that it will be made in.
+/// Returns `directory`, or its nearest existing ancestor.
 fn existing(directory: &Path) -> PathBuf {
     let mut ancestors = directory.ancestors();
     let found = ancestors.find(|ancestor| ancestor.is_dir());
@@ -124,7 +124,7 @@ fn measure(mut file: File) -> std::io::Result<Vec<Duration>> {
     times.collect()
 }
 
-/// Listens on every address for a moment.
+/// Briefly binds every listen address.
 async fn ports(config: &Config) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (key, address) in config.raw.listening() {

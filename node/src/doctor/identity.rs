@@ -8,7 +8,8 @@ use super::finding::Finding;
 use crate::admin_client::AdminClient;
 use crate::config::{CoinConfig, Config};
 
-/// A ledger that cannot be read, or does not have a coin yet, contradicts nothing.
+/// Reports mismatches. An unreadable ledger, or one that does not have the coin yet, is not a
+/// mismatch.
 pub(super) async fn examine(
     config: &Config,
     client: &AdminClient,

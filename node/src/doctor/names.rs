@@ -1,4 +1,4 @@
-//! The names of the nodes, and their certificates.
+//! Checks node name resolution and certificates.
 
 use std::path::Path;
 
@@ -12,7 +12,7 @@ use crate::system::now_ms;
 use crate::words::duration;
 
 const DAY_MS: u64 = 86_400_000;
-/// As the alert `CertificateExpiring`.
+/// Matches the threshold of the `CertificateExpiring` alert.
 const EXPIRY_NEAR_MS: u64 = 14 * DAY_MS;
 
 pub(super) async fn examine(config: &Config) -> Vec<Finding> {
@@ -68,12 +68,12 @@ async fn name(key: &str, address: &str) -> Finding {
     }
 }
 
-/// When the first of those in the directory expires.
+/// Returns the earlier of the node certificate's and the CA certificate's expiry times.
 fn node_certificate(directory: &Path, data: &Path, node_id: u64) -> Result<u64, String> {
     let read = || -> Result<_, CertificateError> {
         let name = certified_name(directory)?;
         let identity = Identity { cluster_id: name.cluster_id, node_id };
-        // It refuses the certificate of another node by name.
+        // Fails if the certificate was issued to another node, and names that node.
         let store = CertificateStore::open_renewed(directory, data, identity, None)?;
         Ok(store.node_expires_at_ms().min(store.authority_expires_at_ms()))
     };

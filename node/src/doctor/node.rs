@@ -1,4 +1,4 @@
-//! What a node that runs says of itself, of its cluster and of its payouts.
+//! Checks the status that a running node reports for itself, its cluster and its payouts.
 
 use raftpool_api::dto::admin::Status;
 use raftpool_api::dto::cluster::{ClusterStatus, Health};
@@ -11,11 +11,9 @@ use crate::disk::forecast_text;
 use crate::node::KEY_FAULT;
 use crate::pool_coin::PoolCoin;
 
-/// What was seen of a node.
+/// The result of examining the local node.
 pub(super) struct Seen {
-    /// Whether there is one.
     pub(super) is_running: bool,
-    /// What it says.
     pub(super) findings: Vec<Finding>,
 }
 
@@ -39,7 +37,7 @@ pub(super) async fn examine(client: &AdminClient) -> Seen {
             };
         }
     };
-    // If the list of coins is unreadable, so is the status, which reports it.
+    // If the coin list is unreadable, the status is too, and that is reported below.
     let coins = client.coins().await;
     for coin in coins.unwrap_or_else(|_| vec![PoolCoin::default()]) {
         let client = client.for_coin(coin);
@@ -66,7 +64,7 @@ fn of_cluster(status: &ClusterStatus) -> Vec<Finding> {
         return vec![Finding::warning("cluster", seen, advice)];
     }
     let mut findings: Vec<_> = status.findings.iter().map(of_finding).collect();
-    // An older program has only the words.
+    // Older versions report only the textual problems.
     if findings.is_empty() {
         let of_problem = |problem: &String| match status.health {
             Health::NoQuorum => Finding::problem("cluster", problem, advice),
@@ -97,7 +95,8 @@ fn of_capacity(status: &ClusterStatus) -> Option<Finding> {
     Some(Finding::fine("verification", seen))
 }
 
-/// A forecast that is too short is also among the cluster's findings.
+/// Lists the disk forecasts. A forecast that is too short also appears among the cluster's
+/// findings.
 fn of_disks(status: &ClusterStatus) -> Vec<Finding> {
     let own = status.nodes.iter().filter(|node| node.id == status.node_id);
     let vitals = own.filter_map(|node| node.vitals.as_ref());
@@ -118,7 +117,8 @@ fn of_finding(finding: &HealthFinding) -> Finding {
     }
 }
 
-/// For the cluster it is a warning; of this node a part does not work.
+/// Reports a missing accounts key as a problem. It is only a warning for the cluster, but it
+/// disables part of this node.
 fn of_keys(status: &ClusterStatus) -> Option<Finding> {
     let own = status.nodes.iter().find(|node| node.id == status.node_id)?;
     let mut faults = own.vitals.as_ref()?.faults.iter();
@@ -127,7 +127,8 @@ fn of_keys(status: &ClusterStatus) -> Option<Finding> {
     Some(Finding::problem("accounts", fault.detail.clone(), advice))
 }
 
-/// How far the other nodes are, which decides how soon a lost leader can be noticed.
+/// Reports round-trip times to the other nodes, which limit how quickly a leader failure can be
+/// detected.
 fn of_distances(status: &ClusterStatus) -> Option<Finding> {
     let limit_ms = status.round_trip_max_ms?;
     let measured = status.nodes.iter().filter_map(|node| {
@@ -161,7 +162,8 @@ fn of_payouts(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
     let later = status.open_payouts.iter().skip(1).map(|open| &open.payout);
     let open = status.open_payout.iter().chain(later);
     let open: Vec<_> = open.map(|payout| &payout.summary).collect();
-    // Alarms are among the problems of the cluster; this is what it looks like before there is one.
+    // Alarms are already among the cluster's findings. This shows progress before any alarm is
+    // raised.
     if let Some(step) = &status.payout_step
         && !open.is_empty()
     {

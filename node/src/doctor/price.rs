@@ -1,4 +1,4 @@
-//! Whether each coin's price sources work, and quote the currency that its gateways need.
+//! Checks that each coin's price sources work and quote the currency that its gateways need.
 
 use raftpool_ledger::price::{Prices, format_nano};
 

@@ -1,8 +1,8 @@
-//! One certificate for all nodes of a name, by ACME (RFC 8555): the leader orders and renews it, every
-//! node answers for the name, and all show the same.
+//! Obtains one certificate for all nodes through ACME (RFC 8555). The leader orders and renews it,
+//! and every node responds to challenges and serves it.
 //!
-//! What they share travels between nodes alone ([`shared`]). A second leader, for as long as there
-//! seem to be two, cannot order: it first has a majority confirm that it leads.
+//! The account and certificate are exchanged only between nodes ([`store`]). A deposed leader
+//! cannot order, because a leader first confirms its leadership with a majority.
 
 mod answer;
 mod order;
@@ -41,22 +41,22 @@ use transport::Transport;
 pub(super) use answer::router;
 pub(crate) use shared::Shared;
 
-/// How often the leader looks whether all have the same, and whether it is time to renew.
+/// Interval at which the leader synchronizes the members and checks whether renewal is due.
 const ROUND_INTERVAL: Duration = Duration::from_secs(5);
-/// Longest wait for one node's answer in such a round.
+/// Timeout for one member's response during synchronization.
 const ASK_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Looks after the certificate until it is dropped.
+/// Obtains and renews the certificate until dropped.
 pub(crate) struct Keeper {
     task: JoinHandle<()>,
     listening: Arc<Notify>,
 }
 
 impl Keeper {
-    /// One that waits for [`Keeper::begin`].
+    /// Spawns the renewal task, which waits for [`AcmeManager::begin`].
     ///
     /// # Errors
-    /// When there is nobody to trust.
+    /// Fails if no trusted CA certificates can be loaded.
     pub(super) fn start(
         section: AcmeSection,
         shared: Arc<Shared>,
@@ -70,8 +70,8 @@ impl Keeper {
         Ok(Self { task, listening })
     }
 
-    /// Lets it order, once API and name server listen: an authority asks at once, and an order that
-    /// fails costs minutes.
+    /// Allows orders. Call this once the API and name server are listening: the CA validates
+    /// immediately, and a failed order costs minutes.
     pub(crate) fn begin(&self) {
         self.listening.notify_one();
     }
@@ -86,7 +86,7 @@ impl Drop for Keeper {
 struct Keeping {
     section: AcmeSection,
     shared: Arc<Shared>,
-    /// Why there is no new certificate, when there should be one.
+    /// The error of the latest order, if it failed.
     failure: Arc<Mutex<Option<String>>>,
     raft: Arc<RaftNode>,
     transport: Transport,
@@ -101,8 +101,8 @@ impl Keeping {
         loop {
             interval.tick().await;
             if !self.raft.leadership().is_leader() || self.raft.linearize().await.is_err() {
-                // Whoever leads now says what is wrong. The pause stays, so that a lead that goes to and
-                // fro does not ask the authority each time.
+                // The current leader reports failures. The backoff is kept, so that flapping
+                // leadership does not contact the CA each time.
                 *self.failure.lock() = None;
                 continue;
             }
@@ -124,11 +124,12 @@ impl Keeping {
                     *self.failure.lock() = Some(reason);
                 }
             }
-            // The others get it in the next round, which begins at once if this node still leads.
+            // The other members receive it in the next round, which starts at once if this node
+            // still leads.
         }
     }
 
-    /// Whether there is no certificate for all names, or it is time for a new one.
+    /// Returns whether no certificate covers all names, or renewal is due.
     async fn is_due(&self, plan: &mut Plan) -> bool {
         let issued = self.of_shared(Shared::issued).await.flatten();
         let Some(issued) = issued.filter(|issued| issued.is_for(&self.section.names)) else {
@@ -141,8 +142,8 @@ impl Keeping {
         now_ms() >= renew_at_ms
     }
 
-    /// When the authority wants it to be renewed (RFC 9773); by itself it is when a third of its life is
-    /// left.
+    /// Returns a random time in the CA's suggested renewal window (RFC 9773), or else the time at
+    /// which a third of the lifetime remains.
     async fn advice(&self, issued: &Issued) -> u64 {
         let asked = async {
             let known = self.of_shared(Shared::account).await.flatten();
@@ -183,7 +184,7 @@ impl Keeping {
             Err(error) if order::is_account_gone(&error) => self.begin_anew().await?,
             begun => begun?,
         };
-        // Any node may be asked, so all must know the account, or the texts, first.
+        // The CA may contact any node, so all of them need the account or the TXT records first.
         self.spread(&texts).await;
         let certificate = order::finish(&self.section, order).await?;
         let issued = Issued::read(&certificate).context("cannot parse the certificate")?;
@@ -191,21 +192,21 @@ impl Keeping {
         Ok(issued)
     }
 
-    /// Begins an order with a new account.
     async fn begin_anew(&self) -> anyhow::Result<(Order, Vec<ChallengeText>)> {
         let (account, text) = order::new_account(&self.section, &self.transport).await?;
         self.keep(text, String::new()).await?;
         order::begin(&self.section, &account).await
     }
 
-    /// Keeps what is not empty.
+    /// Stores the account and the certificate, skipping either if it is empty.
     async fn keep(&self, account: String, certificate: String) -> anyhow::Result<()> {
         let new = SiteCertificate { account, certificate };
         let kept = self.of_shared(move |shared| shared.merge(&new, true)).await;
         kept.context("the node is shutting down")?
     }
 
-    /// Sees to it that all members have the same, and that their name servers answer with `texts`.
+    /// Synchronizes the account and certificate with all members, and publishes `texts` on their
+    /// name servers.
     async fn spread(&self, texts: &[ChallengeText]) {
         self.shared.set_texts(texts.to_vec());
         let members = self.raft.other_members().into_iter();
@@ -233,7 +234,8 @@ impl Keeping {
         self.ask(node_id, &held, true, texts).await.map(drop)
     }
 
-    /// What the other node has, if that is something else.
+    /// Sends a synchronization request. Returns the other node's account and certificate if they
+    /// differ.
     async fn ask(
         &self,
         node_id: u64,
@@ -262,7 +264,7 @@ impl Keeping {
         held.context("cannot read this node's certificate")
     }
 
-    /// Looks at files where that may take time; nothing when the node ends.
+    /// Runs a store operation on the blocking pool. Returns `None` if the node is shutting down.
     async fn of_shared<T: Send + 'static>(
         &self,
         look: impl FnOnce(&Shared) -> T + Send + 'static,

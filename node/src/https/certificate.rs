@@ -1,4 +1,4 @@
-//! The certificate that visitors see, from files that may be replaced, or come, at any time.
+//! The API's server certificate, loaded from files that may appear or change at any time.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -8,16 +8,17 @@ use raftpool_stratum::{CertificateError, ServerCertificate};
 use tokio_rustls::rustls::server::{ClientHello, ResolvesServerCert};
 use tokio_rustls::rustls::sign::CertifiedKey;
 
-/// A certificate that may not be there yet: then TLS is refused, and plain HTTP goes on.
+/// A certificate that may not exist yet. Until it does, TLS handshakes fail and plain HTTP keeps
+/// working.
 #[derive(Debug)]
 pub(super) struct SiteCertificate {
-    /// The certificate's and its key's, which may be the same.
+    /// The certificate file and the key file, which may be the same.
     files: [PathBuf; 2],
     current: RwLock<Option<Arc<ServerCertificate>>>,
 }
 
 impl SiteCertificate {
-    /// None yet.
+    /// Creates an instance without loading the files.
     pub(super) fn new(files: [PathBuf; 2]) -> Self {
         Self { files, current: RwLock::default() }
     }
@@ -26,17 +27,17 @@ impl SiteCertificate {
         &self.files
     }
 
-    /// When it expires, in milliseconds since the Unix epoch; 0 without one.
+    /// Returns the expiry in milliseconds since the Unix epoch, or 0 if no certificate is loaded.
     pub(super) fn expires_at_ms(&self) -> u64 {
         let current = self.current.read();
         current.as_ref().map_or(0, |one| one.expires_at_ms())
     }
 
-    /// Takes up files that are new; returns whether it did. Blocks.
+    /// Loads the files if they have changed, and returns whether they had. Blocks.
     ///
     /// # Errors
-    /// When a file is missing or unusable, or they do not belong together; the certificate in use stays
-    /// in use then.
+    /// Fails if a file is missing or invalid, or the key does not match. The current certificate
+    /// then stays in use.
     pub(super) fn reload(&self) -> Result<bool, CertificateError> {
         let current = self.current.read().clone();
         if let Some(current) = current {

@@ -1,4 +1,4 @@
-//! People's accounts on this node: its keys, what the API logs them in with, and their notices.
+//! User accounts on this node: keys, the login service and notification transports.
 
 mod courier;
 pub(super) mod handover;
@@ -20,19 +20,19 @@ use courier::NodeCourier;
 
 pub(super) use notifier::Notifier;
 
-/// What a node with `[accounts]` has, once for API, panel, socket and notices.
+/// The components that `[accounts]` enables, shared by the API, panel, admin socket and notifier.
 pub(super) struct NodeAccounts {
     pub(super) api: Accounts,
     pub(super) keys: Arc<Keyring>,
     pub(super) gateways: Arc<NodeGateways>,
     ways: Arc<Ways>,
     site_url: Option<String>,
-    /// The explorers' URL templates for a transaction, by the name of the coin.
+    /// Explorer URL templates for transactions, keyed by coin name.
     transaction_urls: BTreeMap<String, String>,
 }
 
 impl NodeAccounts {
-    /// Reads keys and credentials; nothing without `[accounts]`.
+    /// Reads the keys and credentials and starts the service. Returns `None` without `[accounts]`.
     pub(super) fn start(config: &RawConfig, registry: &Registry) -> anyhow::Result<Option<Self>> {
         let Some(section) = &config.accounts else {
             return Ok(None);

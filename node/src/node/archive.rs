@@ -1,4 +1,4 @@
-//! Runs an archive keeper for each coin in the ledger, and reports what the keepers find.
+//! Runs an archiver for each coin in the ledger, and reports their findings.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -31,18 +31,18 @@ use crate::system::SystemClock;
 use crate::verifier::NodeVerifier;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
-/// A keeper's patience, in check intervals.
+/// An archiver's timeout, in check intervals.
 const PATIENCE_CHECKS: u32 = 30;
-/// Files or months that one finding names.
+/// Maximum number of files or months listed in one finding.
 const NAMED_MAX: usize = 3;
 
-/// The node's part in the archive of all coins.
+/// This node's archive state and metrics for all coins.
 pub(super) struct NodeArchive {
     pub(super) holdings: Arc<Holdings>,
     remote: Option<Storage>,
     check_interval: Duration,
     scrub_interval: Duration,
-    /// The latest report for each coin's name.
+    /// The latest report, keyed by coin name.
     reports: Mutex<BTreeMap<String, Report>>,
     size_bytes: IntGauge,
     unusable_files: IntGauge,
@@ -50,7 +50,8 @@ pub(super) struct NodeArchive {
     stalled: IntGauge,
 }
 
-/// Puts the archive into `seen`. Returns the cluster handle that reads through it, and its verifier.
+/// Opens the archive and stores it in `observed`. Returns a cluster handle that reads through the
+/// archive, and the verifier.
 pub(super) fn open(
     config: &Config,
     raft: &Arc<RaftNode>,
@@ -87,7 +88,8 @@ pub(super) fn open(
 }
 
 impl NodeArchive {
-    /// Also serves coins that this binary cannot mine, because their history is in the same ledger.
+    /// Runs until `stop` is cancelled. Also archives coins that this binary cannot mine, because
+    /// their history is in the same ledger.
     pub(super) async fn run(self: Arc<Self>, raft: Arc<RaftNode>, stop: CancellationToken) {
         let (mut keepers, mut started) = (JoinSet::new(), BTreeSet::new());
         loop {
@@ -105,7 +107,7 @@ impl NodeArchive {
         keepers.shutdown().await;
     }
 
-    /// The kinds of fault, each with its detail if this node has it.
+    /// Returns each fault kind, with its detail if the fault is present.
     pub(super) fn faults(&self) -> [(&'static str, Option<String>); 3] {
         let (mut files, mut months, mut stalls) = (Vec::new(), Vec::new(), Vec::new());
         for (coin, report) in self.reports.lock().iter() {

@@ -1,5 +1,5 @@
-//! The tasks of a node that nobody calls: keeping time, watching its own health, polling the price,
-//! paying through gateways, and sending notifications or handing leadership to a node that can.
+//! The node's background tasks: clock and health monitoring, archiving, price polling, gateway
+//! payments, and sending notifications or transferring leadership to a node that can.
 
 use std::sync::Arc;
 
@@ -37,7 +37,7 @@ impl Background {
         accounts: Option<NodeAccounts>,
         seen: Arc<Seen>,
     ) -> anyhow::Result<Self> {
-        // Also without accounts, so that the same alert rules serve every pool.
+        // Registered even without accounts, so that the same alert rules work for every pool.
         let metrics = Metrics::new(registry).context("cannot register notification metrics")?;
         let keys = accounts.as_ref().map(|accounts| accounts.keys.clone());
         let fit = seen.fit.subscribe();

@@ -1,7 +1,7 @@
-//! Backups by the clock, after payouts, and when an operator asks.
+//! Creates backups on a schedule, after payouts and on request.
 //!
-//! Every node with a `[backup]` section backs up its own books, whether it leads or not: what is on
-//! one disk less is one disaster more.
+//! Every node with a `[backup]` section backs up its own ledger, whether or not it leads, because
+//! each additional copy survives another disk failure.
 
 mod carrier;
 
@@ -25,12 +25,12 @@ use crate::system::now_ms;
 use crate::words::chain_of;
 use carrier::{Carrier, Load};
 
-/// How often it is looked whether a payout has become final.
+/// Interval for checking whether a backup is due or a payout has become final.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
-/// After a backup that failed.
+/// Delay before a failed backup is retried.
 const RETRY_INTERVAL: Duration = Duration::from_secs(300);
 
-/// Makes this node's backups.
+/// Creates this node's backups.
 pub(super) struct Backups {
     raft: Arc<RaftNode>,
     section: Option<BackupSection>,
@@ -38,11 +38,11 @@ pub(super) struct Backups {
     newest_timestamp: IntGauge,
     newest_bytes: IntGauge,
     failures: IntCounter,
-    /// The newest backup, for whoever brings it elsewhere.
+    /// Publishes the newest backup to the uploader.
     newest: watch::Sender<Option<Load>>,
 }
 
-/// Ends the clock, and the bringing elsewhere, when it is dropped.
+/// Aborts the scheduler and the uploader when dropped.
 pub(super) struct BackupClock([JoinHandle<()>; 2]);
 
 impl Drop for BackupClock {
@@ -52,11 +52,8 @@ impl Drop for BackupClock {
 }
 
 impl Backups {
-    /// Registers the metrics, which are 0 when backups are not configured, and backs up by the clock
-    /// and after payouts when they are.
-    ///
-    /// # Errors
-    /// When the metrics are registered already, or the backups cannot be looked at.
+    /// Registers the metrics and, if backups are configured, starts the scheduler and the uploader.
+    /// Otherwise the metrics stay 0.
     pub(super) fn start(
         raft: &Arc<RaftNode>,
         config: &Config,
@@ -125,13 +122,14 @@ impl Backups {
         let mut payouts = self.payouts();
         loop {
             tokio::time::sleep(LOOK_INTERVAL.min(interval)).await;
-            // A node that waits to be added has nothing to back up, which is no failure.
+            // A node that is waiting to join has nothing to back up, which is not a failure.
             if self.raft.status().applied_index.is_none() {
                 continue;
             }
             let now_final = self.payouts();
             let is_paid = section.after_payouts && now_final > payouts && payouts.is_some();
-            // The age is computed each time: after a long downtime the node's time catches up late.
+            // Recompute the age each time, because the node's time catches up late after a long
+            // downtime.
             let is_old = now_ms().abs_diff(self.newest_ms()) >= section.interval_ms;
             let is_due = is_old && Instant::now() >= retry_at;
             if !is_paid && !is_due {
@@ -150,7 +148,7 @@ impl Backups {
         newest.as_ref().map_or(0, |backup| backup.made_at_ms)
     }
 
-    /// The number of final payouts of all coins, as far as this node knows.
+    /// Returns the number of final payouts of all coins in the local ledger.
     fn payouts(&self) -> Option<u64> {
         let count = read(&*self.raft, |state| {
             let (view, mut count) = (LedgerView::new(state), 0);

@@ -1,4 +1,4 @@
-//! What this node refuses by itself, as the API asks for it.
+//! Exposes this node's local bans to the API.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use raftpool_stratum::{LocalBan, LocalBanOf};
 
 use super::coin::NodeCoin;
 
-/// The bans of the miners' side, once it runs.
+/// The local bans of a coin's mining server. Empty until the server is running.
 pub(super) struct NodeBans(pub(super) Arc<NodeCoin>);
 
 impl NodeBans {

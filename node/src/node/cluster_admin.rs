@@ -1,4 +1,5 @@
-//! The other nodes: asking how they are, answering them, and changing who they are.
+//! Cluster administration: collects status reports, handles peer requests and changes the
+//! membership.
 
 mod connections;
 mod describe;
@@ -32,17 +33,16 @@ use crate::system::wall_ms;
 use connections::own_connections;
 use status::{CoinControl, Statuses};
 
-/// For one node's report.
+/// Timeout for one node's report.
 const REPORT_TIMEOUT: Duration = Duration::from_millis(1_500);
-/// An answer about the cluster is good for so long: anybody may ask, and each answer costs a
-/// round of questions to all nodes.
+/// How long the cluster status is cached. Anyone can request it, and each refresh queries all
+/// nodes.
 const STATUS_REUSE: Duration = Duration::from_secs(1);
-/// Longest wait for nodes that were just added before they are refused a vote.
+/// Maximum wait for newly added nodes to catch up before a promotion is attempted.
 const NEWCOMER_PATIENCE: Duration = Duration::from_secs(5);
-/// Between two looks at them.
 const NEWCOMER_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Speaks with the other nodes about everything but consensus.
+/// Handles all communication with other nodes except consensus.
 pub(super) struct ClusterAdmin {
     raft: Arc<RaftNode>,
     reporter: Arc<Reporter>,
@@ -52,7 +52,7 @@ pub(super) struct ClusterAdmin {
 }
 
 impl ClusterAdmin {
-    /// Begins to answer the other nodes.
+    /// Starts serving peer requests.
     pub(super) fn start(
         raft: Arc<RaftNode>,
         reporter: Arc<Reporter>,
@@ -69,21 +69,20 @@ impl ClusterAdmin {
         admin
     }
 
-    /// The cluster as the API of one coin sees it.
+    /// Returns the cluster control for one coin's API.
     pub(super) fn control(self: &Arc<Self>, coin: &Arc<NodeCoin>) -> Arc<dyn ClusterControl> {
         let (admin, coin) = (self.clone(), coin.clone());
         Arc::new(CoinControl { admin, coin })
     }
 
-    /// Has the nodes of the same name share their certificate, if this one takes part in that.
+    /// Enables certificate synchronization with peers if this node uses ACME.
     pub(super) fn share_certificate(&self, shared: Option<&Arc<Shared>>) {
         if let Some(shared) = shared {
-            // It is the same while the process lives.
+            // The store does not change during the lifetime of the process.
             let _ = self.certificate.set(shared.clone());
         }
     }
 
-    /// What they share.
     pub(super) fn certificate(&self) -> Option<&Arc<Shared>> {
         self.certificate.get()
     }
@@ -110,7 +109,8 @@ impl ClusterAdmin {
             Request::SiteCertificate(request) => {
                 let shared = self.certificate().cloned();
                 let shared = shared.ok_or("this node has no [api.tls.acme] section")?;
-                // It hands out a private key, and takes one: only where orders come from.
+                // This request sends and receives private keys, so accept it only from the leader,
+                // which places the orders.
                 if self.raft.leadership().leader_id != Some(from_node) {
                     return Err(format!("node {from_node} is not the leader"));
                 }
@@ -124,7 +124,7 @@ impl ClusterAdmin {
         Ok(encode(response).into())
     }
 
-    /// A member's report, or why there is none.
+    /// Fetches a member's report.
     async fn report_of(&self, member: &Member) -> Result<NodeReport, String> {
         if member.node_id == self.raft.leadership().node_id {
             return Ok(self.reporter.report());
@@ -191,7 +191,8 @@ impl ClusterAdmin {
         }
     }
 
-    /// Lets commands up to the version of this program be used, or says whether that could be done.
+    /// Finalizes this binary's command version or, with `is_check`, reports whether that is
+    /// possible.
     async fn finalize(
         &self,
         is_check: bool,
@@ -219,8 +220,8 @@ impl ClusterAdmin {
         }
     }
 
-    /// Gives nodes that were added a moment ago the time to be heard for the first time, so that a
-    /// vote may be asked for right behind. Whether they get it is not decided here.
+    /// Gives newly added nodes time to respond and catch up, so that a promotion can directly
+    /// follow the addition. Does not decide whether they are promoted.
     async fn wait_for_newcomers(&self, node_ids: &[u64]) {
         let deadline = Instant::now() + NEWCOMER_PATIENCE;
         while Instant::now() < deadline {
@@ -288,7 +289,7 @@ fn encode(response: Response) -> Vec<u8> {
     NodeResponse { response }.encode_to_vec()
 }
 
-/// What answers other nodes. It does not keep what holds the node alive.
+/// Handles peer requests. The reference is weak, so that it does not keep the node alive.
 struct Answers(std::sync::Weak<ClusterAdmin>);
 
 impl PeerService for Answers {
@@ -300,7 +301,7 @@ impl PeerService for Answers {
     }
 }
 
-/// The newest index at which every node that answers has a digest of its ledger.
+/// Returns the newest index for which every responding node has a ledger digest.
 fn newest_common_checkpoint(survey: &[(Member, Result<NodeStatus, String>)]) -> Option<u64> {
     let mut answers = survey.iter().filter_map(|(_, status)| status.as_ref().ok());
     let indexes = |status: &NodeStatus| -> BTreeSet<u64> {
@@ -312,7 +313,7 @@ fn newest_common_checkpoint(survey: &[(Member, Result<NodeStatus, String>)]) -> 
     common.last().copied()
 }
 
-/// Rounded up, so that what is there is not nothing.
+/// Rounds up, so that a nonzero duration is never reported as 0.
 fn in_ms(time: Duration) -> u64 {
     u64::try_from(time.as_micros().div_ceil(1_000)).unwrap_or(u64::MAX)
 }

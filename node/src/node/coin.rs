@@ -36,22 +36,22 @@ pub(super) struct NodeCoin {
     pub(super) config: Option<CoinConfig>,
     pub(super) constants: ChainConstants,
     pub(super) cluster: Arc<dyn Cluster>,
-    /// The process's registry for the default coin, and a separate one for any other.
+    /// The process-wide registry for the default coin, or a separate one for any other coin.
     pub(super) registry: Registry,
     pub(super) serving: Slot,
     /// The latest reading of the metrics that the health model uses.
     pub(super) gauges: Mutex<Gauges>,
-    /// What about the price needs an operator.
+    /// Price faults that need an operator.
     pub(super) price_faults: Mutex<Vec<Fault>>,
-    /// What about the payment gateways needs an operator; empty unless this node leads.
+    /// Gateway alarms that need an operator. Empty unless this node leads.
     pub(super) gateway_alarms: Mutex<BTreeMap<Provider, Vec<Alarm>>>,
     pub(super) share_interval: Mutex<RecentInterval>,
     public: PublicSection,
     /// Set once the network is certain: the ledger's takes precedence over the configured one.
     addresses: Mutex<Option<Arc<dyn Addresses>>>,
-    /// By the ledger once it has the coin, and until then by the configuration.
+    /// Taken from the ledger once it has the coin, and from the configuration until then.
     is_mainnet: AtomicBool,
-    /// The providers that this node has only a sandbox or an imitation of.
+    /// Providers that this node has configured with a sandbox or a mock.
     sandboxes: Vec<Provider>,
     is_added: watch::Sender<bool>,
     delay: Mutex<Option<Delay>>,
@@ -130,7 +130,7 @@ impl NodeCoin {
         &kind.coin().name
     }
 
-    /// What the operator says of the pool, and the constants of the chain.
+    /// Returns the pool's public information and the chain's constants.
     pub(super) fn about(&self) -> About {
         let public = self.public.clone();
         About {
@@ -152,10 +152,12 @@ impl NodeCoin {
         addresses.ok_or_else(|| format!("{} has not started on this node yet", self.name()))
     }
 
-    /// The coin's parameters and settings, once the ledger has them. The coin then counts as added.
+    /// Returns the coin's parameters and settings if the ledger has them, and marks the coin as
+    /// added.
     ///
     /// # Errors
-    /// When the ledger is unreadable, or has another coin with this one's number, name or symbol.
+    /// Fails if the ledger is unreadable, or has a different coin with the same number, name or
+    /// symbol.
     pub(super) fn find_in_ledger(&self) -> anyhow::Result<Option<(CoinParams, Settings)>> {
         let (coins, settings) = read(&*self.cluster, |state| {
             let view = LedgerView::new(state);
@@ -191,7 +193,8 @@ impl NodeCoin {
         Ok(())
     }
 
-    /// The providers through which this node must not sell the coin. Final once the coin is added.
+    /// Returns the providers through which this node must not sell the coin. Final once the coin is
+    /// added.
     pub(super) fn disabled_gateways(&self) -> Vec<Provider> {
         match self.is_mainnet.load(Ordering::SeqCst) {
             true => self.sandboxes.clone(),
@@ -199,7 +202,7 @@ impl NodeCoin {
         }
     }
 
-    /// The test settings that this node overrides for the coin.
+    /// Returns the test settings that this node overrides for the coin.
     pub(super) fn test_modes(&self) -> Vec<TestMode> {
         let config = self.config.as_ref();
         let verification = config.and_then(CoinConfig::overridden_verification);
@@ -208,7 +211,7 @@ impl NodeCoin {
         verification.into_iter().chain(gateways).collect()
     }
 
-    /// Whether this node has seen the coin in the ledger.
+    /// Returns whether this node has seen the coin in the ledger.
     pub(super) fn is_added(&self) -> bool {
         *self.is_added.borrow()
     }
@@ -245,13 +248,13 @@ impl NodeCoin {
         self.delay.lock().replace(delay.clone()) != Some(delay)
     }
 
-    /// Why the coin cannot start, with its name.
+    /// Returns the startup failure, if any, with the coin's name.
     pub(super) fn failure(&self) -> Option<String> {
         let delay = self.delay.lock().clone().filter(|delay| delay.is_failure)?;
         Some(format!("cannot start {}: {}", self.name(), delay.reason))
     }
 
-    /// Why the coin has no mining server.
+    /// Returns the reason why the coin has no mining server.
     pub(super) fn waiting_for(&self, raft: &RaftNode) -> String {
         let delay = self.delay.lock().clone();
         delay.map_or_else(|| waiting_for(raft), |delay| delay.reason)

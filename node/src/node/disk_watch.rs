@@ -14,7 +14,7 @@ use crate::disk::{Space, Usage};
 use crate::system::now_ms;
 
 const INTERVAL: Duration = Duration::from_secs(60);
-/// In the data directory; keeps the history across restarts.
+/// File in the data directory that keeps the history across restarts.
 const FILE_NAME: &str = "disk-usage.json";
 
 #[derive(Clone)]
@@ -49,7 +49,7 @@ impl DiskWatch {
     pub(super) async fn run(self) {
         loop {
             let watch = self.clone();
-            // A panic has been printed, and the next sample is independent of it.
+            // The panic hook has already printed any panic, and the next sample is independent.
             let _ = tokio::task::spawn_blocking(move || watch.sample(now_ms(), Space::of)).await;
             tokio::time::sleep(INTERVAL).await;
         }

@@ -1,13 +1,18 @@
-//! Letting go of the node's work in good order, and taking it up again.
+//! Takes the node out of service gracefully, and returns it to service.
 //!
-//! The order is: not ready any more, so that balancers and resolvers send nobody; wait for them;
-//! take no new miners; hand over the lead; let the miners go, spread over a time, each after its
-//! shares under way are answered. A drained node still follows the log and votes, so that stopping
-//! it costs the cluster nothing it has not lost before.
+//! A drain proceeds in this order:
 //!
-//! What may surprise: a node that drains does not stand for election, but only as long as somebody
-//! else leads. With nobody else it has to, since it may be the only one that has all entries; it
-//! hands over as soon as another one can take over.
+//! 1. Report not ready, and wait for load balancers and resolvers to react.
+//! 2. Stop accepting miners.
+//! 3. Transfer leadership.
+//! 4. Disconnect the miners gradually, each after its pending shares have a response.
+//!
+//! A drained node still replicates the log and votes, so stopping it costs the cluster nothing
+//! more.
+//!
+//! A draining node abstains from elections only while another node leads. Without a leader it must
+//! stand, because it may be the only node that has all entries. It transfers leadership again as
+//! soon as another node can take over.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,37 +34,37 @@ use tokio::task::JoinHandle;
 use super::cluster_admin::ClusterAdmin;
 use crate::system::now_ms;
 
-/// Between two looks at who leads, while the node drains.
+/// Interval for checking leadership during a drain.
 const LEAD_INTERVAL: Duration = Duration::from_secs(1);
-/// For the word of a majority that somebody leads.
+/// Timeout for a majority to confirm that there is a leader.
 const LEAD_TIMEOUT: Duration = Duration::from_secs(1);
-/// So many looks in a row without a leader, and the node stands for election after all.
+/// Number of consecutive checks without a leader after which the node stands for election again.
 const LEADERLESS_MAX: u32 = 2;
 
-/// How long the parts of draining take.
+/// Durations of the drain phases.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct DrainTimes {
-    /// Until balancers and resolvers have noticed, when an operator asks.
+    /// Time for load balancers and resolvers to react, in a drain that an operator requests.
     pub(super) wait: Duration,
-    /// For the miners to go, when an operator asks and does not say.
+    /// Default period over which miners are disconnected, in a drain that an operator requests.
     pub(super) over: Duration,
-    /// Until balancers and resolvers have noticed, when the process is to stop.
+    /// Replaces `wait` during a shutdown.
     pub(super) stop_wait: Duration,
-    /// For the miners to go, when the process is to stop.
+    /// Replaces `over` during a shutdown.
     pub(super) stop_over: Duration,
 }
 
-/// Where it is written whether the node drains; for all who tell of it.
+/// The current drain phase, shared with every component that reports it.
 #[derive(Clone, Default)]
 pub(super) struct DrainMark(Arc<Mutex<Option<(Phase, u64)>>>);
 
 impl DrainMark {
-    /// The phase and when it began, in milliseconds since the Unix epoch.
+    /// Returns the phase and its start time in milliseconds since the Unix epoch.
     pub(super) fn get(&self) -> Option<(Phase, u64)> {
         *self.0.lock()
     }
 
-    /// Whether nobody is to be sent to the node.
+    /// Returns whether new miners should be directed to other nodes.
     pub(super) fn is_draining(&self) -> bool {
         self.get().is_some_and(|(phase, _)| phase != Phase::Asking)
     }
@@ -71,7 +76,7 @@ impl DrainMark {
         }
     }
 
-    /// Begins, unless it has begun.
+    /// Enters the precheck phase. Returns `None` if a drain has already begun.
     fn begin(&self) -> Option<Asking> {
         let mut mark = self.0.lock();
         if mark.is_some() {
@@ -82,8 +87,8 @@ impl DrainMark {
     }
 }
 
-/// As long as a node asks the others. Whoever wanted to know may be gone before they have answered;
-/// then the node must not go on asking for ever, which would keep every other one from draining.
+/// Held while the node checks the other members, and clears that phase when dropped. Otherwise a
+/// cancelled request would leave the phase set and block every other node from draining.
 struct Asking(DrainMark);
 
 impl Drop for Asking {
@@ -93,7 +98,6 @@ impl Drop for Asking {
     }
 }
 
-/// Drains the node.
 #[derive(Clone)]
 pub(super) struct Drainer {
     raft: Arc<RaftNode>,
@@ -113,8 +117,8 @@ impl Drainer {
         Self { raft, cluster_admin, mark, times, task: Arc::default() }
     }
 
-    /// Drains before the process stops, as far as that has not happened yet. A node whose miners
-    /// have no other node to go to does not wait for anything.
+    /// Completes any remaining drain before the process stops. Returns immediately if no other node
+    /// can take the miners.
     pub(super) async fn leave(&self) {
         self.give_up();
         let phase = self.mark.get().map(|(phase, _)| phase);
@@ -128,14 +132,14 @@ impl Drainer {
         self.let_go(wait, self.times.stop_over).await;
     }
 
-    /// Ends what drains by itself; the mark stays.
+    /// Aborts the background drain task, leaving the phase unchanged.
     pub(super) fn give_up(&self) {
         if let Some(task) = self.task.lock().take() {
             task.abort();
         }
     }
 
-    /// Whether another node may be serving miners.
+    /// Returns whether another node may be serving miners.
     async fn has_company(&self) -> bool {
         if self.raft.peer_address().is_none() || self.exits().is_empty() {
             return false;
@@ -144,14 +148,14 @@ impl Drainer {
         statuses.values().any(may_be_served_elsewhere)
     }
 
-    /// One for each coin that this node mines.
+    /// Returns a handle for each coin that this node mines.
     fn exits(&self) -> Vec<MinersExit> {
         let coins = self.cluster_admin.coins.iter();
         let exits = coins.filter_map(|coin| coin.serving.look_mining(|it| it.stratum.exit()));
         exits.collect()
     }
 
-    /// From "not ready" to "drained".
+    /// Runs the phases from "not ready" to "drained".
     async fn let_go(&self, wait: Duration, over: Duration) {
         self.mark.set(Some(Phase::Waiting));
         tokio::time::sleep(wait).await;
@@ -169,7 +173,7 @@ impl Drainer {
         self.mark.set(Some(Phase::Drained));
     }
 
-    /// Hands over whatever lead comes to this node. Never ends.
+    /// Transfers leadership whenever this node gains it. Never returns.
     async fn stay_out_of_the_lead(&self) {
         let mut ticks = tokio::time::interval(LEAD_INTERVAL);
         let mut leaderless = 0;
@@ -190,7 +194,7 @@ impl Drainer {
         }
     }
 
-    /// Why the node may not be drained now.
+    /// Returns the reason why the node cannot be drained now, if any.
     async fn obstacle(&self) -> Option<String> {
         let statuses = self.cluster_admin.look_again().await;
         obstacle_in(&statuses[&CoinId::DEFAULT]).or_else(|| {
@@ -222,7 +226,7 @@ impl DrainControl for Drainer {
         is_forced: bool,
     ) -> BoxFuture<'_, Result<DrainStatus, String>> {
         Box::pin(async move {
-            // The mark comes first: of two nodes that are asked at the same time each sees the other.
+            // Set the phase first, so that two nodes that are drained concurrently see each other.
             let Some(_asking) = self.mark.begin() else {
                 return Ok(self.now());
             };
@@ -234,7 +238,8 @@ impl DrainControl for Drainer {
                 return Err(format!("{obstacle}; use --force to drain this node anyway"));
             }
             let over = over.unwrap_or(self.times.over);
-            // For whoever asks next: the task may begin late.
+            // Set the phase here as well, because the next request may arrive before the task
+            // starts.
             self.mark.set(Some(Phase::Waiting));
             let drainer = self.clone();
             let task = tokio::spawn(async move {
@@ -249,7 +254,8 @@ impl DrainControl for Drainer {
     fn undrain(&self) -> DrainStatus {
         self.give_up();
         self.raft.stand_for_election(true);
-        // The mark goes first: a coin that starts meanwhile closes its server while it stands.
+        // Clear the phase first: while it is set, a coin that starts concurrently closes its
+        // server.
         self.mark.set(None);
         self.exits().iter().for_each(MinersExit::open);
         tracing::info!("node returned to service");
@@ -261,27 +267,29 @@ impl DrainControl for Drainer {
     }
 }
 
-/// Whether another node serves the miners of this status's coin.
+/// Returns whether another node serves the miners of this status's coin.
 fn is_served_elsewhere(status: &ClusterStatus) -> bool {
     let mut nodes = status.nodes.iter();
     nodes.any(|node| node.id != status.node_id && node.serving && node.drain_phase.is_none())
 }
 
-/// A member that missed the status request may only be slow, as long as the cluster has a leader.
+/// Also counts a member that missed the status request, which may only be slow as long as the
+/// cluster has a leader.
 fn may_be_served_elsewhere(status: &ClusterStatus) -> bool {
     let mut nodes = status.nodes.iter();
     let is_unknown = nodes.any(|node| node.id != status.node_id && node.version.is_none());
     is_served_elsewhere(status) || is_unknown && status.leader_id.is_some()
 }
 
-/// Whether draining would leave the miners of this status's coin without a node. A coin that has no jobs
-/// here either has no miners to lose, and its outage must not hold up maintenance or an upgrade.
+/// Returns whether draining would leave the miners of this status's coin without a node. A coin
+/// that has no jobs here either has no miners to lose, and its outage must not block maintenance or
+/// an upgrade.
 fn is_served_only_here(status: &ClusterStatus) -> bool {
     let mut nodes = status.nodes.iter();
     nodes.any(|node| node.id == status.node_id && node.serving) && !is_served_elsewhere(status)
 }
 
-/// What speaks against draining the node that gave this answer.
+/// Returns the reason why the node that produced `status` should not be drained, if any.
 fn obstacle_in(status: &ClusterStatus) -> Option<String> {
     let others = || status.nodes.iter().filter(|node| node.id != status.node_id);
     if others().next().is_none() {

@@ -1,4 +1,4 @@
-//! Where miners connect to this node, as they are told.
+//! The mining endpoints that this node advertises.
 
 use std::net::SocketAddr;
 
@@ -8,10 +8,8 @@ use raftpool_stratum::{Encryption, Listener};
 
 use crate::config::{CoinConfig, ConfigError};
 
-/// The listeners for miners, in the order of the configuration, and getwork of the API's listener.
-///
-/// # Errors
-/// When a listener names an unknown scheme.
+/// Returns an endpoint for each mining listener, in configuration order. Fails if a listener names
+/// an unknown scheme.
 pub(super) fn of(
     config: &CoinConfig,
     addresses: &[SocketAddr],
@@ -35,7 +33,8 @@ pub(super) fn of(
     Ok(listeners.zip(addresses).map(endpoint).collect())
 }
 
-/// An address that stands for all is no address to connect to.
+/// Returns the configured host, or else the listen address. A wildcard address cannot be connected
+/// to, so it yields an empty string.
 fn host_of(host: Option<&str>, address: &SocketAddr) -> String {
     match host {
         Some(host) => host.to_owned(),

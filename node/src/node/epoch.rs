@@ -1,8 +1,8 @@
-//! The number of this process among all processes of the node, kept beside the log.
+//! Allocates the epoch, which distinguishes this process from the node's earlier processes.
 //!
-//! Extra nonces and ids of batches are unique only within it (promises P2 and P7). The ledger
-//! knows the epochs of batches, but a follower's ledger may be behind, and an epoch that never
-//! had a batch is not in it; so the last one taken is in a file of its own.
+//! Extra nonces and batch IDs are unique only within an epoch (guarantees P2 and P7). The ledger
+//! records the epochs of batches, but a follower's ledger may be behind, and an epoch without a
+//! batch never appears in it. The last allocated epoch is therefore stored in its own file.
 
 use std::io::ErrorKind;
 use std::path::Path;
@@ -12,11 +12,11 @@ use parking_lot::Mutex;
 
 const FILE: &str = "epoch";
 
-/// Each coin takes an epoch of its own, and coins start concurrently.
+/// Each coin allocates its own epoch, and coins start concurrently.
 static TAKING: Mutex<()> = Mutex::new(());
 
-/// Takes the epoch `wanted`, or the next one after the last that was taken, and keeps it durably
-/// before it is used.
+/// Allocates `wanted` or the successor of the last epoch, whichever is higher, and stores it
+/// durably before returning.
 pub(super) fn take(directory: &Path, wanted: u64) -> anyhow::Result<u64> {
     let _taking = TAKING.lock();
     let path = directory.join(FILE);

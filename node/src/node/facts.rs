@@ -1,4 +1,4 @@
-//! What only this process knows, as the API asks for it.
+//! Provides the API with this process's live state.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -19,20 +19,20 @@ use super::serving::{Mining, Serving};
 use crate::system::{Moment, now_ms};
 use crate::words::duration;
 
-/// How often the main loop shows that it turns.
+/// Interval of the heartbeat that shows that the runtime is responsive.
 const HEARTBEAT: Duration = Duration::from_millis(500);
 
-/// Silence of the main loop after which the process counts as hung.
+/// Heartbeat age at which the process counts as hung.
 const HEARTBEAT_AGE_MAX: Duration = Duration::from_secs(10);
 
-/// Age of a template above which miners should be sent to another node.
+/// Template age above which miners should be sent to another node.
 const TEMPLATE_AGE_MAX_MS: u64 = 60_000;
 
-/// Committed entries that the books of a node may lack: a second's worth under the heaviest load. One
-/// that lacks more is told as a problem, and nobody is sent to it.
+/// Maximum number of committed but unapplied entries, about one second's worth at peak load. A node
+/// with more reports a problem and receives no new miners.
 pub(super) const LAG_MAX: u64 = 1_000;
 
-/// Collects the facts about the node and one of its coins.
+/// Live information about the node and one of its coins.
 pub(super) struct Facts {
     raft: Arc<RaftNode>,
     coin: Arc<NodeCoin>,
@@ -40,12 +40,12 @@ pub(super) struct Facts {
     drain: DrainMark,
     started: Moment,
     start: Instant,
-    /// Milliseconds from the start to the newest turn of the main loop.
+    /// Time of the latest heartbeat, in milliseconds since `start`.
     turned_ms: Arc<AtomicU64>,
 }
 
 impl Facts {
-    /// Begins to watch the main loop, and returns the facts of each coin in the order of `coins`.
+    /// Starts the heartbeat, and returns one instance per coin in the order of `coins`.
     pub(super) fn start(
         raft: &Arc<RaftNode>,
         coins: &NodeCoins,
@@ -97,8 +97,8 @@ impl Facts {
         }
     }
 
-    /// How far the books are behind what this node knows to be committed. What it does not know,
-    /// because it is cut off, the confirmation by a majority tells.
+    /// Checks how far the ledger is behind the locally known commit index. A partitioned node does
+    /// not know the true index, but the quorum check detects that case.
     fn lag_condition(&self) -> Condition {
         let status = self.raft.status();
         let (committed, applied) = (status.committed_index, status.applied_index);
@@ -119,7 +119,7 @@ impl Facts {
         Condition::new("not_draining", !self.drain.is_draining(), detail)
     }
 
-    /// Miners are not to be sent elsewhere for it: the others have the same payouts.
+    /// Only a hint, because moving miners would not help: all nodes share the same payouts.
     fn payout_condition(serving: &Serving) -> Condition {
         let status = serving.payouts.status();
         let alarms = alarms_of(&status);
@@ -139,7 +139,7 @@ impl Facts {
                 detail.push_str(&format!("; {}: {problem}", daemon.name));
             }
         }
-        // Miners get jobs from another node's daemon as well.
+        // Miners can also get jobs from another node's daemon.
         let is_served = healthy > 0 || Self::template_condition(serving).met;
         Condition::new("daemon", is_served, detail)
     }
@@ -213,7 +213,7 @@ impl LiveFacts for Facts {
     }
 }
 
-/// A session as everybody may see it: without the address it comes from.
+/// Converts a session to its public form, which omits the remote address.
 fn session(snapshot: SessionSnapshot) -> Session {
     Session {
         protocol: snapshot.protocol.name().into(),
@@ -245,19 +245,19 @@ fn build() -> BuildFacts {
     }
 }
 
-/// The newest step of the payouts, in words.
+/// Describes the latest payout step.
 pub(super) fn status_of(status: ServiceStatus) -> String {
     let step = status.payouts.map(|last| last.step.to_string());
     step.unwrap_or_else(|| "not started".into())
 }
 
-/// What an operator must look at about blocks and payouts.
+/// Formats the block and payout alarms that need an operator.
 pub(super) fn alarms_of(status: &ServiceStatus) -> Vec<String> {
     let line = |alarm: &Alarm| format!("{}: {}", alarm.kind, alarm.detail);
     status.alarms.iter().map(line).collect()
 }
 
-/// What a node that does not serve waits for.
+/// Returns the reason why the node is not serving yet.
 pub(super) fn waiting_for(raft: &RaftNode) -> String {
     match raft.status().joined {
         true => "waiting for the pool's settings".into(),
@@ -269,7 +269,7 @@ pub(super) fn waiting_for(raft: &RaftNode) -> String {
     }
 }
 
-/// Shows that the runtime still schedules tasks.
+/// Updates the heartbeat, which shows that the runtime still schedules tasks.
 async fn turn(start: Instant, turned_ms: Arc<AtomicU64>) {
     let mut ticks = tokio::time::interval(HEARTBEAT);
     loop {

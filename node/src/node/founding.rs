@@ -1,5 +1,5 @@
-//! What must be settled before a node may serve: whose data it has, the pool's settings, and the
-//! number of this process.
+//! Prerequisites for serving: the identity of the data directory, the pool's settings and the
+//! epoch.
 
 use std::time::Duration;
 
@@ -17,25 +17,24 @@ use tokio::time::sleep;
 use super::epoch;
 use crate::config::{CoinConfig, Config, NodeSection};
 
-/// How long a node that starts waits for a leader before it serves without one.
+/// How long a starting node waits for a leader before it serves without one.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The configuration contradicts what the cluster was created with, or what a daemon says.
+/// The configuration conflicts with the ledger or with a daemon.
 #[derive(Debug, thiserror::Error)]
 pub enum FoundingError {
     /// The ledger belongs to another network or address.
     #[error("{key} is {configured}, but the ledger has {stored}; {advice}")]
     OtherPool {
-        /// The configuration's key.
+        /// The configuration key.
         key: String,
-        /// Its value.
         configured: String,
-        /// The ledger's value.
         stored: String,
-        /// What to do.
+        /// The suggested fix.
         advice: &'static str,
     },
-    /// The configuration has an address that the coin has left. The node runs, but does not mine the coin.
+    /// The configured address is one of the coin's former addresses. The node runs, but does not
+    /// mine the coin.
     #[error(
         "the pool has moved from {former} to {current} on {network}; update this node's \
          configuration and restart the node"
@@ -53,7 +52,6 @@ pub enum FoundingError {
     WrongNetwork {
         /// The key that lists the daemons.
         key: String,
-        /// What the daemon reported.
         #[source]
         source: Box<dyn std::error::Error + Send + Sync>,
     },
@@ -69,8 +67,8 @@ impl FoundingError {
     }
 }
 
-/// Whose data the directory holds. A new one gets the cluster that the node's certificate names,
-/// or, when the node runs alone, a cluster of its own.
+/// Returns the identity of the data directory. A new directory gets the cluster ID from the node's
+/// certificate, or a random one if the node runs standalone.
 pub(super) fn data_identity(config: &Config) -> anyhow::Result<Identity> {
     let directory = &config.raw.node.data_directory;
     let stored = stored_identity(directory)
@@ -86,9 +84,8 @@ pub(super) fn data_identity(config: &Config) -> anyhow::Result<Identity> {
     Ok(Identity { cluster_id, node_id: config.raw.node.id })
 }
 
-/// Waits until this node is a member of a cluster that has settings, founding the pool with the
-/// configured ones when it leads a cluster that has none; then checks that this is the pool that
-/// the configuration means.
+/// Waits until this node is a member of a cluster that has settings, then checks them against the
+/// configuration. If it leads a cluster without settings, it proposes the configured ones.
 pub(super) async fn wait_for_settings(
     raft: &RaftNode,
     config: &Config,
@@ -97,7 +94,7 @@ pub(super) async fn wait_for_settings(
     let mut events = raft.watch();
     let has_settings = || read(raft, |state| Ok(LedgerView::new(state).settings()?.is_some()));
     while !has_settings()? {
-        // What a leader has not applied yet may hold the settings.
+        // The settings may be in entries that the leader has not applied yet.
         if raft.leadership().is_leader() && raft.linearize().await.is_ok() {
             if !has_settings()? {
                 begin_with_newest_version(raft).await;
@@ -112,8 +109,9 @@ pub(super) async fn wait_for_settings(
     catch_up(raft, &config.coin(None)?).await
 }
 
-/// Waits for what other leaders have committed. Without a leader the node serves what it knows, unless
-/// that contradicts its configuration: it may have missed a move, and the cluster may need its vote.
+/// Waits to apply the entries that other leaders have committed. Without a leader, the node serves
+/// from its local state unless that contradicts its configuration. In that case it keeps waiting:
+/// it may have missed a wallet move, and the cluster may need its vote.
 async fn catch_up(raft: &RaftNode, config: &CoinConfig) -> anyhow::Result<()> {
     loop {
         let is_current = raft.wait_until_current(CATCH_UP_TIMEOUT).await;
@@ -145,7 +143,7 @@ pub(super) async fn check_network(config: &CoinConfig) -> Result<(), FoundingErr
     Ok(())
 }
 
-/// How the configured network or address differs from that in the coin's ledger, if it does.
+/// Returns the mismatch between the configured network or address and the ledger's, if any.
 pub(super) fn check_identity(
     config: &CoinConfig,
     cluster: &dyn Cluster,
@@ -191,8 +189,8 @@ pub(super) fn compare_settings(config: &CoinConfig, stored: &Settings) -> anyhow
     Ok(())
 }
 
-/// Lets a cluster that is founded use every command this program knows. Where an older program is a
-/// member already, that waits as in any upgrade.
+/// Finalizes this binary's command version in a new cluster. If a member runs an older version,
+/// finalization is deferred as in any upgrade.
 async fn begin_with_newest_version(raft: &RaftNode) {
     let author = format!("node {}", raft.identity().node_id);
     let finalized = raft.finalize(COMMAND_VERSION, &author, "cluster bootstrap");
@@ -201,7 +199,7 @@ async fn begin_with_newest_version(raft: &RaftNode) {
     }
 }
 
-/// Proposes the configured settings as the pool's first ones.
+/// Proposes the configured settings as the pool's initial settings.
 async fn found(cluster: &dyn Cluster, config: &Config, now_ms: u64) -> anyhow::Result<()> {
     let settings = config.raw.ledger_settings()?;
     let node_id = config.raw.node.id;
@@ -214,7 +212,7 @@ async fn found(cluster: &dyn Cluster, config: &Config, now_ms: u64) -> anyhow::R
     let proposed = cluster.propose(command).await;
     let outcome = match proposed {
         Ok(committed) => committed.outcome,
-        // Whoever leads now looks again whether there are settings.
+        // The current leader checks again whether settings exist.
         Err(ProposeError::NotAccepted(reason) | ProposeError::Unknown(reason)) => {
             tracing::warn!(reason, "the initial settings are not stored yet");
             return Ok(());
@@ -230,8 +228,8 @@ async fn found(cluster: &dyn Cluster, config: &Config, now_ms: u64) -> anyhow::R
     }
 }
 
-/// The number of this process among all of this node's: above every one the ledger or the data
-/// directory knows, also when the clock was set back.
+/// Returns the node's identity with a new epoch. It exceeds every epoch in the ledger and the data
+/// directory, even if the clock was set back.
 pub(super) fn identity(
     cluster: &dyn Cluster,
     node: &NodeSection,

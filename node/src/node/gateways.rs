@@ -17,7 +17,7 @@ use crate::system::SystemClock;
 
 const SANDBOX_ON_MAINNET: &str = "it has a sandbox or an imitation, and the coin is on mainnet";
 
-/// Gives each loop a task of its own, so that a provider's outage delays nothing else.
+/// Spawns a task for each loop, so that one provider's outage delays nothing else.
 pub(super) fn start(
     config: &RawConfig,
     coins: &NodeCoins,

@@ -19,14 +19,14 @@ use super::vitals::Seen;
 use crate::disk::Level;
 
 const INTERVAL: Duration = Duration::from_secs(5);
-/// Over which miners leave a node whose disk is full.
+/// Period over which miners are disconnected from a node whose disk is full.
 const DRAIN_OVER: Duration = Duration::from_secs(10);
 
 pub(super) struct HealthWatch {
     admin: Arc<ClusterAdmin>,
     drain: Arc<dyn DrainControl>,
     seen: Arc<Seen>,
-    /// For the coins that the ledger has.
+    /// One entry per coin in the ledger.
     coins: BTreeMap<CoinId, CoinHealth>,
     has_drained: bool,
 }
@@ -89,7 +89,8 @@ impl HealthWatch {
         Ok(())
     }
 
-    /// A node whose miners have nowhere to go serves them for as long as it can.
+    /// Drains the node while its disk is full. The drain is not forced, so a node whose miners have
+    /// no alternative serves them for as long as it can.
     async fn drain_while_full(&mut self) {
         let level = self.seen.disk.lock().0;
         let is_draining = self.drain.status().drain_phase.is_some();

@@ -1,7 +1,6 @@
-//! Where tests put something between a node's parts.
+//! Hooks with which tests inject faults between a node's components.
 //!
-//! The program that is shipped puts nothing there and has no way to: what fails, ends or lies on
-//! demand is part of the tests and not of it.
+//! The released binary installs none and cannot: the fault implementations are part of the tests.
 
 use std::sync::Arc;
 
@@ -9,27 +8,24 @@ use raftpool_ledger::Cluster;
 use raftpool_payout::StepHook;
 use raftpool_store::Fault;
 
-/// Puts something before the cluster.
+/// Wraps the cluster handle.
 pub type WrapCluster = Arc<dyn Fn(Arc<dyn Cluster>) -> Arc<dyn Cluster> + Send + Sync>;
 
-/// What stands between a node's parts; nothing by default.
+/// Fault injection hooks. The default has none.
 #[derive(Clone, Default)]
 pub struct Interference {
-    /// What the store's disk suffers.
+    /// Disk faults for the store.
     pub fault: Option<Arc<dyn Fault>>,
-    /// Told of each step of a payout.
+    /// Called at each step of a payout.
     pub step_hook: Option<StepHook>,
-    /// Stands between the cluster and those who serve miners and pay.
+    /// Wraps the cluster handle of the mining server and the payout service.
     pub wrap_cluster: Option<WrapCluster>,
-    /// Keeps the leader from using other nodes' wallets.
+    /// Prevents the leader from using other nodes' wallets.
     pub hides_peer_wallets: bool,
 }
 
 impl Interference {
-    /// Nothing, as in the program that is shipped.
-    ///
-    /// # Errors
-    /// Never.
+    /// Returns no hooks, as in the released binary. Never fails.
     pub fn none() -> anyhow::Result<Self> {
         Ok(Self::default())
     }

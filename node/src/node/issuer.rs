@@ -1,4 +1,4 @@
-//! Randomness and addresses for tokens.
+//! Randomness and address validation for tokens.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use raftpool_api::typed::trimmed;
 
 use super::coin::NodeCoin;
 
-/// Draws from a generator that the system has seeded, and parses the addresses of one coin.
+/// Provides OS-seeded randomness, and parses the addresses of one coin.
 pub(super) struct Issuer(pub(super) Arc<NodeCoin>);
 
 impl TokenIssuer for Issuer {

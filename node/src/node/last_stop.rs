@@ -1,30 +1,28 @@
-//! What a node that has stopped for good leaves to its next start.
+//! Records a fatal stop for the node's next start.
 //!
-//! It is gone within milliseconds, before anybody could ask it why. What it leaves is for whoever
-//! watches: the next start says that there was something, and does not begin at all when this node's
-//! books are proven wrong, because they still are.
+//! The process exits within milliseconds, before monitoring can query it. The next start therefore
+//! reports the stop, and does not proceed if the ledger was proven wrong, because it still is.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use serde::{Deserialize, Serialize};
 
-/// Beside the books.
+/// File name in the data directory.
 const FILE: &str = "last-stop.json";
 
-/// The last time that storage or consensus stopped for good.
+/// The most recent fatal storage or consensus error.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct LastStop {
-    /// Why, in a sentence.
     pub(crate) reason: String,
-    /// When, in milliseconds since the Unix epoch.
+    /// Milliseconds since the Unix epoch.
     pub(crate) at_ms: u64,
-    /// Whether most voters have other books than this node.
+    /// Whether this node's ledger differs from that of the majority of voters.
     pub(crate) is_ledger_wrong: bool,
 }
 
 impl LastStop {
-    /// What is known of a data directory; nothing when no node has ever stopped there for good.
+    /// Reads the record from a data directory. Returns `None` if it is missing or unreadable.
     pub(crate) fn read(directory: &Path) -> Option<Self> {
         let text = std::fs::read(file_in(directory)).ok()?;
         serde_json::from_slice(&text)
@@ -34,10 +32,7 @@ impl LastStop {
             .ok()
     }
 
-    /// Leaves it in the data directory.
-    ///
-    /// # Errors
-    /// When it cannot be written, as on a disk that has failed.
+    /// Writes the record to the data directory. This can fail if the disk caused the stop.
     pub(crate) fn write(&self, directory: &Path) -> anyhow::Result<()> {
         let file = file_in(directory);
         let text =
@@ -47,7 +42,7 @@ impl LastStop {
     }
 }
 
-/// Where it lies, for whoever knows better than the majority.
+/// Returns the record's path, which an operator needs in order to overrule the majority.
 pub(crate) fn file_in(directory: &Path) -> PathBuf {
     directory.join(FILE)
 }

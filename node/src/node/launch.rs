@@ -33,9 +33,9 @@ use crate::coins::{self, Chain, ChainParts, CoinPeers, MiningParts, PayingParts}
 use crate::config::{CoinConfig, Config, NodeSection};
 use crate::system::now_ms;
 
-/// Between two checks of whether the ledger has a coin, or has moved it.
+/// Interval for checking whether the ledger has added or moved a coin.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// Between two attempts to add a coin.
+/// Delay between attempts to add a coin.
 const ADD_INTERVAL: Duration = Duration::from_secs(3);
 /// The delay after a failure doubles from the first value to the second.
 const RETRY_MIN: Duration = Duration::from_secs(1);
@@ -47,7 +47,7 @@ pub(super) struct Launcher {
     node: NodeSection,
     interference: Interference,
     drain: DrainMark,
-    /// Notified when a coin other than the default one has opened its listeners, or any has closed them.
+    /// Notified when a non-default coin has opened its listeners, or any coin has closed them.
     pub(super) listening: Arc<Notify>,
 }
 
@@ -61,7 +61,7 @@ impl Launcher {
         Self { raft, node: config.raw.node.clone(), interference, drain, listening: Arc::default() }
     }
 
-    /// Starts the default coin, whose settings the ledger has, and returns those.
+    /// Starts the default coin, which must have settings in the ledger, and returns those settings.
     pub(super) async fn start_default(&self, coin: &NodeCoin) -> anyhow::Result<Settings> {
         let added = coin.find_in_ledger()?;
         let (params, settings) = added.context("the ledger has no default coin")?;
@@ -82,7 +82,8 @@ impl Launcher {
         Ok(settings)
     }
 
-    /// Starts another coin as far as it can run on this node, and returns when it has moved.
+    /// Starts as much of a non-default coin as this node can run. Returns once the coin has moved
+    /// to another wallet.
     pub(super) async fn start_other(self, coin: Arc<NodeCoin>) {
         let (params, settings) = loop {
             match self.add(&coin).await {
@@ -252,7 +253,8 @@ impl Launcher {
         Ok(Mining { endpoints: endpoints::of(config, stratum.local_addresses())?, stratum })
     }
 
-    /// A server that starts on a node whose miners have been told to leave begins closed.
+    /// Installs the mining server. It starts closed if the node is already disconnecting miners or
+    /// is drained.
     fn admit_miners(&self, coin: &NodeCoin, mining: Mining) {
         coin.serving.put_mining(mining);
         // Under the slot's lock, so that a concurrent `undrain` reopens the server afterwards.
@@ -269,7 +271,7 @@ impl Launcher {
     }
 }
 
-/// The coin's section, if there is one; an error if it contradicts the ledger.
+/// Returns the coin's section, if there is one. Fails if it contradicts the ledger.
 fn usable_config<'a>(
     coin: &'a NodeCoin,
     settings: &Settings,

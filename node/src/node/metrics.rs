@@ -11,7 +11,8 @@ use raftpool_store::LatencyHistogram;
 
 use super::drain::DrainMark;
 
-/// One gauge: name, help, and how to read it. A value that does not exist yet is not exported.
+/// A metric's name, help text and reader. The metric is not exported while the reader returns
+/// `None`.
 type Reading = (&'static str, &'static str, fn(&RaftStatus) -> Option<u64>);
 
 const GAUGES: &[Reading] = &[
@@ -109,10 +110,6 @@ struct RaftCollector {
     last_stop_ms: u64,
 }
 
-/// Registers the collector.
-///
-/// # Errors
-/// When its names are taken.
 pub(super) fn register(
     registry: &Registry,
     raft: Arc<RaftNode>,
@@ -123,7 +120,8 @@ pub(super) fn register(
 }
 
 impl Collector for RaftCollector {
-    /// None: the families are made at scrape time, and their names are all in this file.
+    /// Returns no descriptors: the families are created at scrape time, and all their names are in
+    /// this file.
     fn desc(&self) -> Vec<&Desc> {
         Vec::new()
     }

@@ -1,4 +1,4 @@
-//! What the name server knows of the nodes: what they say of themselves, once a second.
+//! Runs the name server, and updates it from the members' statuses once per second.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -16,21 +16,17 @@ use super::facts::LAG_MAX;
 use crate::config::DnsSection;
 use crate::dns::{DnsServer, Host, Roster, Zone};
 
-/// Between two looks at the nodes. A look takes a second and a half at most, for a node that does
-/// not answer.
+/// Interval between status polls. A poll takes up to 1.5 seconds if a node does not respond.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A running name server and what keeps it up to date. Both end when it is dropped.
+/// A running name server and its update task. Both stop when it is dropped.
 pub(super) struct Naming {
     pub(super) server: DnsServer,
     following: tokio::task::JoinHandle<()>,
 }
 
 impl Naming {
-    /// Starts to answer, also with the texts that an authority asks for at present.
-    ///
-    /// # Errors
-    /// When the address cannot be listened on, or the registry has these metrics already.
+    /// Starts the name server, which also serves pending ACME challenges.
     pub(super) async fn start(
         section: &DnsSection,
         cluster_admin: Arc<ClusterAdmin>,
@@ -85,10 +81,10 @@ async fn follow(
     }
 }
 
-/// The members as hosts. One that does not answer keeps the addresses it had: when nobody is ready
-/// they are still told.
+/// Converts the members to hosts. An unresponsive member keeps its previous addresses, which are
+/// still returned if no node is ready.
 fn hosts_of(section: &DnsSection, status: &ClusterStatus, known: &[Host]) -> Vec<Host> {
-    // A node that is cut off sees only itself, which is the wrong place to go.
+    // A partitioned node sees only itself, and must not direct miners there.
     let has_quorum = status.health != Health::NoQuorum;
     let host = |node: &ClusterNode| {
         let before = known.iter().find(|host| host.id == node.id);
@@ -111,13 +107,13 @@ fn hosts_of(section: &DnsSection, status: &ClusterStatus, known: &[Host]) -> Vec
     status.nodes.iter().map(host).collect()
 }
 
-/// Whether miners are to be sent to a node.
+/// Returns whether miners should be directed to `node`.
 fn is_fit(node: &ClusterNode) -> bool {
     let is_up_to_date = node.lag.is_none_or(|lag| lag <= LAG_MAX);
     node.reachable && node.serving && node.drain_phase.is_none() && is_up_to_date
 }
 
-/// The addresses among the hosts of a node's listeners, each once.
+/// Returns the distinct IP addresses among the hosts of a node's endpoints.
 fn announced_by(node: &ClusterNode) -> Vec<IpAddr> {
     let mut addresses = Vec::new();
     let endpoints = node.public.iter().flat_map(|public| &public.endpoints);
@@ -183,7 +179,7 @@ mod tests {
         assert_eq!(hosts[1].addresses[0], IpAddr::from([192, 0, 2, 2]));
         assert_eq!(hosts[0].connections, 5);
 
-        // A node that died keeps its address, and a node that is cut off finds nobody ready.
+        // A failed node keeps its address, and a partitioned node considers no member ready.
         nodes[0]["reachable"] = json!(false);
         nodes[0]["public"] = Value::Null;
         let first_look = hosts_of(&section(), &status("degraded", &nodes), &[]);

@@ -1,5 +1,5 @@
-//! Onboarding at Stripe. The miner learns only whether the country is supported; any other cause is
-//! the pool's, and becomes a fault of this node.
+//! Stripe onboarding. A miner learns only whether the country is supported. Any other failure is
+//! the pool's problem, and is reported as a fault of this node.
 
 use std::time::Duration;
 
@@ -55,7 +55,7 @@ impl NodeGateways {
         Ok(Onboarding { account, url })
     }
 
-    /// `None` if the country is not supported.
+    /// Creates an account and its onboarding link. Returns `None` if the country is not supported.
     async fn create(
         &self,
         country: &str,
@@ -77,7 +77,8 @@ impl GatewayAccess for NodeGateways {
     ) -> BoxFuture<'a, Result<Onboarding, OnboardingError>> {
         Box::pin(async move {
             let unavailable = |error: ProviderError| OnboardingError::Unavailable(log(&error));
-            // An existing account may have been closed, so its result says nothing about the pool's.
+            // An existing account may have been closed, so its result does not indicate a problem
+            // with the pool's account.
             if let Some(account) = account {
                 let link = self.link(account.to_owned(), return_url).await;
                 return link.map_err(unavailable);

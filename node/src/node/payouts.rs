@@ -1,4 +1,4 @@
-//! What the payout duty of this node knows, as the API asks for it.
+//! Exposes the state of this node's payout service to the API.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use raftpool_payout::{LeftOutReason, PayoutQueries};
 
 use super::coin::NodeCoin;
 
-/// What is asked about payouts, once the node pays.
+/// Handles payout queries for one coin, once its payout service is running.
 pub(super) struct NodePayouts(pub(super) Arc<NodeCoin>);
 
 impl NodePayouts {

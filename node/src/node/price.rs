@@ -28,7 +28,7 @@ pub(crate) use poller::Poller;
 
 /// Interval between checks of leadership and of the current price.
 const TICK: Duration = Duration::from_secs(1);
-/// How long a node that knows no cause waits for a price before it reports a fault.
+/// How long a price may be missing without a known cause before a fault is reported.
 const GRACE: Duration = Duration::from_secs(60);
 
 pub(super) struct PriceFeed {
@@ -41,11 +41,11 @@ pub(super) struct PriceFeed {
     available_at: Instant,
 }
 
-/// The ledger's prices at one moment.
+/// A snapshot of the ledger's price state.
 struct Snapshot {
     is_supported: bool,
     current: Option<Price>,
-    /// What a manual price in the current price's currency is compared with.
+    /// The reference for checking a manual price, in the current price's currency.
     reference: Option<Price>,
     prices: Prices,
     /// The currency of sales, if a gateway is offered.
@@ -78,7 +78,8 @@ impl PriceFeed {
         }
     }
 
-    /// Polls if this node is the leader and a poll is due. Returns what needs an operator.
+    /// Polls if this node is the leader and a poll is due. Returns the faults that need an
+    /// operator.
     async fn step(&mut self) -> Vec<Fault> {
         // An unreadable ledger has its own alert.
         let Some(before) = self.snapshot().filter(|it| it.is_supported) else {
@@ -119,7 +120,7 @@ impl PriceFeed {
         snapshot.ok()
     }
 
-    /// Why the site or the gateways have no usable price.
+    /// Returns the reason why the site or the gateways have no usable price, if any.
     fn unavailability(&mut self, snapshot: &Snapshot) -> Option<String> {
         let is_needed = self.poller.is_some() || snapshot.sale_currency.is_some();
         if snapshot.current.is_some() || !is_needed {
@@ -180,7 +181,7 @@ impl Snapshot {
         ))
     }
 
-    /// Only a manual price can be far from its reference.
+    /// Reports a price that is far from its reference, which only a manual price can be.
     fn contradiction(&self) -> Option<String> {
         let (manual, feed) = (self.current.as_ref()?, self.reference.as_ref()?);
         is_jump(feed.price_nano, manual.price_nano).then(|| {

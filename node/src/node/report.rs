@@ -1,4 +1,5 @@
-//! What this node says of itself to the others, and how much work it took in the last minute.
+//! Builds this node's status report for its peers, including its share and hash rates over the last
+//! minute.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -26,24 +27,24 @@ use crate::disk::Level;
 use crate::system::{Moment, now_ms};
 use crate::words::duration;
 
-/// Between two looks at what was accepted.
+/// Interval for sampling the accepted share and work counters.
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(5);
-/// Looks over which rates are taken: a minute.
+/// Number of samples over which rates are computed. They span one minute.
 const SAMPLES: usize = 13;
-/// How far the books' time may be ahead of the clock.
+/// How far the ledger's time may be ahead of the clock.
 const CLOCK_AHEAD_MAX_MS: u64 = 60_000;
-/// Certificates that expire sooner are told as an error.
+/// Certificates that expire sooner are reported as an error.
 const CERTIFICATE_DAYS_MIN: u64 = 21;
 
 const DAY_MS: u64 = 86_400_000;
 
-/// The fault of a node whose certificate for other nodes, or their authority, has expired.
+/// Fault kind for an expired peer certificate or CA certificate.
 pub(crate) const EXPIRED_FAULT: &str = "certificate_expired";
 
-/// The fault of a node that cannot add a configured coin to the ledger.
+/// Fault kind for a configured coin that cannot be added to the ledger.
 const COIN_FAULT: &str = "coin";
 
-/// Makes the reports.
+/// Builds this node's status reports.
 pub(super) struct Reporter {
     raft: Arc<RaftNode>,
     coins: NodeCoins,
@@ -51,13 +52,13 @@ pub(super) struct Reporter {
     started: Moment,
     api_address: OnceLock<SocketAddr>,
     samples: Mutex<BTreeMap<CoinId, VecDeque<Sample>>>,
-    /// Kept up by the lookout.
+    /// Updated by the background tasks.
     pub(super) seen: Arc<Seen>,
-    /// Without the endpoints.
+    /// Public information, excluding the endpoints.
     public: PublicFacts,
 }
 
-/// What was accepted since the start of the process, at one moment.
+/// A reading of the shares and work accepted since the process started.
 #[derive(Debug, Clone, Copy)]
 struct Sample {
     at: Instant,
@@ -66,7 +67,7 @@ struct Sample {
 }
 
 impl Reporter {
-    /// Begins to watch what is accepted.
+    /// Creates the reporter and starts sampling.
     pub(super) fn start(
         raft: Arc<RaftNode>,
         coins: NodeCoins,
@@ -103,11 +104,11 @@ impl Reporter {
     }
 
     pub(super) fn set_api_address(&self, address: SocketAddr) {
-        // The address does not change while the process lives.
+        // The address does not change during the lifetime of the process.
         let _ = self.api_address.set(address);
     }
 
-    /// What only this process knows, at this moment.
+    /// Builds a report of the process's current state.
     pub(super) fn report(&self) -> NodeReport {
         let status = self.raft.status();
         let common = NodeReport {
@@ -131,7 +132,7 @@ impl Reporter {
         report
     }
 
-    /// Completes the report and the faults of the node as a whole with those of one coin.
+    /// Adds one coin's state and faults to the node-level report and faults.
     fn of_coin(&self, coin: &NodeCoin, mut report: NodeReport, faults: &[Fault]) -> NodeReport {
         let (shares_thousandths, work) = self.rates(coin);
         report.shares_per_second_thousandths = shares_thousandths;
@@ -147,7 +148,8 @@ impl Reporter {
             report.errors.push(fault.detail.clone());
             vitals.faults.push(fault.clone());
         }
-        // Not among the errors, which are shown as reasons why a node does not serve or pay.
+        // These are not added to the errors, which are shown as reasons why a node does not serve
+        // or pay.
         vitals.faults.extend(coin.price_faults.lock().clone());
         for alarm in coin.gateway_alarms.lock().values().flatten() {
             vitals.faults.push(fault(alarm.kind.name(), &alarm.detail));
@@ -170,7 +172,7 @@ impl Reporter {
         report
     }
 
-    /// What can be wrong with a node whether it serves or not.
+    /// Returns the node-level faults, which apply whether or not the node is serving.
     fn faults(&self, status: RaftStatus) -> Vec<Fault> {
         let limit = self.raft.round_trip_max();
         let (peer, now_ms) = (status.peer.as_ref(), now_ms());
@@ -205,7 +207,7 @@ impl Reporter {
         errors.filter_map(|(kind, error)| Some(fault(kind, &error?))).collect()
     }
 
-    /// What strangers may know: names, and where miners connect once they can.
+    /// Returns the public information: the node's names and, once it is mining, its endpoints.
     fn public_facts(&self, coin: &NodeCoin) -> PublicFacts {
         let endpoints = coin.serving.look_mining(|mining| mining.endpoints.clone());
         PublicFacts { endpoints: endpoints.unwrap_or_default(), ..self.public.clone() }
@@ -223,7 +225,7 @@ impl Reporter {
         }
     }
 
-    /// Accepted shares per second, in thousandths, and work per second, in hashes.
+    /// Returns the accepted shares per second, in thousandths, and the work per second, in hashes.
     fn rates(&self, coin: &NodeCoin) -> (u64, u64) {
         let now = Sample::of(coin);
         let samples = self.samples.lock();
@@ -241,7 +243,7 @@ impl Sample {
     }
 }
 
-/// Leaders do not last when their heartbeats are answered too late.
+/// Reports a round-trip time above `limit`. Late heartbeat responses make leadership unstable.
 fn distance_error(round_trips: &BTreeMap<u64, Duration>, limit: Duration) -> Option<String> {
     let (node_id, farthest) = round_trips.iter().max_by_key(|(_, time)| **time)?;
     (*farthest > limit).then(|| {
@@ -283,7 +285,7 @@ fn expired_error(peer: &PeerStatus, now_ms: u64) -> Option<String> {
     Some(what.to_owned())
 }
 
-/// Says weeks before what nobody has renewed.
+/// Reports a certificate that expires within weeks and has not been renewed.
 fn certificate_error(peer: &PeerStatus, now_ms: u64) -> Option<String> {
     let days_left = |expires_at_ms: u64| expires_at_ms.saturating_sub(now_ms) / DAY_MS;
     let authority = days_left(peer.authority_expires_at_ms);
@@ -304,7 +306,8 @@ fn certificate_error(peer: &PeerStatus, now_ms: u64) -> Option<String> {
     })
 }
 
-/// A node that proposed with a wrong clock took the ledger's time with it.
+/// Reports a ledger time that is ahead of the clock, which happens after a node proposes with a
+/// wrong clock.
 fn clock_error(books_time_ms: u64, now_ms: u64) -> Option<String> {
     let ahead_ms = books_time_ms.saturating_sub(now_ms);
     (ahead_ms > CLOCK_AHEAD_MAX_MS).then(|| {
@@ -318,7 +321,7 @@ fn clock_error(books_time_ms: u64, now_ms: u64) -> Option<String> {
 
 fn rates_between(first: Sample, last: Sample) -> (u64, u64) {
     let elapsed_ms = u64::try_from((last.at - first.at).as_millis()).unwrap_or(u64::MAX);
-    // Too short a time says nothing.
+    // The interval is too short for a meaningful rate.
     if elapsed_ms < 500 {
         return (0, 0);
     }
@@ -335,7 +338,7 @@ fn fault(kind: &str, detail: &str) -> Fault {
     Fault { kind: kind.into(), detail: detail.into() }
 }
 
-/// Adds what a node that serves knows, and gives the same for the panel.
+/// Adds the state of a serving node to `report`, and returns its health details for the panel.
 fn fill(report: &mut NodeReport, serving: &Serving) -> Vitals {
     let mut faults = Vec::new();
     if let Some(mining) = &serving.mining {

@@ -21,7 +21,7 @@ pub(super) struct Serving {
 
 pub(super) struct Mining {
     pub(super) stratum: StratumServer,
-    /// Where miners connect, as they are told.
+    /// The endpoints advertised to miners.
     pub(super) endpoints: Vec<MinerEndpoint>,
 }
 
@@ -35,7 +35,7 @@ impl Serving {
     }
 }
 
-/// The components, as soon as there are any. Readers hold the lock, so they must not block.
+/// Holds the components once they have started. Readers hold the lock, so they must not block.
 #[derive(Default)]
 pub(super) struct Slot(Mutex<Option<Serving>>);
 
@@ -44,14 +44,14 @@ impl Slot {
         *self.0.lock() = Some(serving);
     }
 
-    /// Adds the mining server to what [`Slot::put`] has stored.
+    /// Adds the mining server to the components stored by [`ServingSlot::put`].
     pub(super) fn put_mining(&self, mining: Mining) {
         if let Some(serving) = self.0.lock().as_mut() {
             serving.mining = Some(mining);
         }
     }
 
-    /// Removes the mining server, and leaves the rest.
+    /// Removes only the mining server.
     pub(super) fn take_mining(&self) -> Option<Mining> {
         self.0.lock().as_mut()?.mining.take()
     }
@@ -60,12 +60,12 @@ impl Slot {
         self.0.lock().take()
     }
 
-    /// Reads the components; `None` while there are none.
+    /// Calls `inspect` with the components. Returns `None` if they have not started.
     pub(super) fn look<T>(&self, look: impl FnOnce(&Serving) -> T) -> Option<T> {
         self.0.lock().as_ref().map(look)
     }
 
-    /// Reads the mining server; `None` while there is none.
+    /// Calls `inspect` with the mining server. Returns `None` if there is none.
     pub(super) fn look_mining<T>(&self, look: impl FnOnce(&Mining) -> T) -> Option<T> {
         self.look(|serving| serving.mining.as_ref().map(look))?
     }

@@ -1,4 +1,5 @@
-//! Asks the witnesses of [`crate::clock`] for the time, and repairs a ledger whose time is ahead.
+//! Checks the node's time ([`crate::clock`]) against the chain and the voters, and rewinds a ledger
+//! whose time is ahead.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,13 +24,15 @@ use crate::coins::ChainClock;
 use crate::system::{guard_clock, now_ms, wall_ms};
 use crate::words::duration;
 
-/// Between two comparisons of the host's clock with the trusted time.
+/// Interval for comparing the system clock with the trusted time.
 const TICK: Duration = Duration::from_millis(100);
-/// Between two questions to the witnesses, but for the first moments of a disagreement.
+/// Interval for querying the time sources. They are queried on every tick during the grace period
+/// of a disagreement.
 const ASKING_INTERVAL: Duration = Duration::from_secs(5);
-/// A disagreement is reported after this. Every start after some downtime begins with one.
+/// A disagreement is reported only after this period, because every start after some downtime
+/// begins with one.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// For one witness.
+/// Timeout for one time source.
 const ASKING_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(super) struct Timekeeper {
@@ -40,7 +43,7 @@ pub(super) struct Timekeeper {
     offset: IntGauge,
 }
 
-/// The ledger's time; 0 when it cannot be read, which others report.
+/// Returns the ledger's time, or 0 if the ledger is unreadable, which is reported elsewhere.
 pub(super) fn ledger_time_ms(raft: &RaftNode) -> u64 {
     read(raft, |state| LedgerView::new(state).time_ms()).unwrap_or_default()
 }
@@ -69,7 +72,7 @@ impl Timekeeper {
             let offset_ms = wall.cast_signed() - self.guard.now_ms(wall).cast_signed();
             self.offset.set(offset_ms / 1_000);
             if offset_ms == 0 {
-                // Follows the slewing of the clock.
+                // Follow the slewing of the system clock.
                 self.guard.set(wall);
                 agreed_at = Instant::now();
             }
@@ -84,7 +87,8 @@ impl Timekeeper {
         }
     }
 
-    /// The peers are asked also while the clock has not jumped: it may have been wrong from the start.
+    /// Adopts a time that the chain or the voters confirm. The voters are queried even without a
+    /// clock jump, because the clock may have been wrong from the start.
     async fn ask_witnesses(&self, has_jumped: bool) {
         let majority_ms = self.time_of_voters().await;
         if !has_jumped && majority_ms.is_none_or(|time_ms| agree(time_ms, now_ms())) {
@@ -126,7 +130,7 @@ impl Timekeeper {
     }
 }
 
-/// Sets the ledger's time back to this node's, and says in words what was done.
+/// Rewinds the ledger's time to this node's, and returns a description of the result.
 pub(super) async fn set_time(
     raft: &RaftNode,
     author: String,

@@ -1,6 +1,6 @@
-//! What a node reports of itself and that takes a read of the ledger: its metrics, its disk, and how
-//! its keys fit.
-//! They are looked at now and then, so that a report is made from memory.
+//! Samples the parts of a node's report that need I/O: metrics, disk space and the key check.
+//!
+//! They are sampled periodically, so that reports can be built from memory.
 
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
@@ -23,23 +23,23 @@ use super::coin::NodeCoins;
 use super::onboarding::NodeGateways;
 use crate::disk::{Level, Space};
 
-/// Between two looks.
 const INTERVAL: Duration = Duration::from_secs(5);
 
-/// What the newest look has found.
+/// The latest observations of the background tasks.
 #[derive(Default)]
 pub(super) struct Seen {
     pub(super) fit: watch::Sender<KeyFit>,
-    /// With its free bytes.
+    /// The free space level and the free bytes.
     pub(super) disk: Mutex<(Level, u64)>,
-    /// How far the host's clock is ahead of the trusted time, once that has lasted.
+    /// How far the system clock is ahead of the trusted time, once the offset has persisted.
     pub(super) clock_offset_ms: Mutex<Option<i64>>,
     pub(super) notifications: OnceLock<raftpool_notify::Metrics>,
     pub(super) archive: OnceLock<Arc<NodeArchive>>,
     pub(super) gateways: OnceLock<Arc<NodeGateways>>,
 }
 
-/// The longest share interval of any node. It is kept for as long as a silence that began under it can last.
+/// The longest recent share interval of any node. It is kept for as long as a gap between shares
+/// that began under it can last.
 #[derive(Default)]
 pub(super) struct RecentInterval(Option<(Instant, u64)>);
 
@@ -58,7 +58,7 @@ impl RecentInterval {
     }
 }
 
-/// Takes the looks.
+/// Periodically updates the [`Observations`] and each coin's gauges.
 pub(super) struct Lookout {
     raft: Arc<RaftNode>,
     keys: Option<Arc<Keyring>>,
@@ -91,14 +91,14 @@ impl Lookout {
         Ok(Self { raft, keys, coins, mismatch, directory, free_bytes, seen })
     }
 
-    /// Until `stop`; when it ends, nothing of it reads the books any more.
+    /// Runs until `stop` is cancelled. No ledger read is in progress when it returns.
     pub(super) async fn run(self, stop: CancellationToken) {
         let lookout = Arc::new(self);
         let mut ticks = tokio::time::interval(INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         while stop.run_until_cancelled(ticks.tick()).await.is_some() {
             let lookout = lookout.clone();
-            // A panic has printed itself, and the next look may fare better.
+            // The panic hook has already printed any panic, and the next sample may succeed.
             let _ = tokio::task::spawn_blocking(move || lookout.look()).await;
         }
     }
@@ -114,7 +114,7 @@ impl Lookout {
         let fit = read(&*self.raft, |state| {
             KeyFit::of(&LedgerView::new(state), self.keys.as_deref(), is_voter)
         });
-        // Books that cannot be read have an alarm of their own.
+        // An unreadable ledger has its own alert.
         if let Ok(fit) = fit {
             let before = self.seen.fit.send_replace(fit.clone());
             self.mismatch.set(fit.trouble.is_some().into());
@@ -136,7 +136,7 @@ impl Lookout {
     }
 }
 
-/// Completes a coin's gauges with those of the process, leaving out the default coin's.
+/// Adds the process-wide gauges to a coin's, excluding those of the default coin.
 fn with_node(mut coin: Gauges, node: Gauges) -> Gauges {
     let certificates = node.certificates.into_iter();
     let shared = certificates.filter(|certificate| certificate.purpose != "stratum");

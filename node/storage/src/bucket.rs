@@ -20,7 +20,7 @@ use tokio::io::AsyncReadExt;
 use crate::transport::{Denial, Transport};
 use crate::{Chunks, OBJECTS_MAX, Object, StorageError, is_key, joined};
 
-/// Limit for one request including its retries, and for each chunk of a response.
+/// Timeout for one request including its retries, and for each chunk of a response.
 const TIMEOUT: Duration = Duration::from_secs(120);
 const RETRIES_MAX: usize = 2;
 /// Larger files are uploaded in parts of this size. S3 allows 10,000 parts of at least 5 MiB.
@@ -29,17 +29,14 @@ const PART_BYTES: usize = 8 << 20;
 /// The address and credentials of a bucket.
 #[derive(Clone)]
 pub struct Bucket {
-    /// The server, such as `https://s3.eu-central-1.amazonaws.com`. Requests use path style.
+    /// The server URL, such as `https://s3.eu-central-1.amazonaws.com`. Requests use path style.
     pub url: String,
-    /// The bucket's name.
     pub name: String,
-    /// Precedes every key; empty, or itself a valid key.
+    /// Prepended to every key. Must be empty or a valid key.
     pub prefix: String,
     /// The region for which requests are signed.
     pub region: String,
-    /// The access key ID.
     pub key_id: String,
-    /// The secret access key.
     pub secret_key: String,
     /// CA certificates in PEM format that are trusted instead of the system's.
     pub ca_pem: Option<Vec<u8>>,
@@ -74,7 +71,7 @@ impl BucketClient {
             .with_endpoint(&bucket.url)
             .with_bucket_name(&bucket.name)
             .with_region(&bucket.region)
-            // Not every compatible server implements it.
+            // Not every S3-compatible server implements bulk deletion.
             .with_disable_bulk_delete(true)
             .with_retry(retry)
             .with_http_connector(transport)
@@ -144,7 +141,7 @@ impl BucketClient {
         Ok(object_of(key, &found))
     }
 
-    /// Stops soon after the limit, which the caller reports.
+    /// Stops soon after exceeding `OBJECTS_MAX`, which the caller reports.
     pub(crate) async fn list(&self, prefix: &str) -> Result<Vec<Object>, StorageError> {
         let mut listing = self.client.list(Some(&self.path(prefix)));
         let own = match self.prefix.as_str() {

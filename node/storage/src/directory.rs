@@ -90,7 +90,7 @@ pub(crate) struct Draft {
 impl Draft {
     pub(crate) fn create(path: PathBuf) -> io::Result<Self> {
         create_directory(parent_of(&path))?;
-        // The name begins with a dot, so what a crash leaves behind is never listed.
+        // The name begins with a dot, so a file left by a crash is never listed.
         let temporary = NamedTempFile::with_prefix_in(".writing-", parent_of(&path))?;
         Ok(Self { temporary, path })
     }
@@ -113,7 +113,7 @@ pub(crate) async fn blocking<T: Send + 'static>(
     done.map_err(io::Error::other)?
 }
 
-/// Stops soon after the limit, which the caller reports.
+/// Lists files recursively. Stops soon after exceeding `OBJECTS_MAX`, which the caller reports.
 fn walk(root: &Path, prefix: String) -> io::Result<Vec<Object>> {
     let (mut objects, mut pending) = (Vec::new(), vec![prefix]);
     while let Some(prefix) = pending.pop() {
@@ -172,7 +172,7 @@ fn parent_of(path: &Path) -> &Path {
     parent.unwrap_or(Path::new("."))
 }
 
-/// For operations on an existing object.
+/// Converts the error of an operation that expects the object to exist.
 fn classify(path: &Path, error: io::Error) -> StorageError {
     let object = path.display().to_string();
     match error.kind() {

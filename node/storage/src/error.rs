@@ -1,4 +1,4 @@
-//! The ways in which a storage operation fails.
+//! Storage errors.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -19,7 +19,6 @@ pub enum StorageError {
     Denied {
         /// The object's path or URL.
         object: String,
-        /// The storage's response.
         #[source]
         source: Cause,
     },
@@ -28,7 +27,6 @@ pub enum StorageError {
     Unreachable {
         /// The object's path or URL.
         object: String,
-        /// The failure.
         #[source]
         source: Cause,
     },
@@ -41,22 +39,19 @@ pub enum StorageError {
     /// The caller's local file cannot be read or written.
     #[error("cannot access the file {}", path.display())]
     File {
-        /// The file.
         path: PathBuf,
-        /// The system's error.
         #[source]
         source: io::Error,
     },
     /// A key, a range or a bucket's settings are invalid.
     #[error("{problem}")]
     Invalid {
-        /// What is invalid, and what is expected.
         problem: String,
     },
 }
 
 impl StorageError {
-    /// Whether the object is known not to exist.
+    /// Returns whether the object is known not to exist.
     pub fn is_missing(&self) -> bool {
         matches!(self, Self::Missing { .. })
     }

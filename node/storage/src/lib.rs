@@ -30,9 +30,9 @@ use bucket::BucketClient;
 use directory::{Directory, Draft, blocking};
 pub use error::StorageError;
 
-/// Largest object or range that is read into memory.
+/// Maximum size of an object or range that is read into memory.
 const MEMORY_BYTES_MAX: usize = 256 << 20;
-/// Most objects in one listing.
+/// Maximum number of objects in one listing.
 const OBJECTS_MAX: usize = 1_000_000;
 
 type Chunks = BoxStream<'static, Result<Bytes, StorageError>>;
@@ -50,16 +50,17 @@ enum Backend {
 /// The metadata of a stored object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Object {
-    /// Its key, relative to the directory or the bucket's prefix.
+    /// The key, relative to the directory or the bucket's prefix.
     pub key: String,
-    /// Its size.
     pub size_bytes: u64,
     /// Changes when the object is overwritten with other content. Servers may format it differently
     /// for [`Storage::head`] and [`Storage::list`].
     pub version: String,
 }
 
-/// Whether `text` is a valid key: segments of ASCII letters, digits and `._-=`, joined by `/`.
+/// Returns whether `text` is a valid key: segments of ASCII letters, digits and `._-=`, joined by
+/// `/`.
+///
 /// A segment cannot begin with a dot, which excludes `..` and temporary files.
 pub fn is_key(text: &str) -> bool {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._-=".contains(&byte);
@@ -69,20 +70,18 @@ pub fn is_key(text: &str) -> bool {
 }
 
 impl Storage {
-    /// Storage in a directory, which the first write creates.
+    /// Opens storage in a directory, which the first write creates.
     pub fn directory(root: impl Into<PathBuf>) -> Self {
         Self(Backend::Directory(Directory { root: root.into() }))
     }
 
-    /// Storage in a bucket. Sends no request, but may block to read the system's CA certificates.
-    ///
-    /// # Errors
-    /// When the settings are invalid.
+    /// Opens storage in a bucket, and fails if the settings are invalid. Sends no request, but may
+    /// block to read the system's CA certificates.
     pub fn bucket(bucket: &Bucket) -> Result<Self, StorageError> {
         BucketClient::new(bucket).map(|client| Self(Backend::Bucket(client)))
     }
 
-    /// The directory in which each key is a relative path; `None` for a bucket.
+    /// Returns the directory in which each key is a relative path, or `None` for a bucket.
     pub fn local_directory(&self) -> Option<&Path> {
         match &self.0 {
             Backend::Directory(directory) => Some(&directory.root),
@@ -90,10 +89,7 @@ impl Storage {
         }
     }
 
-    /// Creates or replaces an object.
-    ///
-    /// # Errors
-    /// See [`StorageError`]; the write may have taken effect nevertheless.
+    /// Creates or replaces an object. The write may have taken effect even if this fails.
     pub async fn put(&self, key: &str, content: Bytes) -> Result<(), StorageError> {
         match self.backend_for(key)? {
             Backend::Directory(directory) => {
@@ -103,10 +99,8 @@ impl Storage {
         }
     }
 
-    /// Creates or replaces an object with the content of a file of any size.
-    ///
-    /// # Errors
-    /// See [`StorageError`]; the write may have taken effect nevertheless.
+    /// Creates or replaces an object with the content of a file of any size. The write may have
+    /// taken effect even if this fails.
     pub async fn put_file(&self, key: &str, file: &Path) -> Result<(), StorageError> {
         let backend = self.backend_for(key)?;
         let source = tokio::fs::File::open(file).await;
@@ -118,18 +112,12 @@ impl Storage {
     }
 
     /// Reads an object of at most 256 MiB.
-    ///
-    /// # Errors
-    /// See [`StorageError`].
     pub async fn get(&self, key: &str) -> Result<Bytes, StorageError> {
         self.collect(key, None).await
     }
 
-    /// Reads at most 256 MiB of an object. The range must begin inside the object, and is cut off at
-    /// its end.
-    ///
-    /// # Errors
-    /// See [`StorageError`].
+    /// Reads at most 256 MiB of an object. The range must begin inside the object, and is truncated
+    /// at its end.
     pub async fn get_range(&self, key: &str, range: Range<u64>) -> Result<Bytes, StorageError> {
         if range.is_empty() {
             let problem = format!("invalid range {range:?} of {key}: expected at least one byte");
@@ -138,10 +126,8 @@ impl Storage {
         self.collect(key, Some(range)).await
     }
 
-    /// Writes an object to a private file, atomically and durably, and creates the file's directory.
-    ///
-    /// # Errors
-    /// See [`StorageError`].
+    /// Writes an object to a private file, atomically and durably, and creates the file's
+    /// directory.
     pub async fn get_to_file(&self, key: &str, file: &Path) -> Result<(), StorageError> {
         let failed = StorageError::file(file);
         let mut chunks = self.chunks(key, None).await?;
@@ -156,10 +142,7 @@ impl Storage {
         blocking(move || draft.commit()).await.map_err(failed)
     }
 
-    /// Passes an object of any size to `each`, in order.
-    ///
-    /// # Errors
-    /// See [`StorageError`].
+    /// Streams an object of any size to `each`, in order.
     pub async fn read(
         &self,
         key: &str,
@@ -173,9 +156,6 @@ impl Storage {
     }
 
     /// Reads the metadata of an object.
-    ///
-    /// # Errors
-    /// See [`StorageError`].
     pub async fn head(&self, key: &str) -> Result<Object, StorageError> {
         match self.backend_for(key)? {
             Backend::Directory(directory) => directory.head(key).await,
@@ -185,9 +165,6 @@ impl Storage {
 
     /// Lists the objects whose keys begin with `prefix` and a slash, or all objects if `prefix` is
     /// empty, sorted by key.
-    ///
-    /// # Errors
-    /// See [`StorageError`].
     pub async fn list(&self, prefix: &str) -> Result<Vec<Object>, StorageError> {
         let backend = match prefix {
             "" => &self.0,
@@ -204,10 +181,7 @@ impl Storage {
         Ok(objects)
     }
 
-    /// Deletes an object, which may already be missing.
-    ///
-    /// # Errors
-    /// See [`StorageError`].
+    /// Deletes an object. Succeeds if it is already missing.
     pub async fn delete(&self, key: &str) -> Result<(), StorageError> {
         let deleted = match self.backend_for(key)? {
             Backend::Directory(directory) => directory.delete(key).await,

@@ -1,4 +1,4 @@
-//! Directories, and servers that fail. The system tests use a real S3-compatible server.
+//! Tests for directories and failing servers. The system tests use a real S3-compatible server.
 
 use std::net::SocketAddr;
 
@@ -20,7 +20,7 @@ fn bucket_at(address: SocketAddr) -> Storage {
     Storage::bucket(&bucket).unwrap()
 }
 
-/// A server that sends the same response to every request without a body.
+/// Starts a server that sends the same response to every bodyless request.
 async fn responding(status: &str, headers: &str, body: &str) -> Storage {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let storage = bucket_at(listener.local_addr().unwrap());

@@ -121,7 +121,7 @@ impl HttpService for Transport {
     }
 }
 
-/// The status and S3's error code, such as `RequestTimeTooSkewed`.
+/// Extracts the status and S3's error code, such as `RequestTimeTooSkewed`.
 async fn denial_in(response: Response<Incoming>) -> Denial {
     let status = response.status();
     let body = Limited::new(response.into_body(), DENIAL_BYTES_MAX);

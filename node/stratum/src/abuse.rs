@@ -1,9 +1,11 @@
-//! What keeps a hostile or broken miner from costing others anything (promise P9).
+//! Keeps a hostile or broken miner from affecting others (guarantee P9).
 //!
-//! Each step costs the honest less than the next: bounds on connections and requests
-//! (`connection_limits`), room for who works on a full node (`eviction`, `shedding`), bans of workers
-//! whose shares are bad (`reputation`, `bans`, `ban_proposer`), and at last an IP address that this
-//! node blocks (`blocked_addresses`).
+//! The measures escalate, and each affects honest miners less than the next:
+//!
+//! 1. Limits on connections and requests (`connection_limits`).
+//! 2. Making room for productive workers on a full node (`eviction`, `shedding`).
+//! 3. Bans of workers that submit invalid shares (`reputation`, `bans`, `ban_proposer`).
+//! 4. Blocking an IP address on this node (`blocked_addresses`).
 
 pub(crate) mod ban_proposer;
 pub(crate) mod bans;
@@ -20,7 +22,7 @@ pub(crate) mod shedding;
 use std::collections::HashMap;
 use std::hash::Hash;
 
-/// Counts one less of somebody, who is forgotten at zero.
+/// Decrements the count for `key`, and removes the entry at zero.
 pub(crate) fn give_back<K: Hash + Eq>(counts: &mut HashMap<K, usize>, key: &K) {
     if let Some(count) = counts.get_mut(key) {
         *count -= 1;

@@ -1,5 +1,5 @@
-//! What is known of one connected miner outside the task that serves its socket: shares that are
-//! being hashed or committed hold on to it, also when the socket is gone.
+//! The state of one connected miner that is shared outside its connection task. Shares that are
+//! being hashed or committed keep it alive after the socket has closed.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -24,7 +24,7 @@ use crate::server::dismissal::Dismissal;
 use crate::server::listener::{PortOptions, Protocol};
 use crate::share::submit::SeenShares;
 
-/// The answer to one share.
+/// The response to one share.
 #[derive(Debug)]
 pub struct Answer {
     /// The ID that the share was submitted with.
@@ -33,24 +33,24 @@ pub struct Answer {
     pub result: Result<(), Refusal>,
 }
 
-/// Who is paid.
+/// The account to which a connection's shares are credited.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Account {
     /// Canonical address text.
     pub(crate) address: Arc<str>,
     pub(crate) worker: Arc<str>,
     pub(crate) scheme: Scheme,
-    /// The login's referral code, if the ledger did not know the address then.
+    /// The login's referral code, if the ledger did not know the address at login.
     pub(crate) referral_code: Option<Arc<str>>,
 }
 
-/// Who has come through which door, before it has said a word.
+/// A connection's remote address and listener, known before login.
 #[derive(Clone)]
 pub struct Visitor {
-    /// The miner's own address, not its proxy's.
+    /// The miner's own address, even behind a proxy.
     pub(crate) remote: SocketAddr,
     pub(crate) is_encrypted: bool,
-    /// Of the listener it came through.
+    /// Options of the listener that accepted the connection.
     pub(crate) port_options: Arc<PortOptions>,
     pub(crate) ticket: Arc<Ticket>,
 }
@@ -61,40 +61,40 @@ impl Visitor {
         self.ticket.dismissal.wait().await.reason
     }
 
-    /// The miner's own address, not its proxy's.
+    /// Returns the miner's own address, even behind a proxy.
     pub fn remote(&self) -> SocketAddr {
         self.remote
     }
 }
 
-/// One connection.
+/// The shared state of one connection.
 pub struct Client {
     pub(crate) id: u64,
     pub(crate) visitor: Visitor,
-    /// What it speaks; set with its account.
+    /// Set together with `account`.
     pub(crate) protocol: OnceLock<Protocol>,
     pub(crate) connected_at_ms: u64,
     pub(crate) agent: OnceLock<String>,
     pub(crate) account: OnceLock<Account>,
-    /// What its account was let in with.
+    /// The credentials that the login was accepted with.
     pub(crate) pass: OnceLock<Pass>,
-    /// Of its worker; there is one as soon as there is an account.
+    /// The worker's reputation. Always set if `account` is.
     pub(crate) reputation: OnceLock<Arc<Reputation>>,
-    /// Whether it counts as one of its IP address's good miners.
+    /// Whether the connection counts as a good miner of its IP address.
     pub(crate) presence: Presence,
-    /// Whether the ledger knows the worker. Reports about others are kept back, so that a
-    /// stranger cannot fill the ledger with names (promise P9).
+    /// Whether the ledger knows the worker. Reports about unknown workers are withheld, so that an
+    /// attacker cannot fill the ledger with names (guarantee P9).
     pub(crate) is_known: AtomicBool,
     /// Difficulty of the newest job sent; 0 before the first.
     pub(crate) job_difficulty: AtomicU64,
-    /// The difficulty the ledger was last told.
+    /// The difficulty that was last reported to the ledger.
     pub(crate) reported_difficulty: AtomicU64,
     pub(crate) accepted: AtomicU64,
     pub(crate) rejected: AtomicU64,
     pub(crate) rejects: Mutex<BTreeMap<RejectReason, u64>>,
-    /// When its newest accepted share arrived; 0 before the first.
+    /// Arrival time of the newest accepted share; 0 before the first.
     pub(crate) last_share_at_ms: AtomicU64,
-    /// Shares that are not answered yet.
+    /// Number of shares that await a response.
     pub(crate) in_flight: AtomicUsize,
     pub(crate) seen_shares: Mutex<SeenShares>,
     pub(crate) vardiff: Mutex<Option<Vardiff>>,
@@ -102,49 +102,50 @@ pub struct Client {
 }
 
 impl Client {
-    /// The connection's number; see [`Context::unique_number`](crate::Context::unique_number).
+    /// Returns the connection's number; see
+    /// [`Context::unique_number`](crate::Context::unique_number).
     pub fn id(&self) -> u64 {
         self.id
     }
 
-    /// Who has connected.
     pub fn visitor(&self) -> &Visitor {
         &self.visitor
     }
 
-    /// The miner's own address, not its proxy's.
+    /// Returns the miner's own address, even behind a proxy.
     pub fn remote(&self) -> SocketAddr {
         self.visitor.remote
     }
 
-    /// Whether a [`Grant`](crate::Grant) has taken effect.
+    /// Returns whether a [`Grant`](crate::Grant) has been applied.
     pub fn is_authorized(&self) -> bool {
         self.account.get().is_some()
     }
 
-    /// The name of the miner's software, once it is known.
+    /// Returns the name of the miner's software, if known.
     pub fn agent(&self) -> Option<&str> {
         self.agent.get().map(String::as_str)
     }
 
-    /// Sets the name of the miner's software, from [`clean_agent`](crate::clean_agent). Only the first
-    /// call counts.
+    /// Sets the name of the miner's software, as returned by [`clean_agent`](crate::clean_agent).
+    /// Only the first call has an effect.
     pub fn set_agent(&self, agent: String) {
         let _ = self.agent.set(agent);
     }
 
-    /// Checks the user name of a share, if it begins with an address. Returns a remark for the miner when
+    /// Checks a share's user name, if it begins with an address. Returns a remark for the miner if
     /// it names another worker of the same address.
     ///
     /// # Errors
-    /// When the connection is authorized for another address.
+    ///
+    /// Fails if the connection is authorized for a different address.
     pub fn check_sender(&self, user: &str) -> Result<Option<String>, &'static str> {
         let check = |present| Authorizer::check_sender(user, present, &self.visitor);
         self.account.get().map_or(Ok(None), check)
     }
 
-    /// A new connection, and where the answers to its shares come out. The channel has no bound
-    /// of its own: it never holds more than the shares in flight, which have one.
+    /// Creates a client and the receiver for its share responses. The channel is unbounded, but
+    /// holds at most the shares in flight, which are limited.
     pub(crate) fn new(
         id: u64,
         visitor: Visitor,
@@ -176,12 +177,13 @@ impl Client {
         (Arc::new(client), receiver)
     }
 
-    /// Hands the answer to the task of the socket. It may be gone; the share's fate is the same.
+    /// Sends a share's response to the connection task. If the task has ended, the share's outcome
+    /// is unaffected.
     pub(crate) fn answer(&self, id: RequestId, result: Result<(), Refusal>) {
         let _ = self.answers.send(Answer { id, result });
     }
 
-    /// The difficulty of a job that is being sent; `None` until the client is authorized.
+    /// Returns the difficulty for a job that is being sent; `None` until the client is authorized.
     pub(crate) fn next_difficulty(&self, shortest: Duration, maximum: u64) -> Option<u64> {
         let mut vardiff = self.vardiff.lock();
         let difficulty = vardiff.as_mut()?.next_job(shortest, Instant::now());
@@ -190,37 +192,40 @@ impl Client {
         Some(difficulty)
     }
 
-    /// Whether a change of its difficulty waits for the next job.
+    /// Returns whether a difficulty change is waiting for the next job.
     pub(crate) fn is_difficulty_outdated(&self, shortest: Duration) -> bool {
         let vardiff = self.vardiff.lock();
         vardiff.as_ref().is_some_and(|vardiff| vardiff.is_outdated(shortest))
     }
 
-    /// There was no room to verify a share.
+    /// Records a share that was rejected for lack of verification capacity.
     pub(crate) fn note_unverified(&self, share_difficulty: u64) {
         if let Some(vardiff) = &mut *self.vardiff.lock() {
             vardiff.record_unverified(share_difficulty, Instant::now());
         }
     }
 
-    /// The pool could not use a share, which says nothing about the worker's speed.
+    /// Keeps the difficulty steady after the pool failed to process a share, which is no evidence
+    /// of the worker's hashrate.
     pub(crate) fn hold_difficulty(&self) {
         if let Some(vardiff) = &mut *self.vardiff.lock() {
             vardiff.hold(Instant::now());
         }
     }
 
-    /// Ends the connection.
+    /// Returns the signal that closes the connection.
     pub(crate) fn dismissal(&self) -> &Dismissal {
         &self.visitor.ticket.dismissal
     }
 
-    /// Whether it works, and well. Anybody can say the name of a known worker.
+    /// Returns whether the client is trusted and has an accepted share. A known name is not enough,
+    /// because anyone can use it.
     pub(crate) fn is_proven(&self) -> bool {
         self.accepted.load(Ordering::Relaxed) > 0 && self.is_trusted()
     }
 
-    /// Whether nothing speaks against serving it before strangers.
+    /// Returns whether the worker is known and has few enough bad shares to be served with
+    /// priority.
     pub(crate) fn is_trusted(&self) -> bool {
         self.is_known.load(Ordering::Relaxed)
             && self.reputation.get().is_none_or(|reputation| reputation.is_trusted())
@@ -230,7 +235,7 @@ impl Client {
         self.in_flight.load(Ordering::Relaxed)
     }
 
-    /// What the API shows; `None` until the miner is authorized.
+    /// Returns the session's state for the API; `None` until the miner is authorized.
     pub(crate) fn snapshot(&self) -> Option<SessionSnapshot> {
         let account = self.account.get()?;
         Some(SessionSnapshot {
@@ -250,32 +255,29 @@ impl Client {
     }
 }
 
-/// One authorized session at one moment.
+/// A snapshot of one authorized session.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SessionSnapshot {
-    /// Address that is paid.
+    /// The payout address.
     pub address: String,
-    /// Name of the worker.
     pub worker: String,
     /// Difficulty of its newest job, in expected hashes; 0 before the first job.
     pub difficulty: u64,
-    /// Where it connects from.
     pub remote: SocketAddr,
-    /// Whether it came over TLS, as far as this node sees: a proxy may have undone it.
+    /// Whether the connection to this node uses TLS. A proxy may have terminated TLS earlier.
     pub is_encrypted: bool,
-    /// What it speaks.
     pub protocol: Protocol,
-    /// What its software calls itself.
+    /// The name that the miner's software reports.
     pub agent: String,
-    /// Wall clock of this node when it connected, in milliseconds since the Unix epoch.
+    /// Connection time by this node's clock, in milliseconds since the Unix epoch.
     pub connected_at_ms: u64,
-    /// Shares of this session answered "accepted".
+    /// Number of accepted shares in this session.
     pub accepted: u64,
-    /// Shares of this session answered with an error.
+    /// Number of rejected shares in this session.
     pub rejected: u64,
-    /// The same by reason.
+    /// Rejected shares by reason.
     pub rejects: BTreeMap<RejectReason, u64>,
-    /// When its newest accepted share arrived, in milliseconds since the Unix epoch; 0 before the
-    /// first.
+    /// Arrival time of the newest accepted share, in milliseconds since the Unix epoch; 0 before
+    /// the first.
     pub last_share_at_ms: u64,
 }

@@ -1,4 +1,4 @@
-//! What a coin provides to the server besides [`Mining`]: a feed of jobs, and its protocols.
+//! The traits through which a coin provides its jobs and protocols, in addition to [`Mining`].
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,28 +21,28 @@ pub trait Coin: Mining + Sized {
     /// The message for a miner that does not log in within the hello timeout.
     const LOGIN_TIMED_OUT: &'static str;
 
-    /// The newest job; `None` before the first, and while jobs are withdrawn. The sender must live as
-    /// long as the coin.
+    /// Subscribes to the newest job, which is `None` before the first job and while jobs are
+    /// withdrawn. The sender must live as long as the coin.
     fn subscribe(&self) -> watch::Receiver<Option<Arc<Self::Job>>>;
 
     /// Publishes jobs until `stop` is cancelled, which happens after the last share was verified.
     fn run(&self, stop: CancellationToken) -> BoxFuture<'static, ()>;
 
-    /// The handler for one listener; `None` if the coin has no such protocol.
+    /// Returns the handler for one listener; `None` if the coin has no such protocol.
     fn handler(context: &Arc<Context<Self>>, protocol: Protocol) -> Option<Arc<dyn Handler>>;
 }
 
 /// Serves the connections of one listener.
 pub trait Handler: Send + Sync {
-    /// The time in which a miner must log in, if the protocol allows less than the configuration.
+    /// Returns the protocol's own upper limit on the login timeout, if it has one.
     fn hello_max(&self) -> Option<Duration> {
         None
     }
 
-    /// The bytes for a miner that cannot be served and may not have sent anything yet.
+    /// Encodes an error for a miner that cannot be served and may not have sent anything yet.
     fn farewell(&self, message: &str) -> BytesMut;
 
-    /// Serves a connection to its end, usually with [`Context::serve_lines`].
+    /// Serves a connection until it closes, usually with [`Context::serve_lines`].
     fn serve(self: Arc<Self>, arrival: Arrival) -> BoxFuture<'static, ()>;
 }
 
@@ -50,11 +50,10 @@ pub trait Handler: Send + Sync {
 pub struct Arrival {
     /// The decrypted stream.
     pub stream: Stream,
-    /// Who has connected.
     pub visitor: Visitor,
-    /// Its slot among the open connections.
+    /// The connection's share of the connection limits.
     pub place: Place,
-    /// The deadline for its login.
+    /// The deadline for the login.
     pub hello_until: Instant,
 }
 

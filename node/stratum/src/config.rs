@@ -1,4 +1,4 @@
-//! What an operator can set about the miners' side, checked before anything starts.
+//! Settings of the stratum server, validated before it starts.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -14,40 +14,43 @@ pub enum Verification {
     /// Every share is hashed.
     #[default]
     Full,
-    /// No share is hashed: each well-formed one counts as meeting its difficulty, and none as a
-    /// block. Only for measuring everything around the hashing; a pool that pays must not use it.
+    /// No share is hashed. Each well-formed share counts as meeting its difficulty, and none as a
+    /// block. Only for benchmarking everything except hashing; a pool that pays out must not use
+    /// it.
     WithoutHashing,
-    /// Every share is hashed, and counts whatever its hash is. Only for measuring with emulated miners.
+    /// Every share is hashed, but accepted regardless of its hash. Only for benchmarks with
+    /// emulated miners.
     CostOnly,
 }
 
-/// Who is banned, from when on, and for how long. A bad share is one that is malformed, a duplicate
-/// or below its difficulty; a stale one, one the pool could not look at or store, and one for a job
-/// of another node are not.
+/// Thresholds and durations of automatic bans.
+///
+/// A share is bad if it is malformed, a duplicate or below its difficulty. Stale shares, shares
+/// that the pool could not verify or store, and shares for another node's job are not bad.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BanConfig {
-    /// Time over which a worker's shares are counted.
+    /// Length of the window over which a worker's shares are counted.
     pub window_ms: u64,
-    /// Shares of a worker within the window before which it is not judged.
+    /// Minimum number of shares in the window before a worker can be banned.
     pub shares_min: u64,
-    /// Percentage of bad shares from which on a worker is banned; 0 never bans.
+    /// Percentage of bad shares at which a worker is banned; 0 disables these bans.
     pub bad_percent: u32,
-    /// How long a worker is banned, on every node.
+    /// Duration of a worker ban, which applies on every node.
     pub duration_ms: u64,
-    /// Banned workers of one IP address within the window from which on it is refused, unless it
-    /// has more good miners than that; 0 never refuses.
+    /// Number of banned workers within the window at which their IP address is blocked, unless it
+    /// has more good miners than that; 0 disables this rule.
     pub workers_per_ip: usize,
-    /// Connections of one IP address within the window that sent garbage before they were
-    /// authorized, from which on it is refused, unless it has more good miners than that; 0 never
-    /// refuses.
+    /// Number of connections within the window that send garbage before authorizing, at which their
+    /// IP address is blocked, unless it has more good miners than that; 0 disables this rule.
     pub garbage_per_ip: usize,
-    /// How long an IP address is refused, by this node alone.
+    /// Duration of an IP address block, which applies only on this node.
     pub ip_duration_ms: u64,
 }
 
 impl Default for BanConfig {
-    /// Half of at least 50 shares within ten minutes, for ten minutes, as most pools do; three
-    /// workers or twenty connections with garbage for the address behind them.
+    /// Like most pools, bans a worker for ten minutes if half of at least 50 shares within ten
+    /// minutes are bad. Blocks an IP address after three banned workers or twenty connections with
+    /// garbage.
     fn default() -> Self {
         Self {
             window_ms: 600_000,
@@ -64,85 +67,87 @@ impl Default for BanConfig {
 /// Settings of a [`StratumServer`](crate::StratumServer).
 #[derive(Debug, Clone)]
 pub struct StratumConfig {
-    /// Where to listen, and what miners get there.
+    /// The listening addresses and their options.
     pub listeners: Vec<Listener>,
-    /// What listeners that speak TLS show.
+    /// The certificate of the TLS listeners.
     pub certificate: Option<Arc<ServerCertificate>>,
-    /// Difficulty of a worker the ledger knows nothing about.
+    /// Difficulty of a worker that is not in the ledger.
     pub starting_difficulty: u64,
-    /// No job is handed out below this difficulty, unless the network's own is lower.
+    /// Minimum job difficulty, unless the network difficulty is lower.
     pub minimum_difficulty: u64,
-    /// No job is handed out above this difficulty.
+    /// Maximum job difficulty.
     pub maximum_difficulty: u64,
-    /// Time between two shares of a worker the difficulty is steered toward.
+    /// Target time between two shares of a worker.
     pub target_share_interval_ms: u64,
-    /// The longest that this time gets when more shares come than can be verified; 0 never changes it.
+    /// Upper limit to which the target time is raised when shares arrive faster than they can be
+    /// verified; 0 never raises it.
     pub share_interval_max_ms: u64,
-    /// Threads that hash shares.
+    /// Number of threads that hash shares.
     pub verifier_threads: usize,
-    /// Whether shares are hashed.
     pub verification: Verification,
-    /// Time from connecting to being subscribed and authorized.
+    /// Maximum time from connecting to being subscribed and authorized.
     pub hello_timeout_ms: u64,
     /// Time without a line from the miner after which its connection is closed.
     pub idle_timeout_ms: u64,
-    /// Time a write may take before the reader counts as dead.
+    /// Maximum duration of a write before the peer is considered dead.
     pub write_timeout_ms: u64,
     /// Time between two pings.
     pub ping_interval_ms: u64,
-    /// Longest line read, in bytes.
+    /// Maximum length of a line, in bytes.
     pub line_bytes_max: usize,
-    /// Lines that are no request after which a connection is closed; one a minute is forgiven.
+    /// Number of malformed lines at which a connection is closed. The count decays by one per
+    /// minute.
     pub malformed_lines_max: u32,
-    /// Open connections in all.
+    /// Maximum number of open connections.
     pub connections_max: usize,
-    /// Open connections of one IP address.
+    /// Maximum number of open connections per IP address.
     pub connections_per_ip_max: usize,
-    /// Open connections of one network, a /24 or for IPv6 a /64.
+    /// Maximum number of open connections per network: a /24 for IPv4 or a /64 for IPv6.
     pub connections_per_network_max: usize,
-    /// New connections of one IP address in a minute, once as many as may be open have come; of a
-    /// network four times as many. Requests without authorization have four times these bounds.
+    /// Maximum number of new connections per minute from one IP address, after a burst as large as
+    /// its limit on open connections. A network gets four times this rate. The limits on
+    /// unauthorized requests are four times these limits.
     pub connects_per_minute_per_ip_max: u32,
-    /// Percentage of `connections_max` that only workers the ledger knows may take.
+    /// Percentage of `connections_max` that is reserved for workers that the ledger knows.
     pub reserve_for_known_percent: u32,
-    /// Who is banned.
     pub bans: BanConfig,
-    /// Requests of a connection before it is authorized.
+    /// Maximum number of requests on a connection before it is authorized.
     pub requests_before_authorization_max: u32,
-    /// Requests read from one connection in a second while its worker is not known and
-    /// well-behaved, once five times as many have come; more wait in its socket.
+    /// Maximum number of requests per second that are read from a connection until it has an
+    /// accepted share and a good reputation, after a burst of five times as many. Further requests
+    /// wait in the socket.
     pub stranger_requests_per_second: u32,
-    /// Shares of one connection that wait for an answer.
+    /// Maximum number of shares per connection that await a response.
     pub shares_in_flight_per_connection: usize,
-    /// Shares of one IP address (or /64 of IPv6) that wait for a verifier.
+    /// Maximum number of shares per IP address (or IPv6 /64) that await verification.
     pub unverified_shares_per_ip_max: usize,
-    /// Shares of all connections that wait for a verifier.
+    /// Maximum total number of shares that await verification.
     pub verification_queue_max: usize,
-    /// Verified shares that wait for their batch.
+    /// Maximum number of verified shares that wait to be batched.
     pub credit_queue_max: usize,
     /// How long a batch collects shares.
     pub batch_linger_ms: u64,
-    /// The same on a node that hashes the shares of many workers.
+    /// How long a batch collects shares on a node that hashes the shares of many workers.
     pub batch_crowd_linger_ms: u64,
-    /// Shares of one batch.
+    /// Maximum number of shares per batch.
     pub batch_shares_max: usize,
-    /// Batches that are proposed at the same time.
+    /// Maximum number of batches that are proposed concurrently.
     pub batches_in_flight: usize,
-    /// How long a verified share waits for a quorum before it is answered with an error.
+    /// How long a verified share waits for a quorum before it is rejected.
     pub no_quorum_wait_ms: u64,
-    /// How many heights old a job may be for its shares to count in full. Whatever meets the
-    /// block target is submitted however old its job is.
+    /// Maximum age of a job, in heights, for its shares to count in full. A share that meets the
+    /// block target is submitted regardless of its job's age.
     pub grace_heights: u64,
     /// A job older than this is sent again with a fresh timestamp.
     pub job_refresh_ms: u64,
-    /// Earliest time between two jobs on the same tips (the transactions changed).
+    /// Minimum time between two jobs with the same tips, which differ only in their transactions.
     pub same_tips_interval_ms: u64,
     /// How long a shutdown waits for shares in flight.
     pub drain_ms: u64,
 }
 
 impl StratumConfig {
-    /// The settings a pool should start with, listening on `listen` without TLS.
+    /// Creates the default settings, listening on `listen` without TLS.
     pub fn new(listen: Vec<SocketAddr>) -> Self {
         Self {
             listeners: listen.into_iter().map(Listener::plain).collect(),
@@ -184,10 +189,11 @@ impl StratumConfig {
         }
     }
 
-    /// Checks the values against each other.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// Names the first setting that cannot work, and why.
+    ///
+    /// Returns the first invalid setting and the reason.
     pub fn check(&self) -> Result<(), StratumError> {
         let invalid = |setting, problem: &str| {
             Err(StratumError::InvalidConfig { setting, problem: problem.to_owned() })
@@ -222,7 +228,7 @@ impl StratumConfig {
         self.listeners.iter().try_for_each(|one| self.check_listener(one))
     }
 
-    /// Every setting that cannot be 0, with its value.
+    /// Returns the name and value of every setting that must not be 0.
     fn must_be_positive(&self) -> Vec<(&'static str, u64)> {
         vec![
             ("minimum_difficulty", self.minimum_difficulty),
@@ -274,17 +280,17 @@ impl StratumConfig {
         }
     }
 
-    /// Connections beyond which only known workers are let in.
+    /// Returns the number of connections above which only known workers are admitted.
     pub(crate) fn connections_for_all(&self) -> usize {
         let percent = self.reserve_for_known_percent as usize;
-        // Divided first, so that nothing overflows; below a hundred places there is no reserve of
-        // less than one.
+        // Divide first to avoid overflow. The reserve is rounded down, so it can be 0 below 100
+        // connections.
         let reserve =
             self.connections_max / 100 * percent + self.connections_max % 100 * percent / 100;
         self.connections_max.saturating_sub(reserve)
     }
 
-    /// How long a miner may take to say who it is.
+    /// Returns the time within which a miner must log in.
     pub(crate) fn hello(&self, protocol_max: Option<Duration>) -> Duration {
         let hello = Duration::from_millis(self.hello_timeout_ms);
         protocol_max.map_or(hello, |most| hello.min(most))

@@ -1,5 +1,5 @@
-//! The server as a coin's protocols see it. Serving a connection is in `server::serve`, and submitting a
-//! share in `share::submit`.
+//! The server API that a coin's protocols call. See `server::serve` for serving a connection and
+//! `share::submit` for submitting a share.
 
 use std::any::Any;
 use std::net::SocketAddr;
@@ -24,14 +24,14 @@ use crate::shared::Shared;
 pub struct Context<C: Coin> {
     pub(crate) shared: Arc<Shared>,
     pub(crate) coin: Arc<C>,
-    /// `None`: shares are not hashed.
+    /// `None` if shares are not hashed.
     pub(crate) verifier: Option<Verifier<Task<C>>>,
     pub(crate) validator: Arc<Validator<C>>,
 }
 
 /// A [`Context`] of any coin, so that the server's own type does not depend on the coin.
 pub(crate) trait AnyContext: Any + Send + Sync {
-    /// Verifies the queued shares and waits for the threads to end. Blocks.
+    /// Verifies the queued shares and blocks until the threads have exited.
     fn stop_verifier(&self);
 }
 
@@ -46,26 +46,25 @@ impl<C: Coin> AnyContext for Context<C> {
 
 /// Jobs.
 impl<C: Coin> Context<C> {
-    /// The coin.
     pub fn coin(&self) -> &C {
         &self.coin
     }
 
-    /// A rising number for an extra nonce. It differs from all earlier ones of this server, and from every
-    /// [`Client::id`].
+    /// Returns an increasing number for an extra nonce. It differs from all earlier numbers of this
+    /// server, and from every [`Client::id`].
     pub fn unique_number(&self) -> u64 {
         self.shared.next_number.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// The difficulty that a client's shares of this job must meet and are paid for; `None` until it is
-    /// authorized. Call it exactly once for each job that is sent.
+    /// Returns the difficulty that a client's shares for this job must meet and are credited at;
+    /// `None` until the client is authorized. Call it exactly once for each job that is sent.
     pub fn difficulty_for(&self, client: &Client, job: &C::Job) -> Option<u64> {
         let shortest = self.shared.shortest_interval.get();
         client.next_difficulty(shortest, job.share_difficulty_max())
     }
 }
 
-/// Logins, and other requests than shares.
+/// Logins and other requests, except shares.
 impl<C: Coin> Context<C> {
     /// Checks a login; see [`crate::login`] for its syntax. A worker in the user name takes precedence
     /// over `worker`.
@@ -96,22 +95,22 @@ impl<C: Coin> Context<C> {
         Some(authorizer.authorize_again(user, worker, password, client, present))
     }
 
-    /// Counts a request of a miner that is not authorized; false if its IP address has sent too many.
+    /// Counts an unauthorized request. Returns `false` if its IP address has sent too many.
     pub fn allows_request(&self, remote: SocketAddr) -> bool {
         self.shared.limits.may_ask(remote.ip())
     }
 
-    /// The most requests that one connection may send before it is authorized.
+    /// Returns the maximum number of requests that a connection may send before it is authorized.
     pub fn requests_before_authorization_max(&self) -> u32 {
         self.shared.requests_before_authorization_max
     }
 
-    /// The limit for [`MalformedLines::note`](crate::MalformedLines::note).
+    /// Returns the limit for [`MalformedLines::note`](crate::MalformedLines::note).
     pub fn malformed_lines_max(&self) -> u32 {
         self.shared.malformed_lines_max
     }
 
-    /// Counts and logs a rejected login; true if its IP address has had too many.
+    /// Counts and logs a rejected login. Returns `true` if its IP address has had too many.
     pub fn note_rejected_login(&self, remote: SocketAddr, refusal: &Refusal) -> bool {
         self.shared.gatekeeper.note_refusal(remote, refusal)
     }
@@ -166,10 +165,11 @@ impl<C: Coin> Context<C> {
 
 /// Connections of protocols that begin with an exchange of their own, such as an HTTP upgrade.
 impl<C: Coin> Context<C> {
-    /// Applies the connection limits to a miner that came through another server's listener.
+    /// Applies the connection limits to a miner that connected through another server's listener.
     ///
     /// # Errors
-    /// The message for the miner.
+    ///
+    /// Returns the error message for the miner.
     pub fn admit(
         &self,
         remote: SocketAddr,
@@ -194,12 +194,11 @@ impl<C: Coin> Context<C> {
         self.shared.count_disconnect(remote, reason);
     }
 
-    /// A token that is cancelled when the server begins to shut down.
+    /// Returns a token that is cancelled when the server begins to shut down.
     pub fn shutdown_signal(&self) -> CancellationToken {
         self.shared.drain.child_token()
     }
 
-    /// Whether the server has begun to shut down.
     pub fn is_shutting_down(&self) -> bool {
         self.shared.drain.is_cancelled()
     }

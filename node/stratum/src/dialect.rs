@@ -1,5 +1,5 @@
-//! What one dialect of miners has to say for itself, so that everything else about a connection
-//! (timers, difficulty, draining, counting) is done once for all of them.
+//! The interface that a mining protocol implements. All other connection handling (timers,
+//! difficulty, draining, metrics) is shared by all protocols.
 
 pub(crate) mod json;
 pub(crate) mod lines;
@@ -16,41 +16,40 @@ use crate::client::Answer;
 use crate::coin::Coin;
 use crate::context::Context;
 
-/// Whether the connection goes on.
+/// Whether the connection stays open.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Next {
-    /// It stays open.
     Continue,
-    /// It is closed after what was written; the reason is a metric label.
+    /// Close the connection after flushing. The reason is a metric label.
     Close(&'static str),
 }
 
-/// A miner's socket and the language spoken over it. Writing collects; only `flush` and `close`
+/// A miner's socket and the protocol spoken over it. Writes are buffered; only `flush` and `close`
 /// wait for the miner.
 pub trait Dialect<C: Coin>: Send {
-    /// What one read brings, the end of the connection included.
+    /// The result of one read, which may be the end of the connection.
     type Input: Send;
 
-    /// Whether the miner said all that it needs for getting jobs.
+    /// Returns whether the miner has completed the handshake and can receive jobs.
     fn is_ready(&self) -> bool;
 
-    /// Whether the miner waits for a job although there is no new one.
+    /// Returns whether the miner is waiting for a job although there is no new one.
     fn needs_job(&self) -> bool {
         false
     }
 
-    /// Whether a change of difficulty sends the newest job again, instead of waiting for the next one.
+    /// Returns whether a difficulty change resends the newest job instead of waiting for the next
+    /// one.
     fn sends_job_on_retarget(&self) -> bool {
         false
     }
 
-    /// Waits for the next input. Nothing is lost when it is not waited for to the end.
+    /// Waits for the next input. Must be cancel safe.
     fn read(&mut self) -> impl Future<Output = Self::Input> + Send;
 
-    /// Does what the input asks for.
     fn take(&mut self, input: Self::Input, context: &Context<C>) -> Next;
 
-    /// Writes the answer to a share.
+    /// Writes the response to a share.
     fn answer(&mut self, answer: Answer);
 
     /// Writes a job.
@@ -61,24 +60,24 @@ pub trait Dialect<C: Coin>: Send {
         Next::Continue
     }
 
-    /// Writes a request to connect elsewhere. Called before the last word when the node is drained or shut
-    /// down, after the responses to pending shares.
+    /// Writes a request to connect elsewhere. Called when the node is drained or shut down, after
+    /// the responses to pending shares and before the close message.
     fn redirect(&mut self, _context: &Context<C>) {}
 
-    /// Writes something the miner's software reacts to, or at least takes as a sign of life.
+    /// Writes a message that the miner responds to, or at least treats as a keepalive.
     fn ping(&mut self);
 
-    /// Writes why the connection is going to be closed.
+    /// Writes the reason why the connection is about to be closed.
     fn last_word(&mut self, message: &str);
 
-    /// When something is to be sent that may not be yet.
+    /// Returns the time at which delayed output is due.
     fn due(&self) -> Option<Instant> {
         None
     }
 
-    /// Sends what was written, as far as it is due.
+    /// Sends the buffered output that is due.
     fn flush(&mut self) -> impl Future<Output = io::Result<()>> + Send;
 
-    /// Closes the connection from this side; `reason` is the word its end is counted under.
+    /// Closes the connection; `reason` is the metric label of the disconnect.
     fn close(&mut self, reason: &'static str) -> impl Future<Output = ()> + Send;
 }

@@ -1,4 +1,4 @@
-//! How hard the shares of a worker are.
+//! Adjustment of each worker's share difficulty.
 
 pub(crate) mod evidence;
 pub(crate) mod load;

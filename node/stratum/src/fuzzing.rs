@@ -1,8 +1,8 @@
-//! Entry points for fuzz targets: the parsers that all coins share, and clients without sockets. Not part
-//! of the crate's interface.
+//! Entry points for fuzz targets: the parsers that all coins share, and clients without sockets.
+//! Not part of the crate's public API.
 //!
-//! Each target checks what must hold for any input, panics if it does not, and describes the outcome in a
-//! few words, so that the fuzzer can tell a new outcome from a known one.
+//! Each target panics if an invariant is violated, and returns a short description of the outcome,
+//! so that the fuzzer can distinguish new outcomes from known ones.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -20,10 +20,10 @@ use crate::dialect::lines::{Lines, Unread, next_line, reader};
 use crate::server::proxy_header as introduction;
 use crate::{Answer, Client, Coin, Context, LineSession, Next, Visitor};
 
-/// Longest line of the line target.
+/// Maximum line length in the `lines` target.
 const LINE_BYTES_MAX: usize = 256;
 
-/// A reader that hands out its bytes in pieces, as a network does.
+/// A reader that returns its bytes in chunks, like a network.
 struct Pieces(VecDeque<Vec<u8>>);
 
 impl AsyncRead for Pieces {
@@ -44,7 +44,7 @@ impl AsyncRead for Pieces {
     }
 }
 
-/// Lines as a connection reads them, up to the first that ends it.
+/// Reads lines as a connection does, until the first error.
 fn read_lines(pieces: VecDeque<Vec<u8>>) -> (Vec<String>, &'static str) {
     let mut reader = reader(Pieces(pieces), LINE_BYTES_MAX, 16);
     let mut lines = Vec::new();
@@ -62,7 +62,8 @@ fn read_lines(pieces: VecDeque<Vec<u8>>) -> (Vec<String>, &'static str) {
     }
 }
 
-/// The line codec: where the network cuts changes nothing. The first byte says where.
+/// Checks that the line codec is independent of chunk boundaries. The first byte sets the chunk
+/// size.
 pub fn lines(data: &[u8]) -> String {
     let (size, data) = data.split_first().unwrap_or((&1, &[]));
     let size = usize::from(*size % 64) + 1;
@@ -74,7 +75,7 @@ pub fn lines(data: &[u8]) -> String {
     format!("{} {:?}", cut.1, cut.0.iter().map(short).take(4).collect::<Vec<_>>())
 }
 
-/// The PROXY protocol v2 header and what follows it.
+/// Checks that the PROXY protocol v2 parser reads the header and nothing after it.
 pub fn proxy_header(data: &[u8]) -> String {
     let mut rest = data;
     let read = introduction::read(&mut rest);
@@ -119,7 +120,7 @@ impl DetachedClient {
         Self { client, answers }
     }
 
-    /// The response to a pending share; `None` when no share is pending.
+    /// Waits for the response to a pending share; `None` if no share is pending.
     pub async fn next_answer(&mut self) -> Option<Answer> {
         if self.client.shares_in_flight() == 0 {
             return None;
@@ -155,7 +156,7 @@ impl<C: Coin> DetachedLines<C> {
         self.0.session.remarks(&mut self.0.out);
     }
 
-    /// What was written since the last call.
+    /// Returns the output written since the last call.
     pub fn take_output(&mut self) -> String {
         String::from_utf8(self.0.out.split().to_vec()).expect("lines are text")
     }

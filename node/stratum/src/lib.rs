@@ -1,19 +1,19 @@
-//! The mining server: listeners, logins, difficulty adjustment, share verification and batching, and the
-//! handling of found blocks.
+//! The mining server: listeners, logins, difficulty adjustment, share verification and batching,
+//! and the handling of found blocks.
 //!
-//! A node runs one server for each coin.
-//! Sessions, jobs and statistics are in memory, and are lost when the process exits.
+//! A node runs one server for each coin. Sessions, jobs and statistics are in memory, and are lost
+//! when the process exits.
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `server` | Listeners, the PROXY header and TLS (`server::arrival`), and one task per connection |
+//! | `server` | Listeners, the PROXY header and TLS (`server::handshake`), and one task per connection |
 //! | `dialect` | The traits that a mining protocol implements, and line framing |
 //! | `login` | Looks the miner up in the ledger and checks its token; `server::tokens` rechecks every connection when tokens change |
 //! | `difficulty` | The difficulty of each worker's shares |
 //! | `share` | A share, from the cheap checks to its response |
 //! | `abuse` | Protection against hostile miners |
-//! | `coin`, `context` | What a coin provides, and the API that its protocols call |
-//! | `shared`, `client` | The state of all connections, and of one |
+//! | `coin`, `context` | The traits that a coin implements, and the API that its protocols call |
+//! | `shared`, `client` | Server-wide state and per-connection state |
 //!
 //! # Share processing
 //!
@@ -23,17 +23,16 @@
 //! 2. The coin's session parses it and looks up the job.
 //! 3. `share::submit` checks that the share is not a duplicate, and that not too many are pending.
 //! 4. `share::verify` hashes it on a dedicated thread, fed by `share::fair_queue`.
-//! 5. `share::credit` adds it to a batch, which `share::proposer` proposes until its outcome is known or
-//!    it times out. `share::blocks` submits and records a block.
-//! 6. `share::answers` sends the response, updates the counters and writes the log line.
+//! 5. `share::credit` adds it to a batch, which `share::proposer` proposes until its outcome is
+//!    known or it times out. `share::blocks` submits and records a block.
+//! 6. `share::responder` sends the response, updates the counters and writes the log line.
 //!
 //! # Difficulty
 //!
-//! Difficulty changes only on statistical evidence.
-//! `difficulty::evidence` tests how well the current difficulty explains each run of recent shares, using
-//! a likelihood ratio of Poisson processes, and `difficulty::vardiff` sets the threshold for a change.
-//! `difficulty::load` raises difficulty under load.
-//! `login::authorize` restores a worker's difficulty from the ledger.
+//! Difficulty changes only on statistical evidence. `difficulty::evidence` tests how well the
+//! current difficulty explains each run of recent shares, using a likelihood ratio of Poisson
+//! processes, and `difficulty::vardiff` sets the threshold for a change. `difficulty::load` raises
+//! difficulty under load. `login::authorize` restores a worker's difficulty from the ledger.
 //!
 //! # Abuse protection
 //!
@@ -44,35 +43,33 @@
 //! 3. Banning workers by their ratio of invalid shares (`abuse::reputation`, `abuse::bans`).
 //! 4. Blocking an IP address on one node (`abuse::blocked_addresses`).
 //!
-//! Worker names are public, so a known name alone earns only a turn in the queue and a connection slot; a
-//! connection is trusted once it has an accepted share.
-//! Until a worker's first accepted share, its rejections are kept only in memory (`abuse::newcomers`),
-//! because anyone can create worker names at no cost.
-//! Invalid shares sent under the name of a worker that is mining elsewhere cause a ban of the sender's IP
-//! address.
-//! `abuse::ledger_bans` matches the operators' bans of addresses and networks at login and when the bans
-//! change, never per share.
+//! Worker names are public, so a known name alone earns only a turn in the queue and a connection
+//! slot; a connection is trusted once it has an accepted share. Until a worker's first accepted
+//! share, its rejections are kept only in memory (`abuse::new_workers`), because anyone can create
+//! worker names at no cost. Invalid shares sent under the name of a worker that is mining elsewhere
+//! cause a ban of the sender's IP address. `abuse::ledger_bans` matches the operators' bans of
+//! addresses and networks at login and when the bans change, never per share.
 //!
 //! # Adding a coin
 //!
 //! Implement [`raftpool_coin::Mining`] and [`Coin`], a [`Handler`] for each kind of listener, and a
-//! [`LineSession`] (or a [`Dialect`], for a protocol without lines). A session logs its miner in with
-//! [`Context::authorize`], gives each job a difficulty with [`Context::difficulty_for`], and passes shares
-//! to [`Context::submit`]. `testing/coin.rs` is a complete, minimal example.
+//! [`LineSession`] (or a [`Dialect`], for a protocol without lines). A session logs its miner in
+//! with [`Context::authorize`], gives each job a difficulty with [`Context::difficulty_for`], and
+//! passes shares to [`Context::submit`]. `testing/coin.rs` is a complete, minimal example.
 //!
 //! # Invariants
 //!
-//! Most tests of this crate are in `node/xelis/mining/tests`, and `docs/internals/testing.md` lists those
-//! of the guarantees P1, P2, P6, P7, P9 and P11.
+//! Most tests of this crate are in `node/xelis/mining/tests`, and `docs/internals/testing.md` lists
+//! those of the guarantees P1, P2, P6, P7, P9 and P11.
 //!
-//! - "Accepted" is sent only after the share's batch is committed and applied, and all share responses
-//!   are sent from `share::answers`.
+//! - "Accepted" is sent only after the share's batch is committed and applied, and all share
+//!   responses are sent from `share::responder`.
 //! - A batch keeps its ID through all attempts to store it.
 //! - A share's difficulty is fixed before its hash can be known.
 //! - Hashing never runs on the network runtime.
 //! - A share that meets the block target is submitted to the daemons before any other processing.
-//! - A share never counts against its miner if it cannot be hashed, its job was withdrawn, or a failover
-//!   caused its rejection.
+//! - A share never counts against its miner if it cannot be hashed, its job was withdrawn, or a
+//!   failover caused its rejection.
 //! - A revoked token is rejected on every node, and a ban made by one node holds on the others.
 //! - The crate depends on no coin's crate, not even in tests.
 

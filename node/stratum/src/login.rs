@@ -1,7 +1,7 @@
-//! Who a miner is: what it wrote, and whether it is let in.
+//! Parsing and authorization of miner logins.
 //!
-//! The syntax is the same for every coin: `[SCHEME:]ADDRESS[.WORKER][+DIFFICULTY]`, and options in the
-//! password. The functions exported here are for protocols that carry a login in another form.
+//! The syntax is the same for every coin: `[SCHEME:]ADDRESS[.WORKER][+DIFFICULTY]`, and options in
+//! the password. The functions exported here are for protocols that carry a login in another form.
 
 pub(crate) mod authorize;
 pub(crate) mod difficulty_text;

@@ -1,5 +1,5 @@
-//! What Prometheus sees of the miners' side. Labels take values from small closed sets; nothing a
-//! miner sends ever becomes one.
+//! Prometheus metrics of the stratum server. Label values come from small fixed sets, never from
+//! miner input.
 
 use std::sync::Arc;
 
@@ -9,29 +9,29 @@ use prometheus::{
 };
 use raftpool_ledger::view::{LATENESS_CLASSES, lateness_class};
 
-/// Times from a tenth of a millisecond to ten seconds.
+/// Histogram buckets from 0.1 ms to 10 s.
 const SECONDS: [f64; 14] =
     [0.0001, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0];
 
 const BATCH_SHARES: [f64; 12] =
     [0.0, 1.0, 2.0, 5.0, 10.0, 25.0, 50.0, 100.0, 250.0, 500.0, 1000.0, 5000.0];
 
-/// All metrics of this crate; clones count into the same ones.
+/// All metrics of this crate. Clones share the same counters.
 #[derive(Clone)]
 pub(crate) struct Metrics {
     pub(crate) connections: IntGauge,
     pub(crate) workers: IntGauge,
-    /// By protection: `plain` or `tls`.
+    /// Labeled by protection: `plain` or `tls`.
     pub(crate) arrivals: ByLabel,
     pub(crate) certificate_expires: IntGauge,
-    /// By reason: why a connection was not taken.
+    /// Labeled by the reason for the rejection.
     pub(crate) connections_refused: ByLabel,
     pub(crate) abuse: AbuseMetrics,
-    /// By reason: why a connection ended.
+    /// Labeled by the reason for the disconnect.
     pub(crate) disconnects: ByLabel,
-    /// By reason: why a token, or its lack, did not let a miner in.
+    /// Logins rejected for a missing or invalid token, labeled by reason.
     pub(crate) tokens_refused: ByLabel,
-    /// By result: `accepted` or the reason of the refusal.
+    /// Labeled by result: `accepted` or the reason for the rejection.
     pub(crate) shares: ByLabel,
     pub(crate) accepted_work: IntCounter,
     pub(crate) accepted_by_lateness: ByLateness,
@@ -44,12 +44,12 @@ pub(crate) struct Metrics {
     pub(crate) credit_queue: IntGauge,
     pub(crate) batch_shares: Histogram,
     pub(crate) commit_time: Histogram,
-    /// By result: how proposals of batches ended.
+    /// Labeled by the result of the proposal.
     pub(crate) batches: ByLabel,
     pub(crate) blocks_found: IntCounter,
-    /// By result: how submissions to daemons ended.
+    /// Labeled by the result of the submission to the daemons.
     pub(crate) block_submissions: ByLabel,
-    /// By result: how proposals of found blocks ended.
+    /// Labeled by the result of the proposal.
     pub(crate) block_records: ByLabel,
     pub(crate) jobs: IntCounter,
 }
@@ -148,7 +148,7 @@ impl ByLabel {
     }
 }
 
-/// One counter for each class of lateness.
+/// One counter for each class of delay, in block heights.
 #[derive(Clone)]
 pub(crate) struct ByLateness(Arc<[IntCounter; LATENESS_CLASSES.len()]>);
 
@@ -158,23 +158,24 @@ impl ByLateness {
     }
 }
 
-/// What is done about abuse, and about what might be.
+/// Metrics of abuse protection.
 #[derive(Clone)]
 pub(crate) struct AbuseMetrics {
-    /// By reason: why something other than a share was refused.
+    /// Rejected requests other than shares, labeled by reason.
     pub(crate) refusals: ByLabel,
     pub(crate) newcomers: IntGauge,
-    /// By kind: `worker` or `ip`.
+    /// Labeled by kind: `worker` or `ip`.
     pub(crate) bans_made: ByLabel,
-    /// By kind: `worker` or `ip`.
+    /// Labeled by kind: `worker` or `ip`.
     pub(crate) bans_lifted: ByLabel,
-    /// By kind: `worker` or `ip`.
+    /// Labeled by kind: `worker` or `ip`.
     pub(crate) banned_refusals: ByLabel,
-    /// By kind: `worker` or `ip`.
+    /// Labeled by kind: `worker` or `ip`.
     pub(crate) bans: IntGaugeVec,
-    /// By reason: what was lacking, or the rank of the connection that made room.
+    /// Labeled by the exhausted resource, or by the rank of the evicted connection.
     pub(crate) shed: ByLabel,
-    /// By the bound that was reached: `connection`, `ip`, `node`, or `hasher` when that is unavailable.
+    /// Labeled by the limit that was reached: `connection`, `ip` or `node`; or `hasher` if the
+    /// hasher is unavailable.
     pub(crate) verification_refused: ByLabel,
 }
 
@@ -220,7 +221,7 @@ impl AbuseMetrics {
     }
 }
 
-/// How much of the node's capacity for verification is used.
+/// Metrics of the node's verification capacity and its utilization.
 #[derive(Clone)]
 pub(crate) struct LoadMetrics {
     pub(crate) capacity: Gauge,
@@ -289,7 +290,7 @@ impl Register<'_> {
     }
 }
 
-/// A count as a gauge takes it.
+/// Converts a count to a gauge value, saturating.
 pub(crate) fn level(count: usize) -> i64 {
     i64::try_from(count).unwrap_or(i64::MAX)
 }

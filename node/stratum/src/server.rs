@@ -1,8 +1,8 @@
-//! The server as the node sees it: who is there, and how it stops.
+//! The server's interface to the node: session queries and shutdown.
 //!
-//! `start` ties all parts together. Each listener has a task (`accept`) that takes connections; what
-//! lies around one is undone (`arrival`, `proxy_header`), and a task of its own serves it
-//! (`serve`, `connection`).
+//! `start` wires up the components. Each listener has a task that accepts connections (`accept`).
+//! After the PROXY header and the TLS handshake (`handshake`, `proxy_header`), each connection is
+//! served by its own task (`serve`, `connection`).
 
 mod accept;
 pub(crate) mod arrival;
@@ -39,14 +39,14 @@ use crate::coin::Coin;
 use crate::context::{AnyContext, Context};
 use crate::shared::Shared;
 
-/// The miners' side of a node, serving until it is shut down.
+/// A running stratum server.
 pub struct StratumServer {
     shared: Arc<Shared>,
     context: Arc<dyn AnyContext>,
     addresses: Vec<SocketAddr>,
-    /// Stops what the connections need.
+    /// Stops the tasks that the connections depend on.
     stop: CancellationToken,
-    /// A server that is dropped without a shutdown must not go on serving unseen.
+    /// Stops the server if it is dropped without a shutdown.
     _on_drop: [DropGuard; 2],
     jobs: JoinHandle<()>,
     batcher: JoinHandle<()>,
@@ -56,59 +56,59 @@ pub struct StratumServer {
 }
 
 impl StratumServer {
-    /// Where it listens, with the ports the system chose.
+    /// Returns the listening addresses, with the ports that the system assigned.
     pub fn local_addresses(&self) -> &[SocketAddr] {
         &self.addresses
     }
 
-    /// The server as its coin's protocols see it; `None` if it serves another coin than `C`.
+    /// Returns the API for the coin's protocols; `None` if the server's coin is not `C`.
     pub fn context<C: Coin>(&self) -> Option<Arc<Context<C>>> {
         let context: Arc<dyn Any + Send + Sync> = self.context.clone();
         context.downcast().ok()
     }
 
-    /// Open connections.
+    /// Returns the number of open connections.
     pub fn connections(&self) -> usize {
         self.shared.limits.open()
     }
 
-    /// Accepted shares and their work, in hashes, since the start.
+    /// Returns the number of shares accepted since the start, and their work in hashes.
     pub fn accepted(&self) -> (u64, u64) {
         let metrics = &self.shared.metrics;
         let shares = metrics.shares.of("accepted").get();
         (shares, metrics.accepted_work.get())
     }
 
-    /// Who is refused by this node and by no other, at this moment.
+    /// Returns the active bans that apply only on this node.
     pub fn local_bans(&self) -> Vec<LocalBan> {
         self.shared.bans.local()
     }
 
-    /// Ends a ban of this node alone; whether there was one. One that is in the ledger ends there.
+    /// Lifts a local ban and returns whether it existed. A ban in the ledger must be lifted there.
     pub fn lift_local_ban(&self, who: &LocalBanOf) -> bool {
         self.shared.bans.lift(who)
     }
 
-    /// Every authorized session at this moment, in order of connecting.
+    /// Returns all authorized sessions, in connection order.
     pub fn sessions(&self) -> Vec<SessionSnapshot> {
         let clients = self.shared.clients_in_order();
         clients.iter().filter_map(|one| one.snapshot()).collect()
     }
 
-    /// The authorized sessions of one miner, in order of connecting.
+    /// Returns the authorized sessions of one miner, in connection order.
     pub fn sessions_of(&self, address: &str) -> Vec<SessionSnapshot> {
         let clients = self.shared.connected_workers.of(address);
         clients.iter().filter_map(|one| one.snapshot()).collect()
     }
 
-    /// What this node has refused to workers of a miner, and no ledger says: shares of those that
-    /// have none accepted, and logins of any.
+    /// Returns this node's rejections for a miner's workers that are not in the ledger: the shares
+    /// of workers without an accepted share, and the logins of any worker.
     pub fn refused_workers_of(&self, address: &str) -> Vec<RefusedWorker> {
         self.shared.newcomers.of(address)
     }
 
-    /// Stops taking connections and shares, finishes and answers those under way as far as
-    /// `drain_ms` reaches, and closes.
+    /// Stops accepting connections and shares, responds to pending shares for up to `drain_ms`, and
+    /// closes all connections.
     pub async fn shutdown(self) {
         self.shared.drain.cancel();
         if let Some(certificate) = &self.certificate {

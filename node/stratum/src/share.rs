@@ -1,8 +1,9 @@
-//! The way of a share, from its connection to its answer.
+//! The share pipeline, from submission to response.
 //!
-//! Each step hands it on to the next and never sees it again: `submit` makes the cheap checks,
-//! `verify` hashes it and looks at the hash, `credit` has it stored (`blocks` does, if it is a block),
-//! and `answers` says what came of it. A share that is lost on its way is answered by being dropped.
+//! Each stage passes ownership to the next: `submit` runs the cheap checks, `verify` hashes the
+//! share and checks the hash, `credit` stores it (or `blocks`, if it is a block), and `responder`
+//! sends the result. A share that is dropped on the way sends an error response from its
+//! destructor.
 
 pub(crate) mod answers;
 pub(crate) mod blocks;
@@ -29,31 +30,32 @@ use answers::Answers;
 use fair_queue::Lane;
 use submit::{SeenShares, ShareKey};
 
-/// What is said of a share that was lost on its way.
+/// Error message for a share that was dropped in the pipeline.
 const LOST: &str = "internal pool error, the share may not count";
 
-/// A share that passed the cheap checks and is not answered yet. One that is dropped on its way,
-/// because what handled it panicked, is answered all the same: its connection counts it as under
-/// way until then.
+/// A share that passed the cheap checks and awaits its response.
+///
+/// If a panic drops it, it still sends a response, because its connection counts it as in flight
+/// until then.
 pub(crate) struct Share {
     pub(crate) client: Arc<Client>,
     pub(crate) answers: Arc<Answers>,
-    /// `None`: it is answered.
+    /// `None` once the response has been sent.
     pub(crate) id: Option<RequestId>,
     pub(crate) job: Arc<dyn Job>,
     pub(crate) key: ShareKey,
-    /// What its job asked for, and what it is paid for.
+    /// The difficulty that the job required, and at which the share is credited.
     pub(crate) difficulty: u64,
-    /// How many heights its job was behind when it arrived.
+    /// Age of the job, in heights, when the share arrived.
     pub(crate) heights_late: u64,
-    /// Wall clock when it arrived.
+    /// Wall-clock arrival time.
     pub(crate) received_at_ms: u64,
-    /// Since when it waits for the ledger; before, since when it waits for a verifier.
+    /// When the share began to wait for its current stage: first a verifier, then the ledger.
     pub(crate) waiting_since: Instant,
 }
 
 impl Share {
-    /// Whom its hashing is charged to.
+    /// Returns the share's lane in the verification queue.
     fn lane(&self) -> Lane {
         Lane {
             connection: self.client.id,
@@ -63,7 +65,8 @@ impl Share {
         }
     }
 
-    /// What the ledger books. `None` without an account, which no share gets here without.
+    /// Returns the ledger command for the share. It is `None` only without an account, which cannot
+    /// happen at this stage.
     fn command(&self) -> Option<ShareCommand> {
         let account = self.client.account.get()?;
         let port_options = &self.client.visitor.port_options;
@@ -85,7 +88,7 @@ impl Share {
         })
     }
 
-    /// What its connection remembers of shares.
+    /// Locks the connection's table of seen shares.
     fn seen_shares(&self) -> MutexGuard<'_, SeenShares> {
         self.client.seen_shares.lock()
     }
@@ -133,7 +136,7 @@ mod tests {
         let bounds = Bounds { queue_max: 10, per_source_max: 10 };
         let metrics = context.shared.metrics.clone();
         let verifier = Verifier::start(1, bounds, metrics, Arc::default(), verify).unwrap();
-        // The first may come again; the second was on its way to be credited.
+        // The first share may be resubmitted; the second was about to be credited.
         for (nonce, remembered) in [(0, None), (1, Some(ShareResult::Uncertain))] {
             let mut share = testing::task(&context, &client, nonce).share;
             share.difficulty = 1 + nonce;

@@ -1,4 +1,4 @@
-//! What all connections share, whatever their coin and protocol.
+//! State shared by all connections, independent of coin and protocol.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -23,8 +23,7 @@ use crate::server::farewells::Farewells;
 use crate::share::answers::Answers;
 use crate::share::reports::Reports;
 
-/// The pool as a connection sees it. Each part is here once; the parts know each other only where
-/// they need to.
+/// The server's components, each held once. They reference each other only where necessary.
 pub(crate) struct Shared {
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) clock: Arc<dyn Clock>,
@@ -33,7 +32,7 @@ pub(crate) struct Shared {
     /// Stops accepting and drains connections.
     pub(crate) drain: CancellationToken,
     pub(crate) connections: TaskTracker,
-    /// Numbers connections and extra nonces.
+    /// The next number for a connection or an extra nonce.
     pub(crate) next_number: AtomicU64,
 
     /// Every open connection by its number.
@@ -56,12 +55,12 @@ pub(crate) struct Shared {
     pub(crate) line_bytes_max: usize,
     pub(crate) malformed_lines_max: u32,
     pub(crate) requests_before_authorization_max: u32,
-    /// Of one connection.
+    /// Per connection.
     pub(crate) shares_in_flight_max: usize,
 }
 
 impl Shared {
-    /// Every open connection, in order of connecting.
+    /// Returns all open connections, in connection order.
     pub(crate) fn clients_in_order(&self) -> Vec<Arc<Client>> {
         let mut clients: Vec<_> = self.clients.lock().values().cloned().collect();
         clients.sort_unstable_by_key(|client| client.id);

@@ -1,5 +1,5 @@
-//! A server without connections or templates, for tests of what nobody can bring about from
-//! outside.
+//! Test fixtures: a server without connections or templates, for cases that cannot be triggered
+//! from outside.
 
 mod coin;
 
@@ -25,7 +25,6 @@ use crate::share::Share;
 use crate::share::submit::ShareKey;
 use crate::share::verify::Task;
 
-/// A clock that does not move.
 pub(crate) struct Still;
 
 impl Clock for Still {
@@ -34,7 +33,7 @@ impl Clock for Still {
     }
 }
 
-/// The usual settings on a free port, with difficulties from 1.
+/// Returns the default settings on a free port, with difficulties starting at 1.
 pub(crate) fn config() -> StratumConfig {
     StratumConfig {
         starting_difficulty: 1,
@@ -43,7 +42,7 @@ pub(crate) fn config() -> StratumConfig {
     }
 }
 
-/// The parts of a server, with a registry of its own.
+/// Creates server dependencies with a new metrics registry.
 pub(crate) fn parts(cluster: Arc<dyn Cluster>) -> StratumParts {
     StratumParts {
         cluster,
@@ -53,7 +52,7 @@ pub(crate) fn parts(cluster: Arc<dyn Cluster>) -> StratumParts {
     }
 }
 
-/// A server of the test coin.
+/// Starts a server of the test coin.
 pub(crate) async fn server_over(
     cluster: Arc<dyn Cluster>,
     config: StratumConfig,
@@ -64,24 +63,24 @@ pub(crate) async fn server_over(
     (server, context)
 }
 
-/// A server over an empty ledger.
+/// Starts a server with an empty ledger.
 pub(crate) async fn server() -> (StratumServer, Arc<Context<TestCoin>>) {
     server_over(Arc::new(MemoryCluster::new()), config()).await
 }
 
-/// A connection without a socket, and where the answers to its shares come out.
+/// Creates a client without a socket, and the receiver for its share responses.
 pub(crate) fn client(
     context: &Context<TestCoin>,
 ) -> (Arc<Client>, mpsc::UnboundedReceiver<Answer>) {
     Client::new(context.unique_number(), visitor(), 1)
 }
 
-/// Metrics in a registry of their own.
+/// Creates metrics in a new registry.
 pub(crate) fn metrics() -> Metrics {
     Metrics::register(&prometheus::Registry::new()).unwrap()
 }
 
-/// The usual bounds on connections, with a change.
+/// Creates connection limits from the default settings, modified by `change`.
 pub(crate) fn limits(change: impl FnOnce(&mut StratumConfig)) -> Arc<ConnectionLimits> {
     let mut config = StratumConfig::new(Vec::new());
     change(&mut config);
@@ -89,7 +88,7 @@ pub(crate) fn limits(change: impl FnOnce(&mut StratumConfig)) -> Arc<ConnectionL
     ConnectionLimits::new(&config, blocked_addresses, metrics().abuse.shed)
 }
 
-/// Somebody on this machine.
+/// Returns the info of a loopback connection.
 pub(crate) fn visitor() -> Visitor {
     Visitor {
         remote: ([127, 0, 0, 1], 1).into(),
@@ -99,7 +98,7 @@ pub(crate) fn visitor() -> Visitor {
     }
 }
 
-/// A share for a job of its own.
+/// Creates a verification task with its own job.
 pub(crate) fn task(
     context: &Context<TestCoin>,
     client: &Arc<Client>,

@@ -1,8 +1,8 @@
-//! What is said of the rule for workers' difficulty, tried in the simulation that the benchmark
-//! prints: no peer's rule is better by more than a fifth in any of its columns, but for how rarely
-//! ckpool changes a steady worker's difficulty.
+//! Checks the documented claim about vardiff in the benchmark's simulation: no other pool's
+//! algorithm is better by more than a fifth in any metric, except that ckpool changes a steady
+//! worker's difficulty less often.
 //!
-//! `RAFTPOOL_TEST_SEED` gives other luck to everyone.
+//! `RAFTPOOL_TEST_SEED` sets the random seed.
 
 #[path = "../benches/vardiff/figures.rs"]
 mod figures;
@@ -13,22 +13,22 @@ mod rules;
 #[path = "../benches/vardiff/simulation.rs"]
 mod simulation;
 
-// The code the server runs, not a copy of it.
+// Runs the server's own code, not a copy.
 use raftpool_stratum::vardiff::{Aim, Vardiff};
 
 use figures::Figures;
 use ours::Ours;
 use rules::{Ckpool, Miningcore, Nomp};
 
-/// Workers per figure; the benchmark has four times as many.
+/// Number of simulated workers per metric; the benchmark uses four times as many.
 const WORKERS: u64 = 100;
-/// How much better than ours a figure may be.
+/// Maximum factor by which another algorithm may be better.
 const BETTER_MAX: f64 = 1.2;
-/// ckpool changes a steady worker's difficulty more rarely, and needs so long to follow one that
-/// became ten times slower.
+/// ckpool changes a steady worker's difficulty less often, but takes at least this long to follow a
+/// worker that becomes ten times slower.
 const CKPOOL_SLOWER_S_MIN: f64 = 1_200.0;
 
-/// A column of the table; less is better.
+/// A metric of the comparison; lower is better.
 type Column = (&'static str, fn(&Figures) -> f64);
 
 const COLUMNS: [Column; 7] = [

@@ -1,5 +1,5 @@
-//! Many accounts, written through the log of a node that does not run. The first of them are farms:
-//! logged in, with an address whose workers were each put into a group.
+//! Seeds a stopped node with many accounts through its Raft log. The first accounts are farms: each
+//! is logged in and follows an address whose workers are all assigned to a group.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -20,11 +20,11 @@ use raftpool_secrets::{Keyring, Purpose};
 use raftpool_store::stored_identity;
 use raftpool_tests::account::{KEY_FILE, PASSWORD};
 
-/// Workers of a farm.
+/// Workers per farm.
 pub const WORKERS_EACH: u64 = 100;
 /// The id of each farm's group.
 pub const GROUP: u64 = 1;
-/// Commands on their way at once, which share a write to the disk.
+/// Number of concurrent commands, which share one disk write.
 const IN_FLIGHT: usize = 128;
 const FARMS_PER_BATCH: usize = 10;
 
@@ -36,7 +36,7 @@ pub fn session(farm: u64) -> String {
     format!("session-of-{farm}")
 }
 
-/// As long as real ones.
+/// Returns an address of realistic length.
 pub fn address(farm: u64) -> String {
     format!("xet:a{farm:058x}")
 }
@@ -54,7 +54,7 @@ pub async fn fill(directory: &Path, accounts: u64, farms: u64) -> Result<()> {
             farms.iter().flat_map(|farm| workers.iter().map(|worker| share(*farm, worker)));
         propose(&node, vec![credit_shares(sequence, shares.collect())]).await?;
     }
-    // One hash for all: making each its own would take an hour, and checking costs the same.
+    // All accounts share one hash: separate hashes would take an hour, and cost the same to verify.
     let hash = Hasher::default().hash(PASSWORD, &rand::random());
     let commands = |id: u64| {
         let mut commands = vec![Body::CreateUser(CreateUser {

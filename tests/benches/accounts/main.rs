@@ -1,9 +1,9 @@
-//! What accounts cost one node: honest miners' shares beside a storm of log-ins against without one, and
-//! the time of a log-in and of an account's pages in full books beside a miner's public page. Prints
-//! numbers.
+//! Benchmarks the cost of accounts on one node: share throughput with and without a login flood,
+//! and the latency of logins and account pages on a large ledger compared with a miner's public
+//! page.
 //!
-//! `RAFTPOOL_BENCH_ACCOUNTS` (100,000; 0 leaves the pages out), `RAFTPOOL_BENCH_WORKERS` (1,000,000) and
-//! `RAFTPOOL_BENCH_ROUNDS` (21, of the storm; 0 leaves it out) set how much there is of each.
+//! `RAFTPOOL_BENCH_ACCOUNTS` (default 100,000; 0 skips the pages), `RAFTPOOL_BENCH_WORKERS`
+//! (1,000,000) and `RAFTPOOL_BENCH_ROUNDS` (21 flood rounds; 0 skips the flood) set the scale.
 
 mod books;
 mod storm;
@@ -18,9 +18,8 @@ use serde_json::Value;
 
 use books::{GROUP, WORKERS_EACH, address, name, session};
 
-/// Requests for each page.
 const VISITS: u64 = 200;
-/// Fewer than a network may try at once.
+/// Below the per-network limit for a burst of login attempts.
 const LOG_INS: u64 = 25;
 
 #[tokio::main]
@@ -65,7 +64,7 @@ async fn measure_pages(accounts: u64, farms: u64) -> Result<()> {
     let mut took = vec![Vec::new(); pages.len()];
     for visit in 0..VISITS {
         for (place, (page, took)) in (0..).zip(pages.iter().zip(&mut took)) {
-            // Another one for each page, so that none warms the cache for the next.
+            // Use a different farm for each page, so that no request warms the cache for the next.
             let farm = 1 + (visit * farms / VISITS + 5 * place) % farms;
             visitor.cookie = format!("{cookie}={}", session(farm));
             let path = format!("/api/v1/{}", page.replace("ADDRESS", &address(farm)));

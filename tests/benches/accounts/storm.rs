@@ -1,6 +1,7 @@
-//! Miners that keep every core checking shares, with and without more log-ins than the node can hash.
-//! Whoever logs in runs on the same cores, and that counts against the miners as well.
-//! Then people who know their password, beside the same storm.
+//! Measures share throughput with all cores verifying, with and without more logins than the node
+//! can hash. The login clients run on the same cores, which also reduces throughput.
+//!
+//! Also measures legitimate logins during the same flood.
 
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
@@ -12,7 +13,7 @@ use raftpool_tests::logins::{NAME, SOURCES, people_beside_storm, storm};
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 use serde_json::json;
 
-/// Short, so that the machine is the same in a round and in those around it.
+/// Short, so that machine conditions are similar in adjacent rounds.
 const ROUND: Duration = Duration::from_secs(2);
 const HASHES: &str = "raftpool_password_hashes_total";
 const SATURATING: [&str; 3] = ["--connections=4", "--saturate", "--in-flight=32"];
@@ -31,7 +32,7 @@ pub async fn measure(rounds: u64) -> Result<()> {
         "accepted shares with v3 hashing on all cores, beside {SOURCES} wrong log-ins a second"
     );
     Visitor::register(pool.node.addresses().context("its addresses")?.api, NAME).await?;
-    // The default, and what the same storm would take without it.
+    // Compare the default niceness with no lowered priority.
     for nice in ["19", "0"] {
         ensure!(pool.node.stop().await, "the node did not stop");
         pool.node.start(&[("RAFTPOOL__ACCOUNTS__HASHING_NICE", nice)]).await?;

@@ -1,4 +1,4 @@
-//! Many ask at once, again and again, one path after the other.
+//! Sends concurrent requests to each API path in turn.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -10,19 +10,20 @@ use raftpool_tests::processes::Pool;
 
 use super::{AIM_PER_CORE, cpu_time};
 
-/// Connections that ask.
+/// Number of concurrent client connections.
 const ASKING: u64 = 8;
 
-/// How long the node is looked at, and how often in a row it must be at rest, before it is asked.
+/// Length of a CPU usage sample, and the number of consecutive idle samples required before
+/// measuring.
 const LOOK: Duration = Duration::from_secs(1);
 const QUIET_LOOKS: u32 = 5;
-/// After so long it is asked as it is.
+/// After this time, measuring starts even if the node is still busy.
 const SETTLE_MAX: Duration = Duration::from_secs(120);
 
-/// Its name, and the path of the request of a number.
+/// A name, and a function from request number to request path.
 pub type Path = (&'static str, Box<dyn Fn(u64) -> String + Send + Sync>);
 
-/// Asks each path for so long, and all of them in turn, and prints what it found.
+/// Requests each path for `time`, then a mix of all paths, and prints the results.
 pub async fn measure(pool: &Pool, paths: &[Path], time: Duration) -> Result<()> {
     let process_id = pool.node.id().await.context("the node runs")?;
     let address = pool.node.addresses().context("the node's addresses")?.api;
@@ -35,7 +36,7 @@ pub async fn measure(pool: &Pool, paths: &[Path], time: Duration) -> Result<()> 
         "path                                  per second   per core   p50 ms   p99 ms  mean bytes"
     );
     for (name, path) in paths {
-        // The first answers warm what is kept in memory.
+        // Warm the caches.
         ask(&base, path, Duration::from_millis(300)).await?;
         let before = cpu_time(process_id)?;
         let asked = ask(&base, path, time).await?;
@@ -54,8 +55,8 @@ pub async fn measure(pool: &Pool, paths: &[Path], time: Duration) -> Result<()> 
     Ok(())
 }
 
-/// Waits until the node has little to do by itself: after a year was written and the node started, its
-/// database still puts itself in order, and whatever is asked first would pay for that.
+/// Waits until the node is nearly idle. After seeding and startup its database is still compacting,
+/// which would skew the first measurement.
 async fn settle(process_id: u32) -> Result<()> {
     let started = Instant::now();
     let mut quiet = 0;

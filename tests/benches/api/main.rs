@@ -1,12 +1,13 @@
-//! What the API of one node costs with a year of a pool in its books: latencies and requests per
-//! second and core by path, the memory of thousands of open streams of events, and what they cost
-//! while shares come. Prints numbers.
+//! Benchmarks the API of one node with a year of history in its ledger: latency and requests per
+//! second and core for each path, the memory of thousands of open event streams, and their CPU cost
+//! while shares arrive.
 //!
-//! The node is a process of its own, so that its processor time and memory are its alone; whoever asks
-//! shares its cores, so latencies are those of a machine that is busy with both. What a core bears is
-//! reckoned from the node's processor time and not from the clock.
-//! `RAFTPOOL_BENCH_DAYS` (365), `RAFTPOOL_BENCH_STREAMS` (5,000) and `RAFTPOOL_BENCH_SECONDS` (4, for
-//! each path) set how much there is of each.
+//! The node runs as a separate process, so that its CPU time and memory are measured in isolation.
+//! The clients share its cores, so latencies reflect a machine that runs both. Throughput per core
+//! is computed from the node's CPU time, not from wall time.
+//!
+//! `RAFTPOOL_BENCH_DAYS` (default 365), `RAFTPOOL_BENCH_STREAMS` (5,000) and
+//! `RAFTPOOL_BENCH_SECONDS` (4 per path) set the scale.
 
 mod asking;
 mod streams;
@@ -20,7 +21,7 @@ use raftpool_tests::processes::{Pool, PoolOptions};
 
 use year::{MINERS, Year, address};
 
-/// What the design aims at.
+/// Design target in requests per second and core.
 const AIM_PER_CORE: u64 = 5_000;
 
 fn main() -> Result<()> {
@@ -47,7 +48,8 @@ async fn run() -> Result<()> {
     Ok(())
 }
 
-/// Paths as pages ask for them, each for other miners and blocks from one request to the next.
+/// Returns the paths that the dashboard requests. Successive requests use different miners and
+/// blocks.
 fn paths() -> Vec<asking::Path> {
     fn of(miner: u64) -> String {
         format!("/api/v1/miners/{}", address(miner % MINERS))
@@ -69,7 +71,7 @@ fn paths() -> Vec<asking::Path> {
     ]
 }
 
-/// Lets so many streams in.
+/// Raises the configured limits to allow `streams` event streams.
 fn widen(pool: &Pool, streams: u64) -> Result<()> {
     let file = pool.config_file();
     let text = std::fs::read_to_string(&file).context("read the configuration")?;
@@ -81,12 +83,13 @@ fn widen(pool: &Pool, streams: u64) -> Result<()> {
     std::fs::write(&file, text.replace("[api]\n", &wide)).context("write the configuration")
 }
 
-/// Processor time that a process has used so far.
+/// Returns the CPU time that a process has used so far.
 fn cpu_time(process_id: u32) -> Result<Duration> {
     let stat = std::fs::read_to_string(format!("/proc/{process_id}/stat"))?;
     let fields: Vec<&str> =
         stat.rsplit_once(')').context("a name in parentheses")?.1.split_whitespace().collect();
-    // The 14th and 15th of all, of which two stand before the parenthesis; in hundredths of a second.
+    // Fields 14 and 15 (`utime` and `stime`), in hundredths of a second. The split removed the
+    // first two fields.
     let ticks: u64 = fields[11].parse::<u64>()? + fields[12].parse::<u64>()?;
     Ok(Duration::from_millis(10 * ticks))
 }

@@ -1,5 +1,5 @@
-//! Thousands of open streams of events on one node: what each costs in memory, and what all of them
-//! cost while nothing and while something happens.
+//! Measures thousands of open event streams on one node: memory per stream, and total CPU usage
+//! when idle and while shares arrive.
 
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -13,16 +13,16 @@ use tokio::net::{TcpSocket, TcpStream};
 
 use super::cpu_time;
 
-/// Streams from one address of loopback: visitors have addresses of their own.
+/// Streams per loopback source address, because real clients have distinct addresses.
 pub const PER_ADDRESS: usize = 200;
-/// Streams that are opened at once.
+/// Number of streams opened concurrently.
 const AT_ONCE: usize = 100;
-/// How long the node's processor time is looked at.
+/// Duration of a CPU usage sample.
 const LOOK: Duration = Duration::from_secs(10);
-/// Longest time for news to come to everybody.
+/// Maximum time for an event to reach every stream.
 const DEADLINE: Duration = Duration::from_secs(30);
 
-/// Opens so many streams, and prints what they cost.
+/// Opens `count` streams and prints their cost.
 pub async fn measure(pool: &Pool, count: usize) -> Result<()> {
     let address = pool.node.addresses().context("the node's addresses")?.api;
     let before = pool.node.resident_bytes().await?;
@@ -41,7 +41,7 @@ pub async fn measure(pool: &Pool, count: usize) -> Result<()> {
         grown as f64 / count as f64 / 1_024.0
     );
     println!("  nothing happens: {:.1} % of a core", load(pool).await?);
-    // Without a chain there is no work, and no share.
+    // Without a chain there are no jobs and thus no shares.
     let blocks = serde_json::json!({"count": 2});
     pool.control("produce_blocks", blocks).await?;
     let arguments = ["--connections=100", "--duration=3600"];
@@ -58,7 +58,7 @@ pub async fn measure(pool: &Pool, count: usize) -> Result<()> {
     Ok(())
 }
 
-/// Opens a stream and reads its beginning.
+/// Opens a stream and reads up to its first pool event.
 async fn open(address: SocketAddr, number: usize) -> Result<TcpStream> {
     let socket = TcpSocket::new_v4()?;
     let visitor = u8::try_from(1 + number / PER_ADDRESS)?;
@@ -75,10 +75,11 @@ async fn open(address: SocketAddr, number: usize) -> Result<TcpStream> {
     Ok(stream)
 }
 
-/// When the first and the last stream got news of the pool; signs of life and other topics are none.
+/// Returns when the first and the last stream received the next pool event. Keepalives and other
+/// topics are ignored.
 async fn hear(streams: &mut [TcpStream]) -> Result<(Instant, Instant)> {
     for stream in streams.iter() {
-        // What came before is no news.
+        // Discard earlier events.
         let mut waste = [0; 16_384];
         while stream.try_read(&mut waste).is_ok_and(|count| count > 0) {}
     }
@@ -91,7 +92,7 @@ async fn hear(streams: &mut [TcpStream]) -> Result<(Instant, Instant)> {
     Ok((*first, *last))
 }
 
-/// Reads lines until one begins an event of the pool.
+/// Reads lines until a pool event starts, and returns the time.
 async fn news(stream: &mut TcpStream) -> Result<Instant> {
     let mut lines = BufReader::new(stream);
     let mut line = String::new();
@@ -104,7 +105,7 @@ async fn news(stream: &mut TcpStream) -> Result<Instant> {
     }
 }
 
-/// The node's part of a core, in hundredths.
+/// Returns the node's CPU usage in percent of one core.
 async fn load(pool: &Pool) -> Result<f64> {
     let process_id = pool.node.id().await.context("the node runs")?;
     let before = cpu_time(process_id)?;

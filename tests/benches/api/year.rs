@@ -1,4 +1,4 @@
-//! A year of a pool, written into the data directory of a node that does not run.
+//! Seeds the data directory of a stopped node with a year of pool history.
 
 use std::fmt;
 use std::path::Path;
@@ -17,21 +17,20 @@ use raftpool_ledger::{Cluster, Outcome, StateRead, compose};
 use raftpool_raft::{RaftNode, RaftNodeConfig};
 use raftpool_store::stored_identity;
 
-/// Miners of the pool.
 pub const MINERS: u64 = 2_000;
 const WORKERS_EACH: u64 = 5;
 const BLOCKS_PER_DAY: u64 = 10;
 const DAY_MS: u64 = 86_400_000;
-/// Spans of ten minutes before now in which everybody works.
+/// Number of most recent ten-minute spans in which every worker submits a share.
 const NEWEST_SPANS: u64 = 18;
 const SPAN_MS: u64 = 600_000;
 const SHARES_PER_COMMAND: u64 = 1_000;
-/// So that the work of a day is that of its blocks.
+/// The network difficulty is derived from this, so that a day's work matches its number of blocks.
 const SHARE_DIFFICULTY: u64 = 1_000_000;
 const NETWORK_DIFFICULTY: u64 = SHARE_DIFFICULTY * MINERS * WORKERS_EACH / BLOCKS_PER_DAY;
 const REWARD_ATOMIC: u64 = 143_000_000;
 
-/// What was written.
+/// Summary of the seeded history.
 pub struct Year {
     days: u64,
     shares: u64,
@@ -53,7 +52,7 @@ impl fmt::Display for Year {
     }
 }
 
-/// An address as long as real ones.
+/// Returns an address of realistic length.
 pub fn address(miner: u64) -> String {
     format!("xet:a{miner:058x}")
 }
@@ -67,7 +66,7 @@ struct Writer {
 }
 
 impl Year {
-    /// Writes the days before now, behind the settings that are there.
+    /// Writes `days` days of history up to now, keeping the existing settings.
     pub async fn fill(directory: &Path, days: u64) -> Result<Self> {
         let started = Instant::now();
         let identity = stored_identity(directory)?.context("the node has founded its pool")?;
@@ -79,7 +78,7 @@ impl Year {
         let settings = read(&*founded, |state| LedgerView::new(state).settings())?;
         let settings = settings.context("settings")?;
         founded.shutdown().await;
-        // The ledger's time does not go back, so the year begins in books of its own.
+        // Ledger time cannot go backwards, so the history needs a new ledger.
         std::fs::remove_dir_all(directory)?;
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?;
         let now_ms = u64::try_from(now.as_millis())?;
@@ -114,7 +113,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Everybody's work of the last hours, so that speeds are those of a pool that runs.
+    /// Adds recent work for every worker, so that hash rates match those of a running pool.
     async fn newest(&mut self) -> Result<()> {
         self.now_ms -= NEWEST_SPANS * SPAN_MS;
         let commands = MINERS * WORKERS_EACH / SHARES_PER_COMMAND;

@@ -1,5 +1,6 @@
-//! The time from the first to the last of many miners' receipt of a job: from a node, and from two
-//! threads that do nothing but write the same line. The same reader takes both, in alternating rounds.
+//! Measures the time between the first and the last of many miners receiving a job, both from a
+//! node and from a baseline of two threads that only write the same line. Both use the same reader
+//! code, in alternating rounds.
 
 use std::io::Write;
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -29,9 +30,11 @@ impl Readers {
         (sender, Self { receipts })
     }
 
-    /// Waits until every connection has one more job. Returns the milliseconds from first to last.
+    /// Waits until every connection has received another job. Returns the milliseconds between the
+    /// first and the last.
     async fn spread_ms(&mut self) -> Result<f64> {
-        // Not woken for each receipt, which would take the cores from what is measured.
+        // Poll instead of waking on each receipt, which would take CPU time from the code being
+        // measured.
         let all = async {
             while self.receipts.len() < MINER_COUNT {
                 sleep(PAUSE).await;

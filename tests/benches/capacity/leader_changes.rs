@@ -1,5 +1,7 @@
-//! The longest time without an accepted share when the leader changes, with the default timing.
-//! `RAFTPOOL_BENCH_KILLS` (50) says how often.
+//! Measures the longest time without an accepted share during a leader change, with the default
+//! timing.
+//!
+//! `RAFTPOOL_BENCH_KILLS` (default 50) sets the number of repetitions.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -29,7 +31,7 @@ fn print(event: &str, mut gaps_us: Vec<u64>) {
     println!("| time without an accepted share when {event} | p50 {p50} ms, p99 {p99} ms |");
 }
 
-/// Has another node lead, again and again.
+/// Transfers leadership `count` times.
 async fn transfers(pool: &Arc<ClusterPool>, count: u64) -> Result<()> {
     let mut gaps_us = Vec::new();
     for _ in 0..count {
@@ -44,7 +46,7 @@ async fn transfers(pool: &Arc<ClusterPool>, count: u64) -> Result<()> {
     Ok(())
 }
 
-/// Kills the leader, again and again.
+/// Kills the leader `count` times.
 async fn kills(pool: &Arc<ClusterPool>, count: u64) -> Result<()> {
     let mut gaps_us = Vec::new();
     for _ in 0..count {
@@ -60,19 +62,18 @@ async fn kills(pool: &Arc<ClusterPool>, count: u64) -> Result<()> {
     Ok(())
 }
 
-/// A miner that sends one share after the other and remembers the longest time between two
-/// accepted ones.
+/// A miner that submits shares one at a time and records the longest gap between accepted ones.
 struct Watcher {
     stop: watch::Sender<bool>,
     task: JoinHandle<Result<Duration>>,
 }
 
-/// One watcher on every node but one, each after its first accepted shares.
+/// Starts a watcher on every node other than `except`, and waits for its first accepted shares.
 async fn watch_all(pool: &ClusterPool, but: Option<u64>) -> Result<Vec<Watcher>> {
     let members: Vec<Arc<Member>> = pool.members();
     let mut watchers = Vec::new();
     for member in members.iter().filter(|member| Some(member.id) != but) {
-        // One that was just started says so a moment after it is a healthy member.
+        // A restarted node reports its stratum address shortly after it becomes a healthy member.
         let node = wait::until("the node serves miners", HEALING_DEADLINE, || async {
             Ok(member.process.stratum())
         })
@@ -91,7 +92,7 @@ async fn watch_all(pool: &ClusterPool, but: Option<u64>) -> Result<Vec<Watcher>>
 
 async fn watch_gaps(mut miner: ScriptedMiner, stopped: watch::Receiver<bool>) -> Result<Duration> {
     let (mut longest, mut last, mut accepted) = (Duration::ZERO, Instant::now(), miner.accepted);
-    // The last share is answered after what happened is over.
+    // The last share is submitted after the leader change has been triggered and must be accepted.
     loop {
         let is_last = *stopped.borrow();
         miner.submit_fresh(1).await?;

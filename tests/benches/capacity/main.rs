@@ -1,8 +1,9 @@
-//! What a node can take when it hashes every share, as one table. The emulated workers run on the same
-//! cores and follow their difficulty; the node pays for a real hash per share and then accepts it.
+//! Benchmarks the capacity of a node that hashes every share, and prints one table. The emulated
+//! workers run on the same cores and follow their assigned difficulty; the node computes a real
+//! hash for each share and then accepts it regardless.
 //!
-//! `RAFTPOOL_BENCH_WORKERS` (19,000) sets their number. Arguments choose rows: `hash`, `idle`, `cost`,
-//! `fan-out`, `crowd`, `failover`, `leader`.
+//! `RAFTPOOL_BENCH_WORKERS` (default 19,000) sets the number of workers. Arguments select rows:
+//! `hash`, `idle`, `cost`, `fan-out`, `crowd`, `failover`, `leader`.
 
 mod fan_out;
 mod leader_changes;
@@ -26,9 +27,9 @@ use serde_json::json;
 use tokio::time::{Instant, sleep, sleep_until};
 
 const STARTING_DIFFICULTY: u64 = 10_000;
-/// The speed for which the starting difficulty is right.
+/// The hash rate that matches the starting difficulty.
 const FITTING_HASHRATE: u64 = STARTING_DIFFICULTY / 5;
-/// Seconds that the node has after the last worker has arrived, and seconds measured after that.
+/// Settling time after the last worker has connected, and the measurement time that follows.
 const SETTLING_S: usize = 30;
 const MEASURED_S: usize = 40;
 const COST_ONLY: (&str, &str) = ("RAFTPOOL__STRATUM__VERIFICATION", "cost-only");
@@ -70,7 +71,7 @@ fn median(mut values: Vec<f64>) -> f64 {
     values[values.len() / 2]
 }
 
-/// Three nodes with the default timing, not that of the tests.
+/// Starts three nodes with production timing instead of test timing.
 async fn start_cluster(pool: PoolOptions) -> Result<Arc<ClusterPool>> {
     let defaults = raftpool_raft::Timing::default();
     ClusterPool::start(ClusterOptions {
@@ -102,7 +103,7 @@ fn options(workers: usize, verifier_threads: usize) -> PoolOptions {
         share_difficulty: STARTING_DIFFICULTY,
         hashing: true,
         verifier_threads,
-        // Its last places are for workers that the ledger knows.
+        // The last connection slots are reserved for workers known to the ledger.
         connections_max: workers + workers / 16,
         has_accounts: true,
         ..PoolOptions::default()
@@ -190,7 +191,7 @@ async fn crowd(workers: usize, hashrate: u64, interval_max_ms: &str) -> Result<(
     Visitor::register(api, NAME).await?;
     let started = Instant::now();
     let load = start_workers(&[stratum], workers, hashrate)?;
-    // Without regulation the node turns most of them away.
+    // Without share interval regulation, the node rejects most workers, so a timeout is expected.
     let _ = wait::until("all are there", Duration::from_secs(40), || async {
         sleep(Duration::from_millis(500)).await;
         let there = pool.node.metric("raftpool_stratum_workers").await?;

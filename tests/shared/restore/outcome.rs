@@ -1,4 +1,4 @@
-//! Judges a history by the chain's own transfers and balance.
+//! Checks the outcome of a history against the chain's transfers and balance.
 
 use super::{Network, Pool};
 
@@ -6,7 +6,7 @@ impl<N: Network> Pool<N> {
     pub(super) fn check_outcome(&self) {
         assert!(self.view(|view| view.verify()).is_empty());
         let transactions = self.network.transactions().split_off(self.past_transactions);
-        // A reconciliation divides a fee evenly, which may differ from the lost division.
+        // Reconciliation splits a fee evenly, which may differ from the split in the lost ledger.
         let slack_atomic: u64 = transactions.iter().map(|it| it.fee_atomic).sum();
         for address in &self.addresses {
             let transfers = transactions.iter().flat_map(|it| &it.transfers);

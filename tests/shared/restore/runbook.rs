@@ -1,4 +1,4 @@
-//! What an operator does after a restore, step by step.
+//! The steps that an operator follows after a restore.
 
 use super::*;
 
@@ -9,7 +9,8 @@ impl<N: Network> Pool<N> {
             reason: "restored".into(),
         }));
         self.pause(true, true);
-        // Only the funding can expose a wallet of outputs that was restored from too recent a height.
+        // For an output-based wallet, only the funding record can reveal a restore from too recent
+        // a height.
         let has_funding = self.view(|view| view.wallet_history()).funding.is_some();
         if self.below(3) == 0 && (has_funding || self.params.id.is_default()) {
             self.situations.insert("an incomplete wallet");
@@ -41,7 +42,8 @@ impl<N: Network> Pool<N> {
         }
     }
 
-    /// Repeats `payout reconcile` until nothing blocks it. What waiting does not cure is the wallet's.
+    /// Repeats `payout reconcile` until it succeeds. If waiting does not help, the wallet is
+    /// restored in full.
     async fn reconcile(&mut self) {
         let mut last = None;
         for attempt in 0..8 {
@@ -68,7 +70,7 @@ impl<N: Network> Pool<N> {
         panic!("reconciliation stays blocked: {last:#?}");
     }
 
-    /// The operator consults the logs only about what the preview marks.
+    /// The operator consults the logs only for transfers that the preview marks as uncertain.
     fn look_up_payees(&mut self, preview: &Reconciliation) -> Statements {
         let (mut statements, mut is_needed) = (Statements::default(), false);
         for transaction in self.network.transactions() {
@@ -99,7 +101,8 @@ impl<N: Network> Pool<N> {
         }
     }
 
-    /// False if an unsigned payout had to be cancelled first, as the rejection tells the operator.
+    /// Records the reconciliation. Returns `false` if it was rejected and an unsigned payout had to
+    /// be cancelled first, as the rejection instructs.
     fn record(&mut self, found: Reconciliation) -> bool {
         assert!(found.payee_problems.is_empty(), "{found:#?}");
         for spend in found.spends.into_iter().map(Some).chain([None]) {
@@ -167,8 +170,10 @@ impl<N: Network> Pool<N> {
         }
     }
 
-    /// A transaction of the lost cluster may execute after the reconciliation, which pauses payouts
-    /// again. The last block makes a payout due, which is when the pool notices that.
+    /// Runs until all balances are paid.
+    ///
+    /// A transaction from the lost cluster may execute after the reconciliation, which pauses
+    /// payouts again. The pool only detects this when a payout is due, so one last block is added.
     pub(super) async fn pay_everybody(&mut self) {
         self.network.mine(STABLE_BLOCKS);
         self.find_block(self.addresses[0].clone(), self.coins(1));

@@ -1,5 +1,5 @@
-//! `raftpool` as the tests run it: the very same program, with the switches that make it fail, end or
-//! lie on demand, and with a second simulated coin.
+//! The `raftpool` binary used by the tests. It adds a second simulated coin, and switches that
+//! inject failures, crashes and incorrect behaviour.
 
 #![forbid(unsafe_code)]
 

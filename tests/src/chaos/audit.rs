@@ -1,4 +1,4 @@
-//! What must be true when everything is mended and quiet again.
+//! Invariants that are checked after all faults are healed and the cluster is idle.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,14 +15,15 @@ use crate::processes::MINERS;
 use crate::story::{Through, audit_payouts, credited_by_worker, mine_until_quiet};
 
 impl Run {
-    /// Waits until the cluster is quiet, compares everything, and stops all nodes. Returns how
-    /// many payouts there were.
+    /// Waits until the cluster is idle, runs all checks, and stops all nodes. Returns the number of
+    /// payouts.
     pub(super) async fn audit(&self, tallies: &Tallies) -> Option<u64> {
         self.record(self.pool.check_links());
         let healthy = self.pool.wait_healthy(self.options.patience).await;
         let mut asked = self.pool.members();
         let mut payouts = None;
-        // What a sick cluster still tells is worth looking at, but not worth waiting for.
+        // Shares are audited even on an unhealthy cluster, but the checks that need waiting are
+        // skipped.
         if self.record(healthy).is_some() {
             payouts = self.record(self.audit_money(&asked[0]).await);
             if let Some(index) = self.record(self.same_digest().await) {
@@ -37,7 +38,7 @@ impl Run {
         payouts
     }
 
-    /// Every payout was executed exactly once, and nothing else was paid (promise P3).
+    /// Checks that every payout executed exactly once and nothing else was paid (guarantee P3).
     async fn audit_money(&self, node: &Member) -> Result<u64> {
         let network = &self.pool.network;
         network.control("auto_mine", json!({"every_ms": null})).await?;
@@ -46,8 +47,8 @@ impl Run {
         audit_payouts(through).await
     }
 
-    /// Every accepted share is credited once (promises P1 and P2). Where nodes have different
-    /// ledgers, a worker has what the most generous of them says.
+    /// Checks that every accepted share is credited once (guarantees P1 and P2). If the ledgers
+    /// differ, each worker's highest count is used.
     async fn audit_shares(&self, miner: &str, asked: &[Arc<Member>], tallies: &Tallies) {
         let mut most = BTreeMap::new();
         let mut has_answer = false;
@@ -69,7 +70,8 @@ impl Run {
         }
     }
 
-    /// Waits until all nodes are at the same index, and compares every digest that is seen.
+    /// Waits until all nodes report the same index, and checks that all digests seen at each index
+    /// match.
     async fn same_digest(&self) -> Result<u64> {
         let started = Instant::now();
         let mut seen: BTreeMap<u64, BTreeMap<u64, String>> = BTreeMap::new();
@@ -93,7 +95,7 @@ impl Run {
         bail!("the nodes never came to the same index: {last:?}")
     }
 
-    /// Stops every node in order, and has each verify its books (promise P4).
+    /// Stops every node gracefully and verifies its ledger (guarantee P4).
     async fn stop_all(&self) {
         let members = self.pool.members();
         let stopped = join_all(members.iter().map(|member| member.process.stop())).await;

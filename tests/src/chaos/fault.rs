@@ -1,4 +1,4 @@
-//! What can be done to a cluster, in words that a timeline and a person understand.
+//! The faults that can be injected into a cluster.
 
 use std::fmt;
 
@@ -6,68 +6,65 @@ use raftpool_devnet::Endpoint;
 
 use crate::proxy::{Passage, Way};
 
-/// A node by what it is at the moment of the fault.
+/// Selects a node by its role at the time of the fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Who {
-    /// The one that leads.
     Leader,
-    /// One that does not; which one is counted round.
+    /// The follower at this index, modulo the number of followers.
     Follower(usize),
 }
 
-/// One fault. Each is undone after a while, except changes of the membership, which stay.
+/// A fault. All except membership changes are undone after a while.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Fault {
-    /// `kill -9` of a node; it is started again.
+    /// Kills a node with `SIGKILL` and restarts it.
     Kill(Who),
-    /// `kill -9` of all nodes; they are started again.
+    /// Kills all nodes with `SIGKILL` and restarts them.
     KillAll,
-    /// A node stands still and then goes on as if nothing had happened.
+    /// Suspends a node's process and later resumes it.
     Freeze(Who),
-    /// Every node is stopped in order and started again, one after the other, the leader last.
+    /// Gracefully restarts each node in turn, the leader last.
     RollingRestart,
-    /// A minority with this node in it is cut off.
+    /// Partitions off a minority that includes this node.
     CutOff(Who, Passage),
-    /// No node reaches any other.
+    /// Isolates every node from all others.
     CutAll(Passage),
-    /// What one node sends to the other does not arrive; the other way is open.
+    /// Blocks traffic from one node to another, but not in the opposite direction.
     OneWay {
-        /// Who is not heard.
         from: Who,
-        /// By whom.
         to: Who,
     },
-    /// Two halves see each other through one node only.
+    /// Splits the cluster into two halves that are connected only through this node.
     Bridge(Who),
-    /// All links are slow.
+    /// Slows down all links.
     SlowLinks(Way),
-    /// No space is left on one node's disk.
+    /// Fills one node's disk.
     FullDisk,
-    /// Every fsync of a node's log fails; the node is started again when it has ended.
+    /// Fails every fsync of a node's log, and restarts the node after it exits.
     FailingSync(Who),
-    /// Every fsync of a node's log takes so many milliseconds.
+    /// Makes every fsync of a node's log take this many milliseconds.
     SlowSync(Who, u64),
-    /// The books of a node change as by a flipped bit; it must notice, end, and be replaced. This is
-    /// no fault for a random schedule: until it ends, the node tells what is not true.
+    /// Corrupts a node's ledger as a bit flip would. The node must detect this and exit, and is
+    /// then replaced. Not used in random schedules, because the node serves wrong data until it
+    /// exits.
     SpoiledBooks(Who),
-    /// A follower takes over in order.
+    /// Transfers leadership to a follower.
     Transfer(usize),
-    /// A node joins and gets a vote, then this one is removed.
+    /// Adds a new voter, then removes this node.
     NewMember(Who),
-    /// A node loses its disk and is replaced by a new one.
+    /// Wipes a node's disk and replaces the node with a new one.
     ReplaceWiped(Who),
-    /// A node is away until the others have only a snapshot for it.
+    /// Keeps a node down until it can only catch up from a snapshot.
     LongAbsence(Who),
 }
 
-/// A fault of one node that the cluster has to work with: it stays while liveness is checked.
+/// A single-node fault that the cluster must tolerate. It stays in place while liveness is checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PartialFault {
     /// The node's clock jumps.
     Clock {
-        /// Whose.
         who: Who,
-        /// How far; negative for backwards.
+        /// Size of the jump; negative for backwards.
         offset_ms: i64,
         /// Whether the node is then restarted with that clock.
         restarts: bool,
@@ -76,15 +73,15 @@ pub enum PartialFault {
     Dead(Who, Endpoint),
     /// The node's wallet or daemon accepts requests and never responds.
     Hanging(Who, Endpoint),
-    /// Every fsync of the node's log takes so many milliseconds.
+    /// Every fsync of the node's log takes this many milliseconds.
     SlowDisk(Who, u64),
-    /// No space is left on one node's disk.
+    /// One node's disk is full.
     FullDisk,
-    /// What one node sends to the other does not arrive.
+    /// Traffic from the first node to the second is blocked.
     OneWay(Who, Who),
 }
 
-/// A fault that is staged around one share, so that it cannot miss it.
+/// A fault that is staged around one share, so that the share is always affected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ShareFault {
     /// The share's node is isolated before it receives the share, and killed after its response.
@@ -94,7 +91,7 @@ pub enum ShareFault {
 }
 
 impl ShareFault {
-    /// The worker that submits the share.
+    /// Returns the name of the worker that submits the share.
     pub fn worker(self) -> &'static str {
         match self {
             Self::Isolation => "isolated",
@@ -104,7 +101,7 @@ impl ShareFault {
 }
 
 impl Fault {
-    /// Whether it strikes the links and not the nodes.
+    /// Returns whether the fault affects links rather than nodes.
     pub fn is_of_links(&self) -> bool {
         matches!(
             self,

@@ -1,4 +1,5 @@
-//! Promise P10 with a fault still in place: shares are accepted, and due payouts are confirmed.
+//! Checks guarantee P10 while a fault is in place: shares are accepted, and due payouts are
+//! confirmed.
 
 use std::time::{Duration, Instant};
 
@@ -10,7 +11,7 @@ use super::{Load, Nemesis, PROGRESS_SHARES, PartialFault, Run};
 use crate::story::atomic;
 use crate::wait;
 
-/// The ledger's time may be ahead by no more than a clock that nodes tolerate.
+/// Maximum lead of the ledger's time, equal to the clock skew that nodes tolerate.
 const AHEAD_MAX_MS: u64 = 60_000;
 
 impl Run {
@@ -23,7 +24,7 @@ impl Run {
     ) -> Vec<(PartialFault, Duration)> {
         let mut confirmations = Vec::new();
         for fault in faults {
-            // Only then is the fault the only one.
+            // Start from a healthy cluster, so that this is the only fault.
             self.record(self.pool.wait_healthy(self.options.patience).await);
             let check = async {
                 confirmations.push((*fault, self.check_liveness(load).await?));
@@ -40,7 +41,7 @@ impl Run {
         let has_shares = load.progresses(PROGRESS_SHARES, patience).await;
         ensure!(has_shares, "liveness: no shares within {patience:?}");
         let mut longest = Duration::ZERO;
-        // The first may have been signed before the fault.
+        // Measure two payouts, because the first may have been signed before the fault.
         for _ in 0..2 {
             let paid = self.wait_until_due().await?;
             let due_at = Instant::now();
@@ -60,13 +61,14 @@ impl Run {
         Ok(longest)
     }
 
-    /// Blocks are found by chance, so this is not part of the measured time. Returns what was paid until then.
+    /// Waits until a payout is due, and returns the total paid so far. Blocks are found by chance,
+    /// so this wait is not part of the measured time.
     async fn wait_until_due(&self) -> Result<u128> {
         let threshold = self.options.cluster.pool.payout_threshold_atomic;
         wait::until("a payout is due", self.options.patience, || async {
             let state = self.newest_state().await?;
             let owed = amount(&state, "balances_atomic")? + amount(&state, "in_flight_atomic")?;
-            // Twice, because two miners share it.
+            // Twice the threshold, because two miners share the balance.
             let is_due = owed >= 2 * u128::from(threshold);
             Ok(is_due.then_some(amount(&state, "paid_atomic")?))
         })
@@ -74,7 +76,7 @@ impl Run {
         .context("liveness")
     }
 
-    /// `/api/v1/pool` of the node that has applied most.
+    /// Returns `/api/v1/pool` from the node with the highest applied index.
     async fn newest_state(&self) -> Result<Value> {
         let mut states = Vec::new();
         for member in self.pool.running().await {

@@ -1,4 +1,5 @@
-//! Scripted miners spread over the nodes, who come back after every break, as many sites do.
+//! Scripted miners that are spread over the nodes and reconnect after every disconnect, like real
+//! mining sites.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -21,47 +22,46 @@ use crate::processes::{DEADLINE, MINERS};
 use crate::story::credited_by_worker;
 use crate::wait;
 
-/// Longest wait for a connection with its first job.
+/// Maximum time to connect and receive the first job.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(4);
-/// Longest wait for a message before looking at the clock again.
+/// Maximum wait for a message before deadlines are checked again.
 const LOOK_INTERVAL: Duration = Duration::from_millis(50);
 /// Longer than any test.
 const FOR_EVER: Duration = Duration::from_secs(86_400);
 /// Pause before another node is tried.
 const RECONNECT_PAUSE: Duration = Duration::from_millis(20);
-/// How long a settled miner waits for an answer before it takes the pool for dead.
+/// How long a sticky miner waits for a response before it considers the pool dead.
 const SETTLED_PATIENCE: Duration = Duration::from_secs(3);
-/// Longest wait for open answers at the end of a session; the pool itself gives up after 10 s.
+/// Maximum wait for outstanding responses at the end of a session. The pool itself times out after
+/// 10 s.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(12);
 
-/// How much is mined.
+/// Configuration of the mining load.
 #[derive(Debug, Clone)]
 pub struct LoadOptions {
-    /// Connections.
+    /// Number of connections.
     pub miners: u64,
-    /// Shares of one connection without an answer, at most.
+    /// Maximum shares in flight per connection.
     pub depth: u64,
-    /// Shares of one connection per second, at most.
+    /// Maximum shares per second per connection.
     pub shares_per_second: u64,
     /// Password of the miners; "d=1" makes every hash a share.
     pub password: &'static str,
-    /// Who they are.
     pub habit: Habit,
 }
 
-/// How miners choose a node, and how long they stay.
+/// How miners choose a node, and how long they stay connected.
 #[derive(Debug, Clone)]
 pub enum Habit {
-    /// Any node that runs, for some seconds each time.
+    /// Connects to a random running node for a few seconds at a time.
     Wandering,
-    /// Whatever node the pool's name points to, by these name servers, until the connection
-    /// breaks or answers do not come for some seconds.
+    /// Resolves the pool's name through these name servers, and stays on that node until the
+    /// connection breaks or responses stop for a few seconds.
     Settled {
-        /// The pool's name servers.
         name_servers: Vec<SocketAddr>,
-        /// The pool's name.
+        /// The pool's DNS name.
         name: &'static str,
-        /// The port of the nodes for miners.
+        /// The nodes' stratum port.
         port: u16,
     },
 }
@@ -70,9 +70,9 @@ pub enum Habit {
 pub struct Load {
     stop: watch::Sender<bool>,
     miners: JoinSet<()>,
-    /// What they were told so far.
+    /// Share responses received so far.
     pub tallies: Tallies,
-    /// Where each of them is.
+    /// The node that each miner is currently mining on.
     pub places: Places,
 }
 
@@ -107,7 +107,7 @@ impl Load {
         Self { stop, miners, tallies, places }
     }
 
-    /// Waits until `count` further shares are accepted; returns whether they were in time.
+    /// Waits until `count` more shares are accepted. Returns `false` on timeout.
     pub async fn progresses(&self, count: u64, deadline: Duration) -> bool {
         let wanted = self.tallies.total().accepted + count;
         let until = Instant::now() + deadline;
@@ -120,11 +120,8 @@ impl Load {
         true
     }
 
-    /// Has the miners stop, waits until these nodes have booked what the miners were told, neither
-    /// more nor less, and returns that.
-    ///
-    /// # Errors
-    /// When the books of a node do not fit in time.
+    /// Stops the miners, waits until the shares credited on each of `nodes` match the responses
+    /// that the miners received, and returns the totals.
     pub async fn stop_and_compare(self, nodes: &[Arc<Member>]) -> Result<Tally> {
         let tallies = self.stop().await;
         for node in nodes {
@@ -144,7 +141,7 @@ impl Load {
         Ok(told)
     }
 
-    /// Has the miners stop, and waits until every share has its answer or never will.
+    /// Stops the miners, and waits until every share has a response or can no longer get one.
     pub async fn stop(mut self) -> Tallies {
         self.stop.send_replace(true);
         while self.miners.join_next().await.is_some() {}
@@ -152,7 +149,7 @@ impl Load {
     }
 }
 
-/// One miner, who has one connection at a time.
+/// A miner with one connection at a time.
 struct Site {
     pool: Arc<ClusterPool>,
     options: LoadOptions,
@@ -169,8 +166,9 @@ impl Site {
         let mut session = 0_u64;
         while !self.is_stopped() {
             session += 1;
-            // Every other site is a new worker with each connection, so that a lost share of one
-            // cannot be hidden by a doubled one of another; the rest keep their standing.
+            // Half of the sites use a new worker name for each connection, so that a share lost on
+            // one connection cannot be masked by a duplicate on another. The others keep their name
+            // and thus their worker state.
             let worker = match self.number % 4 < 2 {
                 true => format!("site{}", self.number),
                 false => format!("site{}-{session}", self.number),
@@ -187,7 +185,7 @@ impl Site {
         }
     }
 
-    /// A node to connect to.
+    /// Selects the node to connect to.
     async fn choose_node(&mut self) -> Option<SocketAddr> {
         let Habit::Settled { name_servers, name, port } = &self.options.habit else {
             return self.any_node();
@@ -195,11 +193,11 @@ impl Site {
         let mut servers = name_servers.clone();
         servers.shuffle(&mut self.random);
         let found = names::resolve(&servers, name).await.ok()?;
-        // Miners take the first address.
+        // Miners use the first address.
         found.first().map(|ip| (*ip, *port).into())
     }
 
-    /// A node that serves miners at present.
+    /// Returns a random node that currently serves miners.
     fn any_node(&mut self) -> Option<SocketAddr> {
         let members = self.pool.members();
         let serving: Vec<SocketAddr> =
@@ -238,7 +236,7 @@ impl Site {
                 if now >= next_share {
                     next_share = now.max(next_share + pace);
                     if miner.submit_fresh(1).await.is_err() {
-                        // Answers that came before the break can still be read.
+                        // Responses that arrived before the disconnect can still be read.
                         end = now;
                     }
                 }
@@ -251,7 +249,8 @@ impl Site {
             }
             self.tallies.add(address, worker, news);
             match read {
-                // Only an answer counts: jobs come also while nothing can be stored.
+                // Only responses count, because jobs keep arriving even when shares cannot be
+                // stored.
                 Ok(Some(message)) if message["method"].is_null() => heard = Instant::now(),
                 Ok(_) => {}
                 Err(_) => break,
@@ -261,8 +260,8 @@ impl Site {
         self.tallies.add(address, worker, unanswered);
     }
 
-    /// How long a silent pool is waited for; some miners go elsewhere soon, and never learn what
-    /// became of their shares.
+    /// Returns how long to wait for an unresponsive pool. Some miners switch nodes early and never
+    /// learn the outcome of their shares.
     fn patience(&mut self) -> Duration {
         if !matches!(self.options.habit, Habit::Wandering) {
             return SETTLED_PATIENCE;
@@ -285,7 +284,7 @@ impl Site {
     }
 }
 
-/// What of a connection's answers was counted already.
+/// Tracks how many of a connection's responses have already been counted.
 #[derive(Default)]
 struct Told {
     accepted: u64,

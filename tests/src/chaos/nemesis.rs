@@ -1,4 +1,4 @@
-//! Carries out faults, and undoes them.
+//! Injects faults and undoes them.
 
 mod links;
 mod members;
@@ -16,38 +16,36 @@ use super::schedule::Step;
 use super::timeline::Timeline;
 use crate::cluster::{ClusterPool, Member};
 
-/// Does evil to one cluster.
+/// Injects faults into one cluster.
 #[derive(Clone)]
 pub struct Nemesis {
     pool: Arc<ClusterPool>,
     timeline: Timeline,
-    /// Whether faults come one at a time: then each must be seen to strike.
+    /// Whether faults occur one at a time, in which case each must have an observable effect.
     is_alone: bool,
 }
 
 impl Nemesis {
-    /// One whose faults are told to `timeline`; `is_alone` when nothing else disturbs the cluster.
+    /// Creates a nemesis that logs its faults to `timeline`. Set `is_sequential` if nothing else
+    /// disturbs the cluster.
     pub fn new(pool: &Arc<ClusterPool>, timeline: &Timeline, is_alone: bool) -> Self {
         Self { pool: pool.clone(), timeline: timeline.clone(), is_alone }
     }
 
-    /// Carries out the steps of one lane.
-    ///
-    /// # Errors
-    /// When the cluster does not do what it must, or a process cannot be started.
+    /// Executes the steps of one lane. Fails if the cluster misbehaves or a process cannot be
+    /// started.
     pub async fn run(&self, steps: &[Step]) -> Result<()> {
         for step in steps {
-            // When a fault strikes is the point of the test, so this is by the clock.
+            // The timing of the fault is part of the test, so this sleeps instead of waiting for a
+            // condition.
             tokio::time::sleep(step.pause).await;
             self.strike(&step.fault, step.hold).await.with_context(|| step.fault.to_string())?;
         }
         Ok(())
     }
 
-    /// Lets one fault strike, waits for `hold`, and undoes it.
-    ///
-    /// # Errors
-    /// When the cluster does not do what it must, or a process cannot be started.
+    /// Injects a fault, waits for `hold`, and undoes it. Fails if the cluster misbehaves or a
+    /// process cannot be started.
     pub async fn strike(&self, fault: &Fault, hold: Duration) -> Result<()> {
         self.timeline.note(fault);
         match fault {
@@ -71,11 +69,7 @@ impl Nemesis {
         }
     }
 
-    /// Undoes everything that can be undone. A node that does not run although nobody ended it is
-    /// a violation.
-    ///
-    /// # Errors
-    /// When a node cannot be started.
+    /// Undoes all reversible faults. A node that exited without being killed is a violation.
     pub async fn heal(&self) -> Result<()> {
         self.timeline.note("everything is mended");
         self.pool.ways.heal();
@@ -84,7 +78,7 @@ impl Nemesis {
             if let Some(disk) = &member.disk {
                 disk.relieve()?;
             }
-            // Fails when it does not run, which is looked at next.
+            // Fails if the node is not running, which is checked next.
             let _ = member.process.thaw().await;
         }
         self.expect_all_running().await;
@@ -94,7 +88,7 @@ impl Nemesis {
         Ok(())
     }
 
-    /// Tells of every node that has ended although nothing was done to it.
+    /// Records a violation for every node that exited unexpectedly.
     async fn expect_all_running(&self) {
         for member in self.pool.members() {
             if !member.process.is_running().await {
@@ -119,7 +113,7 @@ impl Nemesis {
         }
     }
 
-    /// The node that is meant, at this moment. Without a leader any node will do.
+    /// Returns the node that currently has the given role, or any node if there is no leader.
     async fn resolve(&self, who: Who) -> Result<Arc<Member>> {
         let members = self.pool.members();
         let leader = self.pool.leader().await.unwrap_or_default();

@@ -1,4 +1,4 @@
-//! At which node each miner has its shares accepted, and since when.
+//! Tracks which node accepts each miner's shares, and since when.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
@@ -7,19 +7,19 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// The places of all miners; every copy is the same.
+/// The current node of each miner. Clones share their state.
 #[derive(Debug, Clone, Default)]
 pub struct Places(Arc<Mutex<BTreeMap<u64, Stay>>>);
 
 #[derive(Debug, Clone, Copy)]
 struct Stay {
     node: SocketAddr,
-    /// The first accepted share there.
+    /// Time of the first accepted share on this node.
     since: Instant,
 }
 
 impl Places {
-    /// A miner had a share accepted.
+    /// Records that `node` accepted a share from `miner`.
     pub fn note(&self, miner: u64, node: SocketAddr) {
         let now = Instant::now();
         let mut places = self.lock();
@@ -29,15 +29,15 @@ impl Places {
         }
     }
 
-    /// Who mines at a node, as far as shares tell.
+    /// Returns the miners whose latest accepted share was on `node`.
     pub fn at(&self, node: IpAddr) -> BTreeSet<u64> {
         let places = self.lock();
         let there = places.iter().filter(|(_, stay)| stay.node.ip() == node);
         there.map(|(miner, _)| *miner).collect()
     }
 
-    /// When the last of these miners had a share accepted elsewhere than at `node`, counted from
-    /// `start`; `None` while one of them has not.
+    /// Returns the time from `start` until the last of `miners` had a share accepted on a node
+    /// other than `node`, or `None` if one of them has not yet.
     pub fn moved(&self, miners: &BTreeSet<u64>, node: IpAddr, start: Instant) -> Option<Duration> {
         let places = self.lock();
         let mut longest = Duration::ZERO;

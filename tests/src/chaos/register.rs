@@ -1,9 +1,9 @@
-//! One setting as a register that clients read and write through any node, and the check that
-//! what they saw is linearizable.
+//! Uses one setting as a register that clients read and write through any node, and checks that the
+//! history is linearizable.
 //!
-//! The register is `payout_payees_max`. A write whose fate is unknown stays in the history with an
-//! end that never comes: it may take effect at any time, or never. A read counts only when the
-//! node says that its answer is current.
+//! The register is `payout_payees_max`. A write with an unknown outcome stays in the history as an
+//! operation that never returns: it may take effect at any time, or never. A read counts only if
+//! the node marks its response as current.
 
 mod client;
 mod history;

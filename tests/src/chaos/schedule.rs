@@ -1,7 +1,7 @@
-//! Which faults strike when: drawn at random, and the same for the same seed.
+//! Random fault schedules, deterministic for a given seed.
 //!
-//! There are two lanes that run at the same time: what happens on the links, and what happens to
-//! nodes and disks. Within a lane one fault follows the other.
+//! Two lanes run concurrently: one for link faults, and one for node and disk faults. Within a
+//! lane, faults are sequential.
 
 use std::time::Duration;
 
@@ -12,39 +12,38 @@ use rand::{Rng, SeedableRng};
 use super::fault::{Fault, PartialFault, ShareFault, Who};
 use crate::proxy::{Passage, Way};
 
-/// Faults of the links in a random schedule.
+/// Number of link faults in a random schedule.
 const LINK_STEPS: usize = 3;
-/// Faults of nodes in a random schedule.
+/// Number of node faults in a random schedule.
 const NODE_STEPS: usize = 4;
-/// Longest time a node stands still.
+/// Maximum time that a node is suspended.
 const FREEZE_MAX: Duration = Duration::from_secs(10);
 
-/// One fault and its time.
+/// A fault and its timing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Step {
-    /// Quiet before it.
+    /// Delay before the fault.
     pub pause: Duration,
-    /// What happens.
     pub fault: Fault,
-    /// How long it lasts.
+    /// Duration of the fault.
     pub hold: Duration,
 }
 
 /// All faults of a run.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Schedule {
-    /// Before the load starts, one after the other.
+    /// Share faults, injected in sequence before the load starts.
     pub shares: Vec<ShareFault>,
-    /// On the links, one after the other.
+    /// Link faults, in sequence.
     pub links: Vec<Step>,
-    /// To nodes and disks, one after the other.
+    /// Node and disk faults, in sequence.
     pub nodes: Vec<Step>,
-    /// After those are mended, one after the other, each until liveness has been checked.
+    /// Injected in sequence after the other faults are healed. Each lasts until liveness has been
+    /// checked.
     pub partial: Vec<PartialFault>,
 }
 
 impl Schedule {
-    /// A random schedule.
     pub fn random(seed: u64) -> Self {
         let mut random = StdRng::seed_from_u64(seed);
         Self {
@@ -99,7 +98,7 @@ fn node_step(random: &mut StdRng) -> Step {
         2 => Fault::Kill(any_follower(random)),
         3 => Fault::KillAll,
         4 | 5 => {
-            // Half to ten seconds, short ones more often.
+            // From 0.5 to 10 seconds, biased toward short durations.
             hold = Duration::from_millis(500 << random.random_range(0..6)).min(FREEZE_MAX);
             Fault::Freeze(who)
         }

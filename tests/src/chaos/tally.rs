@@ -1,27 +1,26 @@
-//! What miners were told about their shares, and comparing it with what the ledger credited
-//! (promises P1 and P2).
+//! Counts the share responses that miners received, and compares them with the ledger's credits
+//! (guarantees P1 and P2).
 //!
-//! A share without a clear answer is "unknown": it may be credited or not. So of each worker
-//! `accepted <= credited <= accepted + unknown` must hold, and nothing more can be asked.
+//! A share without a definite response is "unknown": it may or may not be credited. The strongest
+//! possible check for each worker is therefore `accepted <= credited <= accepted + unknown`.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// Answers to the shares of one worker.
+/// Share response counts of one worker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Tally {
-    /// Answered "accepted".
     pub accepted: u64,
-    /// Answered with an error that says it does not count.
+    /// Shares with an error that rules out a credit.
     pub refused: u64,
-    /// Not answered, or with an error that leaves it open.
+    /// Shares with no response or an indeterminate error.
     pub unknown: u64,
 }
 
 impl Tally {
-    /// Counts the answer to one share that was not accepted.
+    /// Counts an error response to a share.
     pub fn count_error(&mut self, message: &str) {
-        // The pool says so when it had to give up waiting: the share may be stored all the same.
+        // The pool sends this error when it times out, but the share may still be stored.
         match message.contains("no quorum") {
             true => self.unknown += 1,
             false => self.refused += 1,
@@ -35,28 +34,29 @@ impl Tally {
     }
 }
 
-/// All workers of a run, by miner's address and name; every copy is the same.
+/// Tallies of all workers in a run, keyed by miner address and worker name. Clones share their
+/// state.
 #[derive(Debug, Clone, Default)]
 pub struct Tallies {
     workers: Arc<Mutex<BTreeMap<(String, String), Tally>>>,
 }
 
 impl Tallies {
-    /// Adds answers to those of a worker.
+    /// Adds to a worker's tally.
     pub fn add(&self, miner: &str, worker: &str, tally: Tally) {
         let key = (miner.to_owned(), worker.to_owned());
         self.lock().entry(key).or_default().add(tally);
     }
 
-    /// The sum over all workers.
+    /// Returns the sum over all workers.
     pub fn total(&self) -> Tally {
         let mut total = Tally::default();
         self.lock().values().for_each(|tally| total.add(*tally));
         total
     }
 
-    /// Compares the workers of one miner with what the ledger credited each of them, and says
-    /// what is wrong.
+    /// Compares the tallies of a miner's workers with their credited shares, and returns the
+    /// violations.
     pub fn judge(&self, miner: &str, credited: &BTreeMap<String, u64>) -> Vec<String> {
         let mut wrong = Vec::new();
         let workers = self.lock();

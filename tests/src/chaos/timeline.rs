@@ -1,10 +1,11 @@
-//! What happened when, printed as it happens: a failed test shows it, a passed one hides it.
+//! Timestamped event log of a run. Events go to stdout, so the test harness shows them only on
+//! failure.
 
 use std::fmt::Display;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
-/// The account of one run; every copy is the same.
+/// The event log and violations of one run. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct Timeline {
     started: Instant,
@@ -12,23 +13,22 @@ pub struct Timeline {
 }
 
 impl Timeline {
-    /// Begins now.
     pub fn begin() -> Self {
         Self { started: Instant::now(), violations: Arc::default() }
     }
 
-    /// Takes note of an event.
+    /// Prints an event with the elapsed time.
     pub fn note(&self, event: impl Display) {
         println!("[{:8.3}] {event}", self.started.elapsed().as_secs_f64());
     }
 
-    /// Takes note of something that must not happen.
+    /// Prints and records a violation.
     pub fn violation(&self, what: impl Display) {
         self.note(format_args!("VIOLATION: {what}"));
         self.lock().push(what.to_string());
     }
 
-    /// Everything that must not happen and did.
+    /// Returns all recorded violations.
     pub fn violations(&self) -> Vec<String> {
         self.lock().clone()
     }

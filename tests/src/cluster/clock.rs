@@ -1,4 +1,4 @@
-//! Lets time pass for a whole cluster, or makes one node's clock wrong.
+//! Advances the time of a whole cluster, or skews one node's clock.
 
 use std::path::{Path, PathBuf};
 
@@ -14,12 +14,9 @@ pub(super) fn file_in(directory: &Path) -> PathBuf {
 }
 
 impl ClusterPool {
-    /// Lets time pass until `time_ms`, and waits until the running nodes have accepted that. A step of
-    /// two months or more lets their certificates expire. Only for clusters with
+    /// Advances the time to `time_ms`, and waits until the running nodes have accepted it. A jump
+    /// of two months or more expires their certificates. Requires
     /// [`super::ClusterOptions::has_clock_file`].
-    ///
-    /// # Errors
-    /// When a node keeps its earlier time.
     pub async fn set_clock(&self, time_ms: u64) -> Result<()> {
         self.network.pass_to(time_ms).await?;
         wait::until("the nodes accept the time", DEADLINE, || async {
@@ -39,10 +36,7 @@ impl ClusterPool {
 }
 
 impl Member {
-    /// Makes this node's clock wrong by so much, in a cluster with clock files.
-    ///
-    /// # Errors
-    /// When the file cannot be written.
+    /// Skews this node's clock by `offset_ms`. Requires a cluster with clock files.
     pub fn skew_clock(&self, offset_ms: i64) -> Result<()> {
         write_clock_file(&file_in(self.directory()), offset_ms)
     }

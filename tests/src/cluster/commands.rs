@@ -1,4 +1,4 @@
-//! The operator's commands: `raftpool cluster ...`, as a person would type them.
+//! Runs the operator's `raftpool cluster` commands through the CLI.
 
 use std::process::{Output, Stdio};
 use std::time::{Duration, Instant};
@@ -11,29 +11,28 @@ use crate::command::holds;
 use crate::processes::{DEADLINE, executable, strings};
 use crate::wait;
 
-/// Longest time one command may take: a change waits for the cluster, but not for ever.
+/// Timeout of one command. Membership changes wait for the cluster, but only for a bounded time.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
-/// Longest time a command is repeated through all nodes.
+/// Maximum time for which a command is retried across all nodes.
 const INSIST_DEADLINE: Duration = Duration::from_secs(90);
 
-/// What `raftpool cluster status` says.
+/// The output of `raftpool cluster status`.
 #[derive(Debug, Clone)]
 pub struct Health {
-    /// Whether all is well.
     pub is_healthy: bool,
-    /// The whole answer.
+    /// The full JSON output.
     pub status: Value,
 }
 
 impl Health {
-    /// The ids of the voters.
+    /// Returns the ids of the voters.
     pub fn voters(&self) -> Vec<u64> {
         let nodes = self.status["nodes"].as_array().into_iter().flatten();
         let voters = nodes.filter(|node| node["is_voter"] == Value::Bool(true));
         voters.filter_map(|node| node["id"].as_u64()).collect()
     }
 
-    /// The ids of all members.
+    /// Returns the ids of all members.
     pub fn ids(&self) -> Vec<u64> {
         let nodes = self.status["nodes"].as_array().into_iter().flatten();
         nodes.filter_map(|node| node["id"].as_u64()).collect()
@@ -55,7 +54,8 @@ impl ClusterPool {
         succeed(&arguments).await
     }
 
-    /// Has one node found the cluster. Only this one is asked: two founders were two clusters.
+    /// Bootstraps the cluster on one node. Never retried on another node, which would create a
+    /// second cluster.
     pub(super) async fn found(&self, founder: &Member) -> Result<()> {
         let output = self.command_through(founder, &["init"], &[]).await?;
         let complaint = String::from_utf8_lossy(&output.stderr);
@@ -63,11 +63,8 @@ impl ClusterPool {
         Ok(())
     }
 
-    /// Runs `raftpool cluster COMMAND CONFIG ARGUMENTS` through one running node after another
-    /// until it succeeds. All these commands may be repeated.
-    ///
-    /// # Errors
-    /// At the deadline, with the last complaint.
+    /// Runs `raftpool cluster COMMAND CONFIG ARGUMENTS` on each running node in turn until it
+    /// succeeds or the deadline passes. All of these commands are idempotent.
     pub async fn insist(&self, command: &[&str], arguments: &[&str]) -> Result<()> {
         let (started, mut complaint) = (Instant::now(), "no node runs".to_owned());
         while started.elapsed() < INSIST_DEADLINE {
@@ -83,10 +80,8 @@ impl ClusterPool {
         bail!("cluster {command:?} {arguments:?}: not within {INSIST_DEADLINE:?}: {complaint}")
     }
 
-    /// Runs `raftpool cluster COMMAND CONFIG ARGUMENTS` through one node, once.
-    ///
-    /// # Errors
-    /// When the command does not end in time.
+    /// Runs `raftpool cluster COMMAND CONFIG ARGUMENTS` once on one node. Does not check the exit
+    /// status.
     pub async fn command_through(
         &self,
         member: &Member,
@@ -101,10 +96,7 @@ impl ClusterPool {
         run(&all).await
     }
 
-    /// The cluster's health, as the first running member that answers sees it.
-    ///
-    /// # Errors
-    /// When none answers.
+    /// Returns the cluster's health as reported by the first member that responds.
     pub async fn health(&self) -> Result<Health> {
         let mut complaint = "no node runs".to_owned();
         for member in self.running().await {
@@ -112,7 +104,7 @@ impl ClusterPool {
             let output = asked.await?;
             let code = output.status.code();
             match serde_json::from_slice::<Value>(&output.stdout) {
-                // It waits to be added, or was removed.
+                // The node is waiting to be added, or was removed.
                 Ok(status) if status["is_member"] == Value::Bool(false) => {
                     complaint = format!("node {} is no member", member.id);
                 }
@@ -132,10 +124,7 @@ impl ClusterPool {
         bail!("nobody tells the cluster's status: {complaint}")
     }
 
-    /// Waits until the books of all nodes verify, with the same digest at the same index.
-    ///
-    /// # Errors
-    /// At the deadline, with what they said last.
+    /// Waits until the ledgers of all nodes verify with the same digest at the same index.
     pub async fn wait_same_books(&self) -> Result<()> {
         wait::until("all nodes have the same books", DEADLINE, || async {
             let mut books = Vec::new();
@@ -149,11 +138,8 @@ impl ClusterPool {
         .await
     }
 
-    /// Waits until the cluster says that all is well, and returns what it says. Blocks that a node took
-    /// with it when it died are acknowledged on the way.
-    ///
-    /// # Errors
-    /// At the deadline, with what it said last.
+    /// Waits until the cluster is healthy, and returns its status. Acknowledges any stray blocks
+    /// caused by killed nodes.
     pub async fn wait_healthy(&self, deadline: Duration) -> Result<Health> {
         wait::until("the cluster is healthy", deadline, || async {
             let health = self.health().await?;
@@ -165,14 +151,16 @@ impl ClusterPool {
             if problems.contains("stray_blocks") {
                 self.acknowledge_blocks_of_the_dead().await?;
             }
-            // The error is what the time-out shows.
+            // The timeout error includes this status.
             bail!("{}", health.status)
         })
         .await
     }
 
+    /// Checks that every serving node has published its listeners.
+    ///
     /// A status can be a second old and predate a restart, and a node reports that it serves miners
-    /// before it writes their listeners to its addresses file.
+    /// before it writes the listeners to its addresses file.
     async fn check_listeners(&self, health: &Health) -> Result<()> {
         for member in self.running().await {
             let mut nodes = health.status["nodes"].as_array().into_iter().flatten();

@@ -1,4 +1,4 @@
-//! Orders one node, whichever is there first, to end or to stop at a step of a payout.
+//! Makes the first node that reaches a given payout step abort or pause.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -7,19 +7,16 @@ use anyhow::{Context, Result};
 
 use super::ClusterPool;
 
-/// The file that all nodes look into. Whoever acts renames it: its extension is then the id of
-/// that process.
+/// Returns the file that all nodes check. The node that acts on it changes its extension to its
+/// process id.
 pub(super) fn file_in(root: &Path) -> PathBuf {
     root.join("crash.order")
 }
 
 impl ClusterPool {
-    /// Orders the node that first meets a step to end there, or with `pause:` before the name to
-    /// stop there; each further line is the next order. Only for clusters with
+    /// Makes the first node that reaches the named step abort there, or pause if the name is
+    /// prefixed with `pause:`. Each further line is a subsequent request. Requires
     /// [`super::ClusterOptions::has_crash_file`].
-    ///
-    /// # Errors
-    /// When the file cannot be written.
     pub fn order_crash(&self, order: &str) -> Result<()> {
         if let Some(before) = self.crash_taken_by()? {
             let taken = file_in(self.root()).with_extension(before.to_string());
@@ -27,14 +24,11 @@ impl ClusterPool {
         }
         let new = self.root().join("crash.new");
         std::fs::write(&new, order).context("write the crash file")?;
-        // Renamed into place, so that no node reads half of it.
+        // Rename into place, so that no node reads a partial file.
         std::fs::rename(&new, file_in(self.root())).context("place the crash file")
     }
 
-    /// Takes an order back; whether it was still there.
-    ///
-    /// # Errors
-    /// When the file cannot be removed.
+    /// Cancels a crash request. Returns whether it was still pending.
     pub fn withdraw_crash(&self) -> Result<bool> {
         match std::fs::remove_file(file_in(self.root())) {
             Ok(()) => Ok(true),
@@ -43,10 +37,7 @@ impl ClusterPool {
         }
     }
 
-    /// The id of the process that has carried out the newest order.
-    ///
-    /// # Errors
-    /// When the directory cannot be read.
+    /// Returns the id of the process that acted on the latest request.
     pub fn crash_taken_by(&self) -> Result<Option<u32>> {
         let directory = std::fs::read_dir(self.root()).context("look for the crash file")?;
         for entry in directory {

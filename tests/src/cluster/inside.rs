@@ -1,4 +1,5 @@
-//! The test in the place of a member, to propose what no command line can, or not as fast.
+//! Runs a member's Raft node inside the test process, to propose commands that the CLI cannot send,
+//! or not fast enough.
 
 use std::sync::Arc;
 
@@ -13,11 +14,8 @@ use crate::processes::DEADLINE;
 use crate::wait;
 
 impl Member {
-    /// Stops a member of a plain cluster, runs its log in this process while `work` lasts, and starts
-    /// the member again.
-    ///
-    /// # Errors
-    /// When it does not end or come up, or `work` fails.
+    /// Stops a member of a cluster without proxies, runs its Raft node in this process for the
+    /// duration of `work`, and restarts the member.
     pub async fn stand_in(
         &self,
         work: impl AsyncFnOnce(Arc<dyn Cluster>) -> Result<()>,
@@ -25,10 +23,8 @@ impl Member {
         self.run_inside(false, work).await
     }
 
-    /// The same for the only member, but on a new and empty ledger, whose time can begin in the past.
-    ///
-    /// # Errors
-    /// As [`Member::stand_in`].
+    /// Like [`Member::run_in_process`] for a cluster's only member, but on a new, empty ledger
+    /// whose time can start in the past.
     pub async fn start_over(
         &self,
         work: impl AsyncFnOnce(Arc<dyn Cluster>) -> Result<()>,

@@ -1,4 +1,4 @@
-//! One node of a cluster: its process, its files, its disk, and the proxy in front of it.
+//! One node of a cluster: its process, files, disk and proxy.
 
 use std::io::ErrorKind;
 use std::net::SocketAddr;
@@ -15,28 +15,27 @@ use crate::node::NodeProcess;
 use crate::proxy::{Front, Ways, source_address};
 use crate::switches::CLOCK_FILE_VARIABLE;
 
-/// Names a file in which a test orders faults of the disk.
+/// Environment variable with the path of the file that injects disk faults.
 const FAULT_FILE_VARIABLE: &str = "RAFTPOOL_TEST_FAULT_FILE";
-/// Names the file, of all nodes, with a step of a payout at which one of them ends or stops.
+/// Environment variable with the path of the shared file that names a payout step at which to abort
+/// or pause.
 const CRASH_FILE_VARIABLE: &str = "RAFTPOOL_TEST_CRASH_FILE";
-/// Names what a node does wrong on purpose.
+/// Environment variable that selects a deliberate misbehaviour.
 const SABOTAGE_VARIABLE: &str = "RAFTPOOL_TEST_SABOTAGE";
 
-/// The port that the others use on a host of its own.
+/// Peer port of a node on its own host.
 const PEER_PORT: u16 = 5_078;
-/// Name of a member's own copy of the program.
+/// File name of a member's own copy of the binary.
 const PROGRAM: &str = "raftpool";
 
 /// A node of a cluster, running or not.
 pub struct Member {
-    /// Its id.
     pub id: u64,
-    /// Its process.
     pub process: NodeProcess,
     address: SocketAddr,
-    /// What stands before it; nothing when it is plain.
+    /// The proxy in front of the node; `None` in a cluster without proxies.
     front: Option<Front>,
-    /// The disk it keeps its data on, when that is one that can be full.
+    /// The node's data disk, if it is size-limited.
     pub disk: Option<LimitedDisk>,
     directory: PathBuf,
 }
@@ -136,47 +135,41 @@ impl Member {
         std::fs::write(self.process.config_file(), text).context("write a node's configuration")
     }
 
-    /// Where the others find it.
+    /// Returns the address at which peers reach the node.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// The socket for operators.
+    /// Returns the path of the admin socket.
     pub fn admin_socket(&self) -> PathBuf {
         self.data_directory().join("admin.sock")
     }
 
-    /// The program it runs at its next start, when the cluster was made with one.
+    /// Returns the binary used at the next start, if the cluster was created with a custom one.
     pub fn program(&self) -> PathBuf {
         self.directory.join(PROGRAM)
     }
 
-    /// Where its configuration is, and all else that is its own.
+    /// Returns the directory with the node's configuration and other files.
     pub fn directory(&self) -> &Path {
         &self.directory
     }
 
-    /// Where its certificates are.
+    /// Returns the certificate directory.
     pub fn certificates(&self) -> PathBuf {
         self.directory.join("certificates")
     }
 
-    /// Makes its disk misbehave from now on, in the words of the fault file; nothing mends it.
-    ///
-    /// # Errors
-    /// When the file cannot be written.
+    /// Replaces the contents of the node's fault file. An empty string clears all faults.
     pub fn order_faults(&self, lines: &str) -> Result<()> {
         let file = self.directory.join("faults");
         let new = file.with_extension("new");
         std::fs::write(&new, lines).context("write the fault file")?;
-        // Renamed into place, so that the node never reads half of it.
+        // Rename into place, so that the node never reads a partial file.
         std::fs::rename(&new, &file).context("place the fault file")
     }
 
-    /// Destroys all data of the node, which must not run.
-    ///
-    /// # Errors
-    /// When it cannot be removed.
+    /// Deletes all data of the node, which must be stopped.
     pub fn wipe(&self) -> Result<()> {
         match std::fs::remove_dir_all(self.data_directory()) {
             Err(error) if error.kind() != ErrorKind::NotFound => {
@@ -190,7 +183,7 @@ impl Member {
         self.front.as_ref().map_or(0, Front::strangers)
     }
 
-    /// Copies what lies on a disk that goes away with the test.
+    /// Copies the data off the size-limited disk, which is unmounted when the test ends.
     pub(super) fn save_files(&self) {
         if self.disk.is_none() {
             return;
@@ -201,19 +194,16 @@ impl Member {
         }
     }
 
-    /// Where it keeps its data.
     pub fn data_directory(&self) -> PathBuf {
         self.directory.join("disk").join("data")
     }
 }
 
-/// A loopback address for a server that must be told where to listen, or must come back there.
+/// Reserves a loopback address for a server that needs an explicit port, or must restart on the
+/// same one.
 ///
-/// The port stays reserved until this process ends: Linux assigns a bound port to nobody else, but
-/// lets a server with `SO_REUSEADDR` listen on it.
-///
-/// # Errors
-/// When there is none.
+/// The port stays reserved until this process exits: Linux never assigns a bound port to another
+/// socket, but lets a server with `SO_REUSEADDR` listen on it.
 pub fn free_address() -> Result<SocketAddr> {
     let socket = tokio::net::TcpSocket::new_v4()?;
     socket.set_reuseaddr(true)?;
@@ -223,15 +213,12 @@ pub fn free_address() -> Result<SocketAddr> {
     address
 }
 
-/// The node's own listener, which it has anew with each start.
+/// Returns a lookup for the node's peer listener, whose address changes with each start.
 fn backend(addresses_file: PathBuf) -> crate::proxy::Backend {
     Arc::new(move || crate::node::addresses_in(&addresses_file)?.peer)
 }
 
-/// Copies a directory with all files and directories in it.
-///
-/// # Errors
-/// When something cannot be read or written.
+/// Copies a directory recursively.
 pub fn copy_all(from: &Path, to: &Path) -> std::io::Result<()> {
     std::fs::create_dir_all(to)?;
     for entry in std::fs::read_dir(from)? {

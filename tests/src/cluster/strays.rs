@@ -1,17 +1,18 @@
-//! Blocks that are in the chain and not in the books, because their node died in between.
+//! Handles blocks that are on the chain but not in the ledger, because their node was killed before
+//! recording them.
 //!
-//! A block goes to the daemons before it is stored. The alarm about it lasts until an operator has
-//! looked, so whoever kills nodes has to look as well.
+//! A block is submitted to the daemons before it is stored. The resulting alarm stays until an
+//! operator acknowledges the block, so tests that kill nodes must do the same.
 
 use anyhow::{Context, Result, ensure};
 
 use super::ClusterPool;
 
-/// What each process of a node logs once, at its start.
+/// A message that each node process logs exactly once, at startup.
 const STARTED: &str = "serving the admin socket";
 
 impl ClusterPool {
-    /// Acknowledges the stray blocks, and fails at one that no death explains.
+    /// Acknowledges all stray blocks. Fails if one is not explained by a killed node.
     pub(super) async fn acknowledge_blocks_of_the_dead(&self) -> Result<()> {
         let leader = self.member(self.leader().await?)?;
         let strays = leader.process.tell_json(&["block", "list-stray"], &[])?;

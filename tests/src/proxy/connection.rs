@@ -1,4 +1,4 @@
-//! One connection through the proxy: two ways, each with its own queue.
+//! One proxied connection, with a separate queue for each direction.
 
 use std::io;
 use std::time::Duration;
@@ -11,17 +11,18 @@ use tokio::time::Instant;
 
 use super::{Backend, Passage, Way, Ways, reset};
 
-/// Bytes that are read at once.
+/// Maximum bytes per read.
 const PIECE_BYTES: usize = 16 * 1024;
-/// Pieces under way; beyond, the sender has to wait as with a full window.
+/// Maximum chunks in flight. Beyond that the sender blocks, as with a full TCP window.
 const PIECES_MAX: usize = 64;
 
-/// Carries a connection that `link.0` opened to `link.1` until one end closes it or it is broken.
+/// Forwards a connection from node `link.0` to node `link.1` until one end closes it or the link
+/// breaks.
 pub(super) async fn carry(ways: Ways, link: (u64, u64), incoming: TcpStream, backend: Backend) {
     let (from, to) = link;
     let there = ways.watch(from, to);
     let back = ways.watch(to, from);
-    // Both ways are needed before a connection comes about.
+    // Establishing a connection requires both directions.
     let opened = async {
         open(there.clone()).await;
         open(back.clone()).await;
@@ -38,7 +39,7 @@ pub(super) async fn carry(ways: Ways, link: (u64, u64), incoming: TcpStream, bac
     let Ok(outgoing) = outgoing else {
         return reset(incoming);
     };
-    // Small messages must not wait for each other; a failure only makes the test slower.
+    // Disable Nagle's algorithm. A failure only makes the test slower.
     let _ = (incoming.set_nodelay(true), outgoing.set_nodelay(true));
     let (from_opener, to_opener) = incoming.into_split();
     let (from_target, to_target) = outgoing.into_split();
@@ -49,14 +50,14 @@ pub(super) async fn carry(ways: Ways, link: (u64, u64), incoming: TcpStream, bac
         )
     };
     tokio::select! {
-        // An error of one way ends both, because dropping the streams closes them.
+        // An error in one direction ends both, because dropping the streams closes them.
         _ = carried => {}
         () = broken(there.clone()) => {}
         () = broken(back.clone()) => {}
     }
 }
 
-/// Carries one way of a connection to its end.
+/// Forwards one direction of a connection until it ends.
 async fn pass(
     mut reader: OwnedReadHalf,
     mut writer: OwnedWriteHalf,
@@ -75,7 +76,7 @@ async fn pass(
             }
             piece.truncate(count);
             let latency: Duration = conditions.borrow().latency(&mut random);
-            // Bytes never overtake each other.
+            // Preserve the order of the bytes.
             due = due.max(Instant::now() + latency);
             if sender.send((due, piece)).await.is_err() {
                 return Ok(());
@@ -94,13 +95,13 @@ async fn pass(
     tokio::try_join!(read, write).map(|_: ((), ())| ())
 }
 
-/// Ends when the way is open.
+/// Waits until the link is open.
 async fn open(mut way: watch::Receiver<Way>) {
-    // The sender lives as long as any copy of the ways.
+    // The sender lives as long as any clone of `Links`.
     let _ = way.wait_for(|way| way.passage == Passage::Open).await;
 }
 
-/// Ends when the way is broken.
+/// Waits until the link is broken.
 async fn broken(mut way: watch::Receiver<Way>) {
     let _ = way.wait_for(|way| way.passage == Passage::Broken).await;
 }

@@ -1,4 +1,4 @@
-//! How bytes pass from each node to each other, and changing it while they do.
+//! The conditions of each directed link between nodes, which can be changed at runtime.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -8,45 +8,43 @@ use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use tokio::sync::watch;
 
-/// Whether bytes pass at all.
+/// Whether a link forwards traffic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Passage {
-    /// They pass.
     #[default]
     Open,
-    /// They wait, and nobody is told; new connections do not come about either.
+    /// Traffic is silently delayed, and new connections hang.
     Held,
-    /// Connections are reset and new ones refused.
+    /// Existing connections are reset, and new ones are rejected.
     Broken,
 }
 
-/// How bytes pass from one node to another.
+/// Conditions of the directed link from one node to another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Way {
-    /// Whether they pass.
     pub passage: Passage,
-    /// Every piece takes so long.
+    /// Fixed delay of every chunk.
     pub delay_ms: u64,
-    /// And up to so much longer, at random.
+    /// Maximum additional random delay.
     pub jitter_ms: u64,
-    /// Of a thousand pieces so many are "lost": they and all that follow wait for `stall_ms`, as
-    /// they do until TCP has sent a lost segment again.
+    /// Chunks per thousand that are treated as lost. They and all later chunks wait for `stall_ms`,
+    /// as during a TCP retransmission.
     pub stalls_per_mille: u32,
-    /// How long a lost piece takes.
+    /// Delay of a lost chunk.
     pub stall_ms: u64,
 }
 
 impl Way {
-    /// Nothing passes, and nobody is told.
+    /// A link that silently delays all traffic.
     pub const HELD: Self = Self::of(Passage::Held);
-    /// Connections are reset and new ones refused.
+    /// A link that resets connections and rejects new ones.
     pub const BROKEN: Self = Self::of(Passage::Broken);
 
     const fn of(passage: Passage) -> Self {
         Self { passage, delay_ms: 0, jitter_ms: 0, stalls_per_mille: 0, stall_ms: 0 }
     }
 
-    /// How long the next piece is under way.
+    /// Returns the latency of the next chunk.
     pub(super) fn latency(&self, random: &mut StdRng) -> Duration {
         let jitter = random.random_range(0..=self.jitter_ms);
         let is_lost = random.random_range(0..1_000) < self.stalls_per_mille;
@@ -55,10 +53,10 @@ impl Way {
     }
 }
 
-/// By the node the bytes come from and the one they go to.
+/// Keyed by source and destination node.
 type Senders = HashMap<(u64, u64), watch::Sender<Way>>;
 
-/// All ways of a cluster; every copy is the same.
+/// All links of a cluster. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct Ways {
     seed: u64,
@@ -66,23 +64,23 @@ pub struct Ways {
 }
 
 impl Ways {
-    /// All open; `seed` decides the jitter.
+    /// Creates a set of open links. `seed` determines the jitter.
     pub fn new(seed: u64) -> Self {
         Self { seed, senders: Arc::default() }
     }
 
-    /// Changes the way from one node to another.
+    /// Sets the link from one node to another.
     pub fn set(&self, from: u64, to: u64, way: Way) {
         self.with(from, to, |sender| sender.send_replace(way));
     }
 
-    /// Changes the ways between two nodes.
+    /// Sets both directions between two nodes.
     pub fn set_both(&self, one: u64, other: u64, way: Way) {
         self.set(one, other, way);
         self.set(other, one, way);
     }
 
-    /// Opens every way.
+    /// Restores every link to open and undelayed.
     pub fn heal(&self) {
         let senders = self.senders.lock().unwrap_or_else(PoisonError::into_inner);
         for sender in senders.values() {
@@ -94,7 +92,7 @@ impl Ways {
         self.with(from, to, watch::Sender::subscribe)
     }
 
-    /// A source of jitter for one way of one connection.
+    /// Returns the jitter source for one direction of a connection.
     pub(super) fn random(&self, from: u64, to: u64) -> StdRng {
         StdRng::seed_from_u64(self.seed ^ (from << 16) ^ to)
     }

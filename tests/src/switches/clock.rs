@@ -1,21 +1,23 @@
-//! A wall clock that is off by what a file says, so that a test passes midnight when it wants to.
+//! A wall clock with an offset read from a file, so that tests can advance time, for example past
+//! midnight.
 //!
-//! The file is read at every look at the clock: all processes that share it jump at the same moment.
+//! The file is read on every clock access, so all processes that share it jump at the same moment.
 
 use std::io::ErrorKind;
 use std::path::Path;
 
 use anyhow::Context;
 
-/// Names files, separated by colons, with the milliseconds that are added to the machine's time.
+/// Colon-separated paths of files, each with an offset in milliseconds that is added to the system
+/// time.
 pub const CLOCK_FILE_VARIABLE: &str = "RAFTPOOL_TEST_CLOCK_FILE";
 
-/// Has every command of this process go by the file, if one is named.
+/// Applies the clock files to this whole process, if the variable is set.
 pub fn shift_clock() {
     if std::env::var_os(CLOCK_FILE_VARIABLE).is_some() {
         raftpool::system::shift_clock(|now_ms| match offset_ms() {
             Ok(offset_ms) => now_ms.saturating_add_signed(offset_ms),
-            // A panic would end only the task that has asked for the time.
+            // Abort, because a panic would only end the task that read the clock.
             Err(error) => {
                 eprintln!("raftpool: the file of {CLOCK_FILE_VARIABLE}: {error}");
                 std::process::abort()
@@ -33,13 +35,10 @@ fn offset_ms() -> anyhow::Result<i64> {
     offsets.sum()
 }
 
-/// Sets the offset in one of those files.
-///
-/// # Errors
-/// When it cannot be written.
+/// Writes the offset to a clock file.
 pub fn write_clock_file(file: &Path, offset_ms: i64) -> anyhow::Result<()> {
     let new = file.with_extension("new");
     std::fs::write(&new, offset_ms.to_string()).context("write the clock file")?;
-    // Renamed into place, so that no process reads half of it.
+    // Rename into place, so that no process reads a partial file.
     std::fs::rename(&new, file).context("place the clock file")
 }

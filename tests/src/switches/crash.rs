@@ -1,9 +1,8 @@
-//! End the process, as a crash would, or stop it where it stands, at a
-//! named step of a payout.
+//! Aborts or pauses the process at a named payout step.
 //!
-//! The step is named once and for all when the process starts, or by a file that comes and goes
-//! while it runs. Several nodes may look into the same file: the first one that meets the step
-//! takes the file away, and no other one acts on it. Further lines of the file are the next orders.
+//! The step is either fixed at startup, or named in a file that can change at runtime. Several
+//! nodes may watch the same file: the first to reach the step claims it, and no other node acts on
+//! it. Further lines in the file are subsequent requests.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -13,22 +12,20 @@ use anyhow::Context;
 use raftpool_payout::{PayoutPoint, StepHook};
 use rustix::process::{Signal, getpid, kill_process};
 
-/// The environment variable that names the step at which the process ends.
+/// Names the step at which the process aborts.
 pub(super) const CRASH_VARIABLE: &str = "RAFTPOOL_TEST_CRASH_AT";
 
-/// The environment variable that names a file with a step in it, or with `pause:` and a step.
+/// Path of a file that contains a step name, optionally prefixed with `pause:`.
 pub(super) const CRASH_FILE_VARIABLE: &str = "RAFTPOOL_TEST_CRASH_FILE";
 
-/// Stands before the step at which the process stops and may be let go on.
+/// Prefix that suspends the process at the step instead of aborting it.
 const PAUSE_PREFIX: &str = "pause:";
 
-/// Longer than it takes until a signal to the whole process has stopped each of its threads.
+/// Longer than it takes for a process-wide signal to stop every thread.
 const STOPPING: Duration = Duration::from_millis(50);
 
-/// The hook that the values of the two variables ask for.
-///
-/// # Errors
-/// When the value of [`CRASH_VARIABLE`] names no step.
+/// Builds the step hook from the values of the two variables. Fails if [`CRASH_VARIABLE`] names no
+/// step.
 pub(super) fn crash_hook(at: Option<&str>, file: Option<&str>) -> anyhow::Result<Option<StepHook>> {
     let at: Option<PayoutPoint> = at.map(str::parse).transpose().context(CRASH_VARIABLE)?;
     let file = file.map(PathBuf::from);
@@ -52,7 +49,7 @@ pub(super) fn crash_hook(at: Option<&str>, file: Option<&str>) -> anyhow::Result
     })))
 }
 
-/// What a file asks for.
+/// The action requested by a crash file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Order {
     End,
@@ -70,8 +67,8 @@ impl Order {
     }
 }
 
-/// The order in the file, when it is for this point and no other node was first. The file's
-/// extension becomes this process's id, so that whoever gave the order sees who carries it out.
+/// Claims the request in the file if it is for `point` and no other node has claimed it. The file's
+/// extension is changed to this process's id, so that the test can see which process acted.
 fn take(file: &Path, point: PayoutPoint) -> Option<Order> {
     let text = std::fs::read_to_string(file).ok()?;
     let (first, rest) = text.split_once('\n').unwrap_or((&text, ""));
@@ -81,10 +78,11 @@ fn take(file: &Path, point: PayoutPoint) -> Option<Order> {
     if wanted != point {
         return None;
     }
-    // Of several nodes that have read it, only one finds a file to rename.
+    // If several nodes have read the file, only one rename succeeds.
     let taken = file.with_extension(std::process::id().to_string());
     std::fs::rename(file, taken).ok()?;
-    // Before this node ends, so that the next leader cannot be sooner than its order.
+    // Written before this node aborts, so that the next leader cannot pass a step before its
+    // request exists.
     if !rest.is_empty()
         && let Err(error) = std::fs::write(file, rest)
     {
@@ -98,13 +96,13 @@ fn end(point: PayoutPoint) -> ! {
     std::process::abort();
 }
 
-/// Comes back when somebody lets the process go on.
+/// Suspends the process, and returns when it is resumed.
 fn pause(point: PayoutPoint) {
     eprintln!("raftpool: stopping at {point}, as a switch for tests asks");
     if let Err(error) = kill_process(getpid(), Signal::STOP) {
         tracing::error!(%error, "this process cannot stop itself");
     }
-    // The signal may reach another thread first; this one must not run on in the meantime.
+    // The signal may reach another thread first; this one must not continue in the meantime.
     std::thread::sleep(STOPPING);
 }
 
@@ -145,7 +143,7 @@ mod tests {
         assert!(crash_hook(None, None).unwrap().is_none());
         assert!(crash_hook(Some("after-sign"), None).unwrap().is_some());
         let hook = crash_hook(None, Some("nowhere")).unwrap().unwrap();
-        // Without the file nothing happens.
+        // The hook does nothing if the file does not exist.
         hook(PayoutPoint::AfterSign);
     }
 }

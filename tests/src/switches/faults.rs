@@ -1,4 +1,4 @@
-//! A disk that fails as the lines of a file say, for as long as they stand there.
+//! Disk faults that are active for as long as they are listed in a file.
 
 use std::io::{self, ErrorKind};
 use std::path::PathBuf;
@@ -14,13 +14,13 @@ use raftpool_store::Fault;
 
 use crate::processes::MINERS;
 
-/// What a failed write answers.
+/// Error message of an injected failure.
 const FAILURE: &str = "no space left on device, says the file of RAFTPOOL_TEST_FAULT_FILE";
 
-/// The faults of this process.
+/// The disk faults of this process.
 pub(super) struct Faults {
     file: Option<PathBuf>,
-    /// The file as it was read last, so that a change is logged once.
+    /// The last contents of the file, so that each change is logged once.
     known: Mutex<Known>,
     loses_unsynced: bool,
     is_spoiled: AtomicBool,
@@ -32,7 +32,7 @@ struct Known {
     lines: Lines,
 }
 
-/// What the lines ask for.
+/// The parsed lines of a fault file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 struct Lines {
     log_write_fails: bool,
@@ -44,10 +44,8 @@ struct Lines {
 }
 
 impl Faults {
-    /// Faults that come and go with a file, which need not exist.
-    ///
-    /// # Errors
-    /// When the file cannot be read, or has an unknown line.
+    /// Creates faults controlled by `file`, which need not exist. Fails if it is unreadable or has
+    /// an unknown line.
     pub(super) fn new(file: Option<PathBuf>, loses_unsynced: bool) -> anyhow::Result<Self> {
         let faults = Self {
             file,
@@ -70,7 +68,7 @@ impl Faults {
         }
     }
 
-    /// What the file says now. What it says wrongly counts as nothing, and is logged.
+    /// Returns the faults currently in the file. An invalid file is logged and treated as empty.
     fn present(&self) -> Lines {
         let text = match self.read() {
             Ok(text) => text,
@@ -118,8 +116,8 @@ impl Fault for Faults {
         self.loses_unsynced
     }
 
-    /// Has the ledger go wrong as by a flipped bit, once in the life of the process: its digest differs
-    /// from then on, and nothing else is noticed.
+    /// Corrupts the ledger as a bit flip would. `spoil_state` applies once per process, and has no
+    /// visible effect other than a diverging digest.
     fn after_apply(&self, _index: u64, state: &mut Overlay<'_>) -> Result<(), StateError> {
         let present = self.present();
         if present.spoil_second_miner {

@@ -1,4 +1,4 @@
-//! A cluster that breaks one of the pool's promises about shares.
+//! A cluster wrapper that deliberately breaks one of the pool's promises about shares.
 
 use std::str::FromStr;
 use std::sync::Arc;
@@ -12,19 +12,19 @@ use raftpool_ledger::command::Command;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::{Cluster, Outcome};
 
-/// Sequences of repeated batches begin here, far above those of a real process.
+/// First sequence number of renumbered batches, far above those of a real process.
 const FIRST_SEQUENCE: u64 = 1 << 32;
 
-/// Which promise is broken.
+/// The promise to break.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Sabotage {
-    /// Shares are acknowledged before they are committed, against P1.
+    /// Shares are acknowledged before they are committed, violating P1.
     AcknowledgeBeforeCommit,
-    /// Nothing is synced, against P1.
+    /// Nothing is synced to disk, violating P1.
     NoFsync,
-    /// A batch that is proposed again is credited again, against P2.
+    /// A batch that is proposed again is credited again, violating P2.
     NoDuplicateFilter,
-    /// The leader pays with its own wallet alone, against P10.
+    /// The leader pays only with its own wallet, violating P10.
     NoPayoutFailover,
 }
 
@@ -45,7 +45,7 @@ impl FromStr for Sabotage {
     }
 }
 
-/// A cluster with a sabotage; all but batches of shares goes its way.
+/// A sabotaged cluster. Everything other than share batches passes through unchanged.
 pub(super) struct Sabotaged {
     cluster: Arc<dyn Cluster>,
     sabotage: Sabotage,
@@ -57,7 +57,8 @@ impl Sabotaged {
         Self { cluster, sabotage, next_sequence: AtomicU64::new(FIRST_SEQUENCE) }
     }
 
-    /// Answers as if all shares were credited, while the batch is proposed, and tried only once.
+    /// Responds as if all shares were credited, and proposes the batch in the background without
+    /// retries.
     async fn acknowledge(
         &self,
         command: Command,

@@ -1,12 +1,13 @@
-//! A second coin for tests: the XELIS implementation on another simulated network, with another unit and
-//! other limits.
+//! A second coin for tests: the XELIS implementation on another simulated network, with a different
+//! unit and different limits.
 
 use raftpool_ledger::coin::{Coin, CoinId, CoinParams, Currency};
 
 /// The coin's name in URLs and in `[coins.NAME]`.
 pub const SIMCOIN: &str = "simcoin";
 
-/// The timing is here and not in the tests' files, because nodes without the section use it too.
+/// Timings are defaults instead of test configuration, because nodes without the section use them
+/// too.
 const DEFAULTS: &str = r#"
 [daemon]
 timeout_ms = 2000
@@ -26,7 +27,7 @@ payout_interval_ms = 200
 payout_payees_max = 16
 "#;
 
-/// Makes this process support the coin.
+/// Registers the coin in this process.
 pub fn register_simcoin() {
     let coin = Coin {
         name: SIMCOIN.into(),

@@ -1,4 +1,4 @@
-//! `raftpool account` and `raftpool notice`, and a node whose key file is not what it was.
+//! Tests `raftpool account`, `raftpool notification`, and changes to a node's key file.
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::account::{KEY_FILE, PASSWORD, Visitor, make_key};

@@ -1,4 +1,4 @@
-//! A configuration in which the mail server's password file is the wallet's.
+//! Tests a configuration that uses the wallet's password file for the mail server.
 
 use std::io::ErrorKind;
 use std::net::TcpListener;

@@ -1,4 +1,4 @@
-//! A mail server that others wrote (aiosmtpd), on loopback, with STARTTLS and a log-in.
+//! A third-party mail server (aiosmtpd) on loopback, with STARTTLS and authentication.
 
 use std::process::Stdio;
 use std::time::Duration;
@@ -16,16 +16,16 @@ use super::scene::text;
 
 const SCRIPT: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/../node/notify/tests/notify/smtp_server.py");
-/// The one password that the server takes.
+/// The only password that the server accepts.
 pub const RELAY_PASSWORD: &str = "relay-password";
-/// An alarm is told when it has stood for a minute, and a new leader begins to count anew.
+/// An alarm is sent after it has been active for a minute, and a new leader restarts that timer.
 const MAIL_DEADLINE: Duration = Duration::from_secs(240);
 
 pub struct MailServer {
     _process: Child,
     lines: Lines<BufReader<ChildStdout>>,
     port: u16,
-    /// What has arrived and was not waited for yet.
+    /// Mails that have arrived but not yet been consumed.
     unread: Vec<Value>,
     pub directory: TempDir,
 }
@@ -52,7 +52,7 @@ impl MailServer {
         Ok(Self { _process: process, lines, port: port.parse()?, unread: Vec::new(), directory })
     }
 
-    /// What leads a node here, and nowhere else.
+    /// Returns configuration sections that send notifications only to this server.
     pub fn sections(&self) -> String {
         let (directory, port) = (self.directory.path().display(), self.port);
         format!(
@@ -69,7 +69,7 @@ password_file = "{directory}/password"
         )
     }
 
-    /// Without it, the server rejects every recipient as Exim does.
+    /// If relaying is not permitted, the server rejects every recipient, as Exim does.
     pub fn permit_relaying(&self, is_permitted: bool) -> Result<()> {
         let flag = self.directory.path().join("mail.crt.closed");
         match is_permitted {
@@ -78,7 +78,7 @@ password_file = "{directory}/password"
         }
     }
 
-    /// Waits for a mail to this receiver that has these words anywhere in it.
+    /// Waits for a mail to `to` that contains `expected` anywhere.
     pub async fn mail(&mut self, to: &str, words: &str) -> Result<Value> {
         loop {
             let is_it = |mail: &Value| mail["to"] == to && mail.to_string().contains(words);
@@ -92,7 +92,7 @@ password_file = "{directory}/password"
         }
     }
 
-    /// Adds a mailbox to an account, and types the code that arrives there.
+    /// Adds a mail contact to an account, and confirms it with the code that is sent to it.
     pub async fn confirm(&mut self, visitor: &mut Visitor, to: &str) -> Result<()> {
         let added = visitor.send("POST", "/contacts", json!({"way": "mail", "to": to}));
         let added = added.await?.expect(201)?;

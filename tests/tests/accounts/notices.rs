@@ -1,5 +1,6 @@
-//! From a payout to a mailbox, past a leader that dies with the notice unsent. That leader has another
-//! key than the books, which is what makes sure that it has not sent it.
+//! Tests that a payout notification is delivered even if the leader dies before sending it. That
+//! leader's key does not match the ledger, which guarantees that it cannot have sent the
+//! notification.
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::account::{KEY_FILE, PASSWORD, Visitor, make_key};
@@ -55,7 +56,7 @@ async fn the_next_leader_mails_the_payout_to_its_miner_and_the_dead_node_to_an_o
     is_in_the_history_and_can_be_switched_off(&mut miner, &mail).await
 }
 
-/// As an operator does who makes the key file on every node.
+/// Simulates an operator who generates a separate key file on each node.
 async fn give_another_key(pool: &ClusterPool, member: &Member) -> Result<()> {
     ensure!(member.process.stop().await, "it did not stop cleanly");
     make_key(member.directory())?;
@@ -80,7 +81,7 @@ async fn says_so_and_seals_nothing(member: &Member) -> Result<()> {
     reply.expect(503).map(drop)
 }
 
-/// One approval from the command line, however often it is given, and one in the panel.
+/// Approves once from the CLI, where a repeat does not count, and once in the panel.
 async fn approve_twice(through: Through<'_>) -> Result<()> {
     let node = through.node;
     let id = mine_until(through, "a payout waits", "/api/v1/pool", |answer| {

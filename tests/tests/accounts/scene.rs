@@ -1,4 +1,4 @@
-//! Pools with accounts, and the steps that several tests take.
+//! Pools with accounts, and steps shared by several tests.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ pub fn options(sections: String) -> PoolOptions {
 pub async fn three_nodes(sections: String) -> Result<Arc<ClusterPool>> {
     ClusterPool::start(ClusterOptions {
         pool: options(sections),
-        // Only the test is to change the leader, also on a busy machine.
+        // Only the test should cause leader changes, even on a busy machine.
         election_timeout_ms: 1_500,
         ..ClusterOptions::default()
     })
@@ -39,7 +39,7 @@ pub fn text(value: &Value) -> Result<String> {
     Ok(value.as_str().with_context(|| format!("{value} is no text"))?.to_owned())
 }
 
-/// An authenticator app that an account has set up.
+/// An authenticator app that is set up for an account.
 pub struct App {
     pub shown: String,
     pub secret: Vec<u8>,
@@ -60,7 +60,8 @@ impl App {
         })
     }
 
-    /// The code of the next step: setting up has not used it, and it is good for a minute at least.
+    /// Returns the code of the next time step, which setup has not used and which is valid for at
+    /// least a minute.
     pub fn next_code(&self) -> String {
         totp::code(&self.secret, totp::step_at(now_ms()) + 1)
     }

@@ -1,4 +1,4 @@
-//! What people and operators entrust to a pool is in nothing that its nodes write.
+//! Tests that the secrets of users and operators appear in nothing that the nodes write.
 
 use std::io::Read;
 use std::ops::ControlFlow;
@@ -21,7 +21,7 @@ use super::scene::{App, api, panel, text, three_nodes};
 
 const NAME: &str = "in-plain-sight";
 const MAILBOX: &str = "hidden.mailbox@mail.example";
-/// The server refuses it, and quotes it in its answer.
+/// The server rejects this address and quotes it in its response.
 const REFUSED_MAILBOX: &str = "nobody.hidden@mail.example";
 const WRONG_PASSWORD: &str = "the password of another site";
 
@@ -53,7 +53,7 @@ async fn no_secret_or_contact_is_in_a_log_data_directory_backup_export_or_suppor
     secrets.are_not_in("the export", export.as_bytes(), MINERS[0])?;
     secrets.are_not_in("the archive", &support_archive(&member)?, "relay-user")?;
     for member in pool.members() {
-        // An account is read only from books that have caught up.
+        // Reading an account forces the node's ledger to catch up.
         visitor.at(api(&member.process)?).get("").await?.expect(200)?;
     }
     wait::until("a backup is made", DEADLINE, || async {
@@ -75,7 +75,7 @@ async fn no_secret_or_contact_is_in_a_log_data_directory_backup_export_or_suppor
     secrets.are_not_in("the backups", &backed_up, NAME)
 }
 
-/// Gives the pool one secret of each kind, also in ways that fail.
+/// Submits one secret of each kind, including through requests that fail.
 async fn entrust(
     visitor: &mut Visitor,
     server: &mut MailServer,
@@ -117,9 +117,10 @@ async fn entrust(
 struct Secrets(Vec<Vec<u8>>);
 
 impl Secrets {
-    /// In any letter case. `control` is no secret and must be there, or the search would prove nothing.
+    /// Checks that `content` contains no secret, ignoring case. `control` is a non-secret that must
+    /// be present, to prove that the search works.
     fn are_not_in(&self, place: &str, content: &[u8], control: &str) -> Result<()> {
-        // A character for each byte, because texts are searched much faster than bytes.
+        // Map each byte to a character, because string search is much faster than byte search.
         let letters = |bytes: &[u8]| -> String {
             bytes.iter().map(|byte| char::from(byte.to_ascii_lowercase())).collect()
         };
@@ -132,7 +133,7 @@ impl Secrets {
     }
 }
 
-/// All keys and values, which the files of the state hold compressed.
+/// Returns all keys and values of the state, which are compressed on disk.
 fn records(state: &dyn StateRead) -> Result<Vec<u8>, StateError> {
     let mut all = Vec::new();
     state.scan(&[], &[u8::MAX; 8], Direction::Ascending, &mut |key, value| {
@@ -155,7 +156,7 @@ fn files(directory: &Path) -> Result<Vec<u8>> {
     Ok(all)
 }
 
-/// Of a log into which something has written the relay's password after all.
+/// Returns an unpacked support dump of a log that has leaked the relay's password.
 fn support_archive(member: &Member) -> Result<Vec<u8>> {
     let directory = tempfile::tempdir()?;
     let [log, archive] =

@@ -1,4 +1,4 @@
-//! A session is the cluster's, and no node's.
+//! Tests that sessions belong to the cluster rather than to one node.
 
 use std::net::SocketAddr;
 

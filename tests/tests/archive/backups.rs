@@ -1,4 +1,4 @@
-//! Backups of a real store with pruned history. The promise at stake is P8: no history is lost.
+//! Tests backups of a real store with pruned history (guarantee P8: no history is lost).
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -33,7 +33,7 @@ async fn pruned_history_is_restored_and_a_damaged_file_never_replaces_an_intact_
     let root = pool.root.path().to_owned();
     let intact = [fs::read(root.join(&lines))?, fs::read(root.join(&credits))?];
 
-    // No backup has the files yet, so they are named and left out.
+    // No earlier backup has these files, so they are reported as missing and omitted.
     flip_a_bit(&root.join(&lines))?;
     fs::remove_file(root.join(&credits))?;
     let (partial, missing) = pool.back_up().await?;
@@ -83,11 +83,11 @@ async fn pruned_history_is_restored_and_a_damaged_file_never_replaces_an_intact_
     Ok(())
 }
 
-/// A single node whose archive is `archive` in `root`, as it is in a backup.
+/// A single node whose archive is in `root/archive`, the same layout as in a backup.
 struct Pool {
     node: Arc<RaftNode>,
     segment: Segment,
-    /// What the ledger served before it was pruned.
+    /// The history that the ledger served before pruning.
     history: String,
     /// Makes the names of backups and data directories unique.
     step: u64,
@@ -127,7 +127,7 @@ impl Pool {
         Ok(Self { node, segment, history, step: 0, root })
     }
 
-    /// The name of a table's file in a backup.
+    /// Returns the name of a table's file in a backup.
     fn name(&self, table: Table) -> Result<String> {
         let file = self.segment.file(table).context("no file")?;
         Ok(format!("{ARCHIVE_ATTACHMENT}/{}", file.name))
@@ -149,7 +149,8 @@ impl Pool {
         Ok((path, missing.collect()))
     }
 
-    /// Restores into a new data directory, which it returns, with the archive below `place`.
+    /// Restores into a new data directory, with the archive under `subdirectory`. Returns the data
+    /// directory and the skipped files.
     fn restore(&mut self, backup: &Path, place: &str) -> Result<(PathBuf, Vec<SkippedFile>)> {
         self.step += 1;
         let data = self.root.path().join(format!("data-{}", self.step));
@@ -176,7 +177,7 @@ impl Pool {
     }
 }
 
-/// Every miner's whole statement and credits.
+/// Formats the full statement and credits of every miner.
 fn history_of(state: &dyn StateRead, archive: &Path) -> Result<String, StateError> {
     let archive = ArchiveDirectory::new(archive);
     let state = ArchivedState::new(state, &archive);

@@ -19,7 +19,7 @@ use raftpool_proto::node::{ArchiveRequest, ArchiveResponse};
 use raftpool_tests::history::{History, NEW_YEAR, address};
 
 const COINS: [(CoinId, &str); 2] = [(CoinId::DEFAULT, "xelis"), (SAMPLE_COIN, "monero")];
-/// January and February are due.
+/// Enough days for January and February to be due for archiving.
 const DAYS: u64 = 163;
 const ROUNDS: usize = 20;
 
@@ -48,7 +48,7 @@ async fn each_coin_has_its_own_files_hash_chain_and_balances() -> Result<()> {
             patience: Duration::ZERO,
             step_hook: None,
         }));
-        // The first coin's keeper runs again, and must leave the second coin's files alone.
+        // The first coin's archiver runs again, and must not touch the second coin's files.
         for _ in 0..ROUNDS {
             for keeper in &mut keepers {
                 let report = keeper.round().await;
@@ -83,7 +83,8 @@ async fn each_coin_has_its_own_files_hash_chain_and_balances() -> Result<()> {
     Ok(())
 }
 
-/// The coins have the same addresses, days and block hashes, but different amounts.
+/// Creates histories for two coins with the same addresses, days and block hashes, but different
+/// amounts.
 async fn mine_both(cluster: &Arc<MemoryCluster>) -> Result<[History; 2]> {
     let settings = Settings { history_days: 100, ..sample_coin_settings() };
     let finalize = finalize_version(cluster.leadership().term);
@@ -106,7 +107,7 @@ fn segments(history: &History) -> Result<Vec<Segment>> {
     history.writer.view(|view| view.segments())
 }
 
-/// A coin's accounts, and the balances, statements and credits of its first two miners.
+/// Formats a coin's accounts, and the balances, statements and credits of its first two miners.
 fn served_history(
     cluster: &MemoryCluster,
     archive: &ArchiveDirectory,

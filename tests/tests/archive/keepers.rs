@@ -1,4 +1,4 @@
-//! Keepers under faults. The promise at stake is P8: no line of history is lost or doubled.
+//! Tests archivers under faults (guarantee P8: no line of history is lost or duplicated).
 
 use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -184,7 +184,7 @@ async fn files_with_the_right_hash_but_other_rows_are_replaced_and_never_count()
     let mut scene = started(due_state().await?, false)?;
     let history = scene.history(1)?;
     scene.rounds(1).await;
-    // As if the leader had a bug: the sealed lines are really the statements.
+    // Simulate a leader bug: the sealed lines file actually contains the statements.
     let Segment { range, mut files, hash, .. } = scene.segment()?;
     files[1] = ArchiveFile { table: files[1].table.clone(), ..files[2].clone() };
     files[1].name = files[1].name.replace("statements", "lines");

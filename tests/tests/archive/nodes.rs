@@ -1,4 +1,4 @@
-//! Three real nodes and a real S3 server archive half a year of history.
+//! Archiving half a year of history with three real nodes and a real S3 server.
 
 use std::time::SystemTime;
 
@@ -17,7 +17,7 @@ use serde_json::Value;
 
 use super::queries;
 
-/// At least two months end more than 100 days ago.
+/// Long enough that at least two months end more than 100 days ago.
 const DAYS: u64 = 165;
 const SECTIONS: &str = "[backup]\ndirectory = \"backups\"\n[archive]\ncheck_interval_ms = 100\n";
 
@@ -29,7 +29,7 @@ async fn pruned_history_is_served_unchanged_through_outages_and_a_replaced_leade
     let options = ClusterOptions {
         nodes: 1,
         is_plain: true,
-        // Only the test is to change the leader, also on a busy machine.
+        // Prevents unplanned elections on a busy machine.
         election_timeout_ms: 1_500,
         pool: PoolOptions {
             sections: format!("{SECTIONS}{}", s3.section("archive.remote", "history")),
@@ -99,7 +99,7 @@ async fn lose_everywhere(pool: &ClusterPool, name: &str) -> Result<()> {
     Ok(())
 }
 
-/// Checks a backup, the stopped node's export, and the manual's queries.
+/// Checks a backup, the stopped node's export, and the SQL queries from the manual.
 async fn check_copies(
     member: &Member,
     name: &str,
@@ -121,7 +121,8 @@ async fn check_copies(
     queries::recompute(&directory, 10, MINERS[1], first_day + 20)
 }
 
-/// Damages a file of the stopped node and then deletes it, while no backup has an intact copy.
+/// Checks backups of a node whose archive file is first corrupt and then missing, while no earlier
+/// backup has an intact copy.
 async fn check_incomplete_backups(member: &Member, name: &str) -> Result<()> {
     std::fs::remove_dir_all(member.directory().join("backups"))?;
     let path = member.data_directory().join("archive").join(name);
@@ -135,7 +136,7 @@ async fn check_incomplete_backups(member: &Member, name: &str) -> Result<()> {
     back_up_without(member, name)
 }
 
-/// Creates a backup, which must succeed, name the file that it lacks, and be listed as incomplete.
+/// Checks that a backup succeeds, reports the missing file, and is listed as incomplete.
 fn back_up_without(member: &Member, name: &str) -> Result<()> {
     let config = member.process.config_file().display().to_string();
     let output = run(&["backup", "create", &config])?;
@@ -150,7 +151,8 @@ fn back_up_without(member: &Member, name: &str) -> Result<()> {
     holds(&listed, &format!("{created}: lacks 1 archive file, "))
 }
 
-/// Replaces the only member's ledger with one that is kept forever, and returns its first day.
+/// Replaces the only member's ledger with one that retains its history indefinitely. Returns the
+/// first day of that history.
 async fn write_history(member: &Member) -> Result<u64> {
     let mut settings = None;
     member
@@ -173,7 +175,7 @@ async fn write_history(member: &Member) -> Result<u64> {
     Ok(first_day)
 }
 
-/// The export of the first 90 days, and pages of a miner's oldest rows.
+/// Returns the export of the first 90 days, followed by pages of a miner's oldest rows.
 async fn history_of(member: &Member, first_day: u64) -> Result<Vec<Value>> {
     let mut history = vec![export_of(member, first_day)?];
     let credits = format!("credits?before={}", first_day + 25);
@@ -191,7 +193,7 @@ fn export_of(member: &Member, first_day: u64) -> Result<Value> {
     Ok(member.process.tell(&["ledger", "export"], &options)?.into())
 }
 
-/// Waits until a node has every file, and compares what it serves.
+/// Waits until the node has every file, then checks that it serves `history`.
 async fn serves(member: &Member, first_day: u64, history: &[Value]) -> Result<()> {
     wait::until("the node has every file", DEADLINE, || async {
         let stages = stages(member)?;
@@ -203,7 +205,7 @@ async fn serves(member: &Member, first_day: u64, history: &[Value]) -> Result<()
     Ok(())
 }
 
-/// Fails while the node lacks a file.
+/// Returns the stage of each segment. Fails while the node lacks a file.
 fn stages(member: &Member) -> Result<Vec<Value>> {
     let status = member.process.tell_json(&["ledger", "archive"], &[])?;
     let segments = status["segments"].as_array().context("no segments")?;

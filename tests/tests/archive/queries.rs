@@ -1,4 +1,4 @@
-//! The manual's SQL, run by the DuckDB command-line client.
+//! Runs the SQL examples from the manual with the DuckDB command-line client.
 
 use std::path::Path;
 use std::process::Command;
@@ -9,7 +9,7 @@ use serde_json::Value;
 
 const PAGE: &str = include_str!("../../../docs/operations/archive.md");
 
-/// Runs both queries in a coin's directory; each must recompute what the ledger recorded.
+/// Runs both queries in a coin's directory and checks that they reproduce the ledger's amounts.
 pub fn recompute(directory: &Path, block: u64, miner: &str, day: u64) -> Result<()> {
     if Command::new("duckdb").arg("-version").output().is_err() {
         return environment::skip("it requires duckdb; run `make test-tools`");

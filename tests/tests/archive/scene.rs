@@ -1,4 +1,5 @@
-//! Keepers with their own directories over one ledger in memory.
+//! Test fixture with several archivers that have separate directories and share an in-memory
+//! ledger.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -27,7 +28,7 @@ use tempfile::TempDir;
 
 const MINERS: u64 = 12;
 
-/// A ledger in which January, and only January, is due.
+/// Creates a ledger in which only January is due for archiving.
 pub async fn due_state() -> Result<MemoryState> {
     let cluster = Arc::new(MemoryCluster::new());
     let settings = Settings { history_days: 100, ..sample_settings() };
@@ -38,7 +39,7 @@ pub async fn due_state() -> Result<MemoryState> {
     Ok(cluster.state())
 }
 
-/// What the nodes share.
+/// State shared by all nodes.
 pub struct Network {
     pub ledger: MemoryCluster,
     pub leader_id: AtomicU64,
@@ -48,7 +49,7 @@ pub struct Network {
 
 pub struct Scene {
     pub network: Arc<Network>,
-    /// The directory that stands for the remote storage, if there is one.
+    /// The directory that simulates remote storage, if any.
     pub remote: Option<PathBuf>,
     pub patience: Duration,
     keepers: BTreeMap<u64, Keeper>,
@@ -56,7 +57,7 @@ pub struct Scene {
 }
 
 impl Scene {
-    /// Three voters, none of which runs yet; node 1 leads.
+    /// Creates three voters, none of them running. Node 1 is the leader.
     pub fn new(state: MemoryState, has_remote: bool) -> Result<Self> {
         let root = tempfile::tempdir()?;
         Ok(Self {
@@ -81,7 +82,7 @@ impl Scene {
         *lock(&self.network.voters) = voters.to_vec();
     }
 
-    /// Starts a node with nothing but its files.
+    /// Starts a node from its files, with no in-memory state.
     pub fn start(&mut self, node_id: u64, step_hook: Option<StepHook>) {
         let holdings = Holdings::new(Arc::new(ArchiveDirectory::new(self.directory(node_id))));
         lock(&self.network.running).insert(node_id, holdings.clone());
@@ -107,7 +108,8 @@ impl Scene {
         lock(&self.network.running).remove(&node_id);
     }
 
-    /// Runs rounds on every node and returns the last reports. A node whose hook unwinds is killed.
+    /// Runs `count` rounds on every node and returns the last reports. A node whose hook panics is
+    /// killed.
     pub async fn rounds(&mut self, count: usize) -> BTreeMap<u64, Report> {
         let mut reports = BTreeMap::new();
         for _ in 0..count {
@@ -136,7 +138,7 @@ impl Scene {
         Ok(())
     }
 
-    /// The statements and credits of some miners, as a node with this directory serves them.
+    /// Returns the statements and credits of a sample of miners, read through the node's archive.
     pub fn history(&self, node_id: u64) -> Result<String> {
         let archive = ArchiveDirectory::new(self.directory(node_id));
         let (text, violations) = read(&self.network.ledger, |state| {
@@ -169,7 +171,7 @@ struct Node {
 }
 
 impl Clock for Node {
-    /// Ledger time never goes back, so this leaves it where it is.
+    /// Ledger time is monotonic, so returning 0 leaves it unchanged.
     fn now_ms(&self) -> u64 {
         0
     }

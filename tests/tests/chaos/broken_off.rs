@@ -1,4 +1,4 @@
-//! A change of the members that is broken off can be asked for again, and is then completed.
+//! An interrupted membership change can be retried and then completes.
 
 use anyhow::{Result, ensure};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
@@ -10,8 +10,8 @@ use raftpool_tests::wait;
 async fn an_add_that_is_asked_of_a_leader_that_is_cut_off_is_completed_by_the_next_one()
 -> Result<()> {
     let options = ClusterOptions {
-        // The leader still believes that it leads when it is asked, after it was cut off, and must
-        // not take for done what it only begins.
+        // The partitioned leader must still consider itself the leader when the request arrives. It
+        // must not treat the change as complete when it has only started it.
         election_timeout_ms: 1_500,
         ..ClusterOptions::default()
     };
@@ -37,7 +37,7 @@ async fn an_add_that_is_asked_of_a_leader_that_is_cut_off_is_completed_by_the_ne
         Ok(leads.filter(|leads| *leads != leader.id))
     })
     .await?;
-    // What became of the first request is not known to whoever asked.
+    // The caller never learns the outcome of the first request.
     asked.abort();
     pool.ways.heal();
     pool.insist(&["add"], &[&id, &address]).await?;

@@ -1,12 +1,12 @@
-//! The harness must be able to fail: with a program that does wrong on purpose, each wrong must be
-//! seen for what it is.
+//! Negative controls: the harness must correctly identify each defect of a deliberately broken
+//! binary.
 
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use raftpool_tests::chaos::{Fault, RunOptions, Schedule, ShareFault, Step, Who, run};
 
-/// Nodes that have lost all their data never recover, so the run need not wait long for that.
+/// Short, because nodes that have lost all their data never recover.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(10);
 const LEADER_DIES: Fault = Fault::Kill(Who::Leader);
 
@@ -17,7 +17,7 @@ fn sabotaged(sabotage: &'static str) -> RunOptions {
     options
 }
 
-/// Runs once, and expects a violation that contains `expected`.
+/// Runs the schedule and expects a violation that contains `expected`.
 async fn is_detected(options: RunOptions, schedule: &Schedule, expected: &str) -> Result<()> {
     let report = run(options, schedule, false).await?;
     println!("{}", report.in_short());
@@ -26,7 +26,7 @@ async fn is_detected(options: RunOptions, schedule: &Schedule, expected: &str) -
     Ok(())
 }
 
-/// Expects that the audit reports the very share that `fault` is staged around.
+/// Expects the audit to report the specific share that `fault` targets.
 async fn is_detected_in_share(
     sabotage: &'static str,
     fault: ShareFault,
@@ -57,7 +57,7 @@ async fn shares_that_are_never_synced_are_seen_to_be_lost_when_all_nodes_are_kil
 {
     let mut options = sabotaged("no-fsync");
     options.patience = RECOVERY_TIMEOUT;
-    // The run waits for accepted shares before the kill, and none of them has reached a disk.
+    // The run waits for accepted shares before the kill, and none of them has been synced to disk.
     let schedule = schedule(&[(Fault::KillAll, 200)]);
     is_detected(options, &schedule, "shares were lost").await
 }

@@ -1,4 +1,5 @@
-//! With one partial fault in place, shares are accepted and due payouts are confirmed (promise P10).
+//! Under any single partial fault, shares are accepted and due payouts are confirmed (guarantee
+//! P10).
 
 use std::time::Duration;
 
@@ -57,10 +58,10 @@ async fn with_a_slow_or_full_disk_or_a_one_way_partition() -> Result<()> {
 async fn the_check_fails_without_payout_failover() -> Result<()> {
     let mut options = RunOptions::with_payouts(1);
     options.cluster.sabotage = Some("no-payout-failover");
-    // An election would move the leadership to a node with a wallet. This timeout, the largest that
-    // a node accepts, allows none before the leader has been silent for over two minutes.
+    // An election would move leadership to a node with a wallet. This timeout, the largest allowed,
+    // prevents one until the leader has been unresponsive for over two minutes.
     options.cluster.election_timeout_ms = 60_000;
-    // A slower machine cannot confirm a payout that nobody can sign either.
+    // A short timeout is safe on a slow machine, because the payout can never be signed.
     options.confirmation_timeout = Duration::from_secs(25);
     options.keeps_files = false;
     let report = run_with(options, &[PartialFault::Dead(Leader, Wallet)]).await?;

@@ -1,4 +1,4 @@
-//! Faults mixed at random.
+//! Random combinations of faults.
 
 use std::collections::HashSet;
 use std::mem::discriminant;
@@ -8,13 +8,12 @@ use raftpool_tests::chaos::{RunOptions, Schedule, dialect_of, run};
 use raftpool_tests::environment;
 use raftpool_tests::random;
 
-/// Seeds of the usual run. They are fixed so that everybody's run tries the same; any other seed
-/// must pass as well.
+/// Fixed so that runs are reproducible. Any other seed must pass as well.
 const USUAL_SEEDS: [u64; 3] = [61, 133, 7];
-/// Seed of the usual run with five nodes.
+/// Default seed for the five-node run.
 const FIVE_NODES_SEED: u64 = 200;
 
-/// Runs one seed and says how it went.
+/// Runs one seed and prints a summary.
 async fn run_seed(seed: u64, nodes: u64) -> Result<()> {
     let dialect = dialect_of(seed);
     println!("RAFTPOOL_TEST_SEED={seed} with {nodes} nodes, on a network that speaks {dialect}");
@@ -28,7 +27,7 @@ async fn run_seed(seed: u64, nodes: u64) -> Result<()> {
 async fn run_seeds(seeds: &[u64]) -> Result<()> {
     let mut failed = Vec::new();
     for seed in seeds {
-        // Every tenth is a cluster of five, so that a long run tries them as well.
+        // Every tenth seed uses five nodes, so that long runs cover that size too.
         let nodes = if seed % 10 == 0 { 5 } else { 3 };
         if let Err(error) = run_seed(*seed, nodes).await {
             println!("seed {seed} FAILED: {error:#}");

@@ -1,5 +1,5 @@
-//! Each fault by itself, one after the other in one cluster: after each the cluster must be
-//! healthy and shares must count again, and in the end everything must add up.
+//! Injects faults one at a time into a single cluster. After each, the cluster must become healthy
+//! and credit shares again. The final audit must pass.
 
 use std::time::Duration;
 
@@ -7,11 +7,11 @@ use anyhow::{Result, ensure};
 use raftpool_tests::chaos::{Fault, RunOptions, Schedule, Step, Who, run};
 use raftpool_tests::proxy::{Passage, Way};
 
-/// Quiet before each fault: enough for a cluster that was healed to find itself.
+/// Pause before each fault, long enough for a healed cluster to stabilize.
 const PAUSE: Duration = Duration::from_millis(1_500);
 
-/// Carries out faults one at a time, each for so many milliseconds. The seed decides the network's
-/// words too, so that each dialect meets some of them.
+/// Injects the faults in sequence, each for the given number of milliseconds. The seed also selects
+/// the simulated network's dialect, so that every dialect is exposed to some faults.
 async fn survives(seed: u64, faults: impl IntoIterator<Item = (Fault, u64)>) -> Result<()> {
     let steps = faults.into_iter().map(|(fault, hold_ms)| Step {
         pause: PAUSE,

@@ -1,4 +1,4 @@
-//! The command line in a pool with two coins.
+//! CLI commands in a pool with two coins.
 
 use anyhow::{Result, ensure};
 use raftpool_tests::command::{holds, run, tell};
@@ -7,7 +7,7 @@ use raftpool_tests::processes::MINERS;
 
 const SIM: &str = "--coin=SIM";
 
-/// Reads both coins from a running node that has paid both.
+/// Runs read-only commands for both coins on a running node that has paid both.
 pub(super) fn inspect(node: &NodeProcess) -> Result<()> {
     holds(&node.tell(&["coin", "list"], &[])?, "simcoin  SIM     12")?;
     let history = node.tell(&["payout", "history"], &["--coin", "Simcoin"])?;
@@ -17,7 +17,7 @@ pub(super) fn inspect(node: &NodeProcess) -> Result<()> {
     let unknown = node.refusal(&["payout", "status"], &["--coin", "doge"])?;
     holds(&unknown, "the pool has xelis, simcoin")?;
 
-    // The coin's daemon is down, so these two report it and fail.
+    // The coin's daemon is down, so these two commands report it and fail.
     let config = node.config_file().display().to_string();
     let status = run(&["cluster", "status", config.as_str()])?;
     holds(&String::from_utf8(status.stdout)?, "\nsimcoin  2  ")?;

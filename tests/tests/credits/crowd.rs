@@ -1,4 +1,5 @@
-//! Miners whose Sunday takes two steps of each phase, and what they must get, computed by hand.
+//! A set of miners large enough that each phase of Sunday's run takes two steps, and their expected
+//! credits, computed independently of the ledger.
 
 use anyhow::{Context, Result, ensure};
 use raftpool_chain::signature::SigningKey;
@@ -9,7 +10,7 @@ use raftpool_ledger::incentives::MINERS_PER_STEP;
 use raftpool_ledger::view::{JournalQuery, LedgerView, entry_kind_name};
 use raftpool_tests::credits::{POT_ATOMIC, SHARE_ATOMIC, Writer, paid_share};
 
-/// What the run writes into the journal, step by step.
+/// The journal entries that the run writes, one per step.
 pub const STEPS: [&str; 6] = [
     "rebates_paid",
     "rebates_paid",
@@ -20,7 +21,7 @@ pub const STEPS: [&str; 6] = [
 ];
 const MINERS: usize = MINERS_PER_STEP + 3;
 
-/// Each one was referred by the one before it, and the first by the last.
+/// Miner addresses. Each miner was referred by the previous one, and the first by the last.
 pub struct Crowd(pub Vec<String>);
 
 impl Crowd {
@@ -32,7 +33,7 @@ impl Crowd {
         (1..=MINERS).map(address).collect::<Result<_>>().map(Self)
     }
 
-    /// Books the day's work, with payouts paused.
+    /// Records the day's work, with payouts paused.
     pub async fn work(&self, writer: &Writer, settings: Settings) -> Result<()> {
         writer.offer(settings, 100_000_000_000).await?;
         let pause = PausePayouts { paused: true, reason: "test".into(), ..PausePayouts::default() };
@@ -69,12 +70,12 @@ impl Crowd {
     }
 }
 
-/// For its work and by the run.
+/// Returns the miner's expected earnings from its work and from the daily run.
 pub fn earned(miner: usize) -> u64 {
     weight(miner) * SHARE_ATOMIC - fee(miner) + credits_of(miner).iter().sum::<u64>()
 }
 
-/// Rebate, commission and bonus.
+/// Returns the rebate, commission and bonus.
 fn credits_of(miner: usize) -> [u64; 3] {
     let rebate = |miner| fee(miner) / if weight(miner) >= 3 { 4 } else { 10 };
     let paid = |miner| fee(miner) - rebate(miner);

@@ -1,4 +1,4 @@
-//! Three real nodes, whose leader dies before and after every step.
+//! Three real nodes whose leader crashes before and after every step.
 
 use std::collections::BTreeSet;
 
@@ -43,8 +43,8 @@ async fn story(pool: &ClusterPool) -> Result<()> {
     member.stand_in(work).await?;
     pool.wait_same_books().await?;
 
-    // While orders are left, no step is proposed without a death before it and one after it. A
-    // proposal that an election swallows uses two of them up.
+    // While scheduled crashes remain, the leader crashes before and after each step. A proposal
+    // that is lost in an election consumes two of them.
     pool.order_crash(&"before-credit\nafter-credit\n".repeat(10 * STEPS.len()))?;
     pool.set_clock(noon_ms(sunday + 1)).await?;
     revive_until_credited(pool).await?;
@@ -69,7 +69,7 @@ async fn story(pool: &ClusterPool) -> Result<()> {
     Ok(())
 }
 
-/// Starts whoever has died, until all nodes run and have seen the end of the run.
+/// Restarts crashed nodes until all are running and have seen the end of the run.
 async fn revive_until_credited(pool: &ClusterPool) -> Result<()> {
     wait::until("the run has ended", 3 * HEALING_DEADLINE, || async {
         for member in pool.members() {
@@ -78,8 +78,8 @@ async fn revive_until_credited(pool: &ClusterPool) -> Result<()> {
             }
         }
         let logs: String = pool.members().iter().map(|each| each.process.log()).collect();
-        // A leader that is deposed while its step commits never reaches its death, so the two
-        // orders go to the next step.
+        // A leader that is deposed while its step commits never reaches the crash point, so both
+        // crashes carry over to the next step.
         let lines = logs.lines().filter(|line| line.contains(" leader="));
         let leaders = lines.filter_map(|line| Some(line.split_once("leadership term=")?.1));
         let changes = leaders.collect::<BTreeSet<_>>().len().saturating_sub(1);
@@ -104,7 +104,7 @@ async fn has_paid_once(member: &Member, crowd: &Crowd, day: u64) -> Result<()> {
     let check = |view: LedgerView<'_>| {
         for (miner, address) in crowd.0.iter().enumerate() {
             let books = view.miner(address)?.context("no miner")?;
-            // What was not used of the network fee's budget is back in the balance.
+            // The unused part of the network fee budget was returned to the balance.
             let gone = books.paid_atomic + books.network_fees_atomic;
             ensure!(gone + books.balance_atomic == earned(miner), "{books:?}");
             let bonus = view.bonus_part(day, address)?.context("no bonus")?;

@@ -1,5 +1,5 @@
-//! The leader's real loop over books in memory, with payouts paused and without wallet or daemon. Its
-//! timers are simulated: no wait here takes any time.
+//! Runs the leader's real loop on an in-memory ledger, with payouts paused and no wallet or daemon.
+//! Time is simulated, so waits return immediately.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -26,12 +26,12 @@ use super::crowd::{Crowd, STEPS};
 
 const MINUTE: Duration = Duration::from_secs(60);
 
-/// What befalls one proposal.
+/// A fault that is injected into one proposal.
 #[derive(Debug, Clone, Copy)]
 enum Trouble {
     Killed(PayoutPoint),
     Fails(Fault),
-    /// That of a deposed leader arrives just before it.
+    /// A deposed leader's proposal is applied just before this one.
     Overtaken,
 }
 
@@ -62,7 +62,7 @@ fn start(writer: &Arc<Writer>, hook: Option<StepHook>) -> Result<PayoutService> 
 #[tokio::test(start_paused = true)]
 async fn with_any_two_troubles_at_any_two_proposals_each_miner_is_credited_once() -> Result<()> {
     let (crowd, state) = sunday().await?;
-    // A proposal that fails makes one more.
+    // A failed proposal is retried, which adds one more.
     let all = (0..=STEPS.len()).flat_map(|place| TROUBLES.map(|trouble| (place, trouble)));
     for first in all.clone() {
         for second in all.clone().filter(|second| second.0 > first.0) {
@@ -75,7 +75,7 @@ async fn with_any_two_troubles_at_any_two_proposals_each_miner_is_credited_once(
     Ok(())
 }
 
-/// Takes the run to its end, with a new process for each that is killed.
+/// Drives the run to completion, restarting the service after each kill.
 async fn run_with(ledger: &Arc<MemoryCluster>, plan: [(usize, Trouble); 2]) -> Result<()> {
     let (writer, ledger) = (Writer::new(ledger.clone(), SUNDAY + 1), ledger.clone());
     let proposals = Arc::new(AtomicUsize::new(0));
@@ -174,7 +174,7 @@ async fn the_rest_after_a_step_is_four_times_what_it_took_and_half_a_second_at_m
         let service = start(&Writer::new(Arc::new(slow), SUNDAY + 1), Some(hook))?;
         sleep(MINUTE).await;
         service.shutdown().await;
-        // From the end of each step to the beginning of the next.
+        // Measure from the end of each step to the start of the next.
         let times: Vec<Instant> = times.try_iter().skip(1).collect();
         let rests = times.chunks_exact(2).map(|pair| pair[1] - pair[0]);
         let rests: Vec<_> = rests.map(|rest| rest.as_millis()).collect();
@@ -183,7 +183,7 @@ async fn the_rest_after_a_step_is_four_times_what_it_took_and_half_a_second_at_m
     Ok(())
 }
 
-/// Books whose every commit takes so long.
+/// An in-memory cluster that delays every commit by a fixed duration.
 struct Slow(MemoryCluster, Duration);
 
 impl Cluster for Slow {

@@ -1,5 +1,5 @@
-//! The recordings with both coins, a sale and a pruned month. The node has no section for Monero, and
-//! serves that coin from its ledger.
+//! Tests of the recordings that contain both coins, a sale and a pruned month. The node has no
+//! Monero section and serves that coin from its ledger.
 
 use std::path::Path;
 
@@ -21,7 +21,7 @@ fn names() -> impl Iterator<Item = &'static str> {
     recordings.map(|it| it.name)
 }
 
-/// Whether `actual` equals `expected`, apart from fields that were added since.
+/// Returns whether `actual` equals `expected`, ignoring fields that only `actual` has.
 fn extends(actual: &Value, expected: &Value) -> bool {
     match (actual, expected) {
         (Value::Object(actual), Value::Object(expected)) => expected

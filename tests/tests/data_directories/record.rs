@@ -1,7 +1,8 @@
-//! Has the previous release write a data directory, a backup and exports.
+//! Records a data directory, a backup and exports with the previous release.
 //!
-//! On the last day of a month, its node mines and pays both coins and completes a sale. It then works
-//! until that month is pruned. This takes several minutes, and needs Monero's daemon and wallet.
+//! On the last day of a month, the node mines and pays both coins and completes a sale. It then
+//! keeps mining until that month is pruned. This takes several minutes and needs Monero's daemon
+//! and wallet.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -34,11 +35,11 @@ use super::{COINS, STORAGE, export_name, pruned_coins, recorded, tar};
 
 /// 31 January 2026.
 const FIRST_DAY: u64 = 20_484;
-/// The shortest period of full detail, in which only days with work count.
+/// The minimum retention period for detailed history. Only days with work count towards it.
 const HISTORY_DAYS: u64 = 100;
 /// A day counts only once later work has closed it.
 const WORK_DAYS: u64 = HISTORY_DAYS + 1;
-/// No share is a block at this difficulty.
+/// High enough that no share is a block.
 const UNREACHABLE_DIFFICULTY: u64 = 1_000_000_000_000;
 const EMAIL: &str = "seller@example.org";
 /// The limits allow one sale of 1 USD a day.
@@ -81,7 +82,7 @@ async fn write(name: &str, directory: &Path) -> Result<()> {
     tar(&arguments, &recorded(name, "tar.gz"), directory)
 }
 
-/// The time of the processes that share this clock file.
+/// A clock that reads its offset from the clock file shared with the other processes.
 struct FileClock(PathBuf);
 
 impl Clock for FileClock {
@@ -94,7 +95,7 @@ impl Clock for FileClock {
 struct Recorder {
     binary: PathBuf,
     node: NodeProcess,
-    /// The same node, for Monero's API and miners.
+    /// A handle to the same node for Monero's API and stratum listener.
     monero: NodeProcess,
     network: SimulatedNetwork,
     daemon: RegtestDaemon,
@@ -214,7 +215,7 @@ payout_interval_ms = 200
             self.mine_xelis_share(miner, worker).await?;
         }
         find_block(self.xelis()).await?;
-        // The price expires before the next day's sale.
+        // The price expires before the next day's sale would be due.
         let price = ["100", "--for", "1h", "--coin", "xelis"];
         self.run(&["price", "set"], &price)?;
         let what = "a payout and a sale are complete";
@@ -268,7 +269,8 @@ payout_interval_ms = 200
         Ok(())
     }
 
-    /// Two miners find a block each. The first is paid; the second is on hold, and keeps a balance.
+    /// Has two miners find a block each. The first is paid. The second is on hold and keeps its
+    /// balance.
     async fn pay_monero(&self) -> Result<()> {
         for number in [1, 2] {
             let height = self.wait_for_monero_job(1).await?;
@@ -310,7 +312,7 @@ payout_interval_ms = 200
         Ok(miner.mine_share().await?)
     }
 
-    /// Mines a share of each coin on every day.
+    /// Mines one share of each coin per day until the first month is pruned.
     async fn work_until_pruned(&mut self) -> Result<()> {
         let restarted = self.daemon.restart_with_difficulty(UNREACHABLE_DIFFICULTY);
         restarted.await?;
@@ -347,7 +349,7 @@ payout_interval_ms = 200
         wait_for_current_template(self.xelis()).await
     }
 
-    /// Leaves a block and a payout that are not archived, and a block that is still maturing.
+    /// Adds a block and a payout that are not archived, and a block that is still maturing.
     async fn leave_recent_history(&self) -> Result<()> {
         let payouts = self.node.api("/api/v1/pool").await?["totals"]["payouts"].as_u64();
         let payouts = payouts.context("no number of payouts")?;
@@ -358,12 +360,12 @@ payout_interval_ms = 200
             is_paid(pool, payouts + 1).then_some(())
         })
         .await?;
-        // Its rebates would otherwise be credited when a test opens the directory.
+        // Otherwise the day's rebates would be credited when a test opens the directory.
         self.advance_to(WORK_DAYS + 1).await?;
         find_block(self.xelis()).await.map(drop)
     }
 
-    /// The parts of API responses that time does not change, by path and JSON pointer.
+    /// Returns the time-independent parts of API responses, keyed by path and JSON pointer.
     async fn responses(&self, seller: &str) -> Result<Value> {
         let [paid, held] = [1, 2].map(regtest::address);
         let miners = [[MINERS[1], seller], [paid.as_str(), held.as_str()]];
@@ -398,7 +400,8 @@ payout_interval_ms = 200
     }
 }
 
-/// Whether every block is settled, nobody waits for a payment, and so many payouts are confirmed.
+/// Returns whether all blocks are settled, no payment is pending, and at least `payouts` payouts
+/// are confirmed.
 fn is_paid(pool: &Value, payouts: u64) -> bool {
     let is_empty = |account: &str| atomic(&pool["accounts"][account]) == Some(0);
     is_quiet(pool) == Some(true)

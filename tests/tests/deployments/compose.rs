@@ -1,4 +1,5 @@
-//! `docker/compose.yaml`: every service of the pool's own image, as the file describes it.
+//! Runs every service in `docker/compose.yaml` that uses the pool's image, configured as in that
+//! file.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -37,7 +38,8 @@ async fn story(hosts: &Hosts, directory: &Path) -> Result<()> {
     let _name_server = serve_names(hosts, directory, &names, "options ndots:0")?;
     let mut running = up(&file["services"], &containers).await?;
 
-    // Only the chain's pace is changed: a block for nearly every share, then quick confirmations.
+    // Only the chain's timing is changed: nearly every share is a block, then confirmations are
+    // fast.
     let control = format!("http://{}:18082", containers["devnet"].host.ip);
     set_pace(&control, 5_000, 1_000).await?;
     let node = containers["node-2"].host.ip;
@@ -73,7 +75,7 @@ fn configure(
         let is_named = !source.starts_with('.');
         let source = if is_named { directory } else { &project }.join(source);
         if is_named && !source.exists() {
-            // A new volume takes the owner of the image's directory, where there is one.
+            // A new volume inherits the owner of the image's directory, if that exists.
             std::fs::create_dir(&source)?;
             let (owner, mode) = if target == HOME { (USER, 0o700) } else { (0, 0o755) };
             set_owner(&source, owner, owner, mode)?;
@@ -95,8 +97,8 @@ fn configure(
     Ok(())
 }
 
-/// Starts the services in the order of their dependencies; those that do not always restart are run to
-/// their end.
+/// Starts the services in dependency order. Services that are not restarted automatically run to
+/// completion.
 async fn up<'a>(
     services: &Value,
     containers: &BTreeMap<&'a str, Container>,

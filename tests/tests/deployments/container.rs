@@ -1,5 +1,5 @@
-//! A container of the image in `docker/Dockerfile`, without an engine: its own network, a read-only root
-//! with only the mounts that it is given, and the image's user.
+//! Emulates a container of the `docker/Dockerfile` image without a container engine: a separate
+//! network, a read-only root with only the given mounts, and the image's user.
 
 use std::fs::{self, File, Permissions};
 use std::net::IpAddr;
@@ -12,9 +12,9 @@ use raftpool_tests::hosts::{Host, Hosts, PROGRAM};
 use raftpool_tests::processes::{executable, tail};
 use tokio::process::{Child, Command};
 
-/// User and group of the image.
+/// The image's user ID and group ID.
 pub const USER: u32 = 10_001;
-/// The image's working directory, which belongs to that user.
+/// The image's working directory, owned by [`USER`].
 pub const HOME: &str = "/var/lib/raftpool";
 
 pub struct Container {
@@ -26,8 +26,9 @@ pub struct Container {
     log: PathBuf,
 }
 
-/// Starts the name server of all containers, which ends when the returned handle is dropped.
-/// `resolver_options` are the further lines that the engine writes into their `/etc/resolv.conf`.
+/// Starts the DNS server for all containers. It is killed when the returned handle is dropped.
+///
+/// `resolver_options` are the extra lines that the engine would write to `/etc/resolv.conf`.
 pub fn serve_names(
     hosts: &Hosts,
     directory: &Path,
@@ -53,7 +54,7 @@ pub fn set_owner(path: &Path, user: u32, group: u32, mode: u32) -> Result<()> {
     Ok(fs::set_permissions(path, Permissions::from_mode(mode))?)
 }
 
-/// Runs a story with its files in a temporary directory; a failure includes the containers' logs.
+/// Runs a scenario in a temporary directory, and prints the containers' logs if it fails.
 pub async fn with_logs(story: impl AsyncFnOnce(&Path) -> Result<()>) -> Result<()> {
     let directory = tempfile::tempdir()?;
     let result = story(directory.path()).await;
@@ -92,7 +93,7 @@ impl Container {
         self.mounts.push((option, source, target.to_owned()));
     }
 
-    /// Starts a process, which ends when the returned handle is dropped.
+    /// Starts a process that is killed when the returned handle is dropped.
     pub fn spawn(&self, words: &[&str]) -> Result<Child> {
         let mut command = Command::new(PROGRAM);
         command.args(["netns", "exec", &self.host.namespace, "bwrap"]);
@@ -133,7 +134,7 @@ impl Container {
         command.spawn().context("start a container")
     }
 
-    /// Runs a command, which must succeed.
+    /// Runs a command and fails unless it succeeds.
     pub async fn run(&self, words: &[&str]) -> Result<()> {
         let status = self.spawn(words)?.wait().await?;
         ensure!(status.success(), "{words:?}: {status}");

@@ -1,5 +1,5 @@
-//! `ops/kubernetes/raftpool.yaml`: the three pods with their environment and volumes, set up by the
-//! manifest's own instructions. The test is the ingress controller.
+//! Runs the three pods of `ops/kubernetes/raftpool.yaml` with their environment and volumes,
+//! following the manifest's own setup instructions. The test acts as the ingress controller.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -24,13 +24,13 @@ use super::{items, read_yaml, repository, set_pace, text, wait_for_payout};
 
 const MANIFEST: &str = "ops/kubernetes/raftpool.yaml";
 const PODS: u8 = 3;
-/// What the kubelet gives a pod in the namespace `default`.
+/// The resolver options that the kubelet sets for a pod in the `default` namespace.
 const RESOLVER: &str =
     "search default.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5";
-/// The lowest that the manifest's configuration gives a miner, so that every share is a block.
+/// The minimum share difficulty in the manifest's configuration, so that every share is a block.
 const DIFFICULTY: u64 = 1_000;
 
-/// The names of the daemons and wallets that were called, each with its caller.
+/// The host name and caller address of each connection to a daemon or wallet.
 type Calls = Arc<Mutex<BTreeSet<(String, IpAddr)>>>;
 
 #[test]
@@ -89,7 +89,8 @@ async fn story(hosts: &Hosts, directory: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Gives each pod a daemon and a wallet under the documented names; all lead to the one simulated chain.
+/// Gives each pod a daemon and a wallet under the documented names. All are relayed to the same
+/// simulated chain.
 async fn serve_chain(
     hosts: &Hosts,
     network: &SimulatedNetwork,
@@ -126,7 +127,8 @@ async fn serve_chain(
     Ok((calls, serve_names(hosts, directory, &names, RESOLVER)?))
 }
 
-/// Creates the ConfigMap, with the pool's network and address, and the secrets: a directory for each.
+/// Creates a directory for the ConfigMap, with the pool's network and address, and one for each
+/// secret.
 fn create_objects(config_map: &Value, network: &SimulatedNetwork, directory: &Path) -> Result<()> {
     let object = |name: &str| {
         let path = directory.join(name);
@@ -168,7 +170,7 @@ fn pod(set: &Value, index: u64, hosts: &Hosts, directory: &Path) -> Result<Conta
     }
     for mount in items(&spec["containers"][0]["volumeMounts"]) {
         let mut source = directory.join(format!("{name}-{}", text(&mount["name"])?));
-        // Volumes belong to root, and `fsGroup` opens them to the pod's group.
+        // Volumes are owned by root, and `fsGroup` grants access to the pod's group.
         fs::create_dir(&source)?;
         set_owner(&source, 0, USER, 0o2775)?;
         match items(&spec["volumes"]).find(|volume| volume["name"] == mount["name"]) {
@@ -208,7 +210,7 @@ fn fill(target: &Path, volume: &Value, directory: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Runs the `kubectl exec` commands of the manifest's comment in the first pod.
+/// Runs the `kubectl exec` commands from the manifest's comment in the first pod.
 async fn form_cluster(pod: &Container) -> Result<()> {
     let manifest = fs::read_to_string(repository().join(MANIFEST))?;
     for line in manifest.lines().filter_map(|line| line.strip_prefix("#   $in_pod ")) {
@@ -219,7 +221,8 @@ async fn form_cluster(pod: &Container) -> Result<()> {
     Ok(())
 }
 
-/// Posts credentials below `/api/v1/account` with the headers that an ingress controller adds.
+/// Posts credentials to a path under `/api/v1/account`, with the headers that an ingress controller
+/// adds.
 async fn through_ingress(pod: IpAddr, below: &str, scheme: &str, expected: u16) -> Result<()> {
     let (status, body) = wait::until("the node responds", DEADLINE, || async {
         let response = reqwest::Client::new()

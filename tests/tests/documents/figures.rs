@@ -1,7 +1,7 @@
-//! The limits, defaults and versions that the manual states are those of the code.
+//! Checks that the limits, defaults and versions in the manual match the code.
 //!
-//! Most limits are private constants, so their values are read from the source files that
-//! `tests/testdata/figures.txt` names.
+//! Most limits are private constants, so their values are parsed from the source files listed in
+//! `tests/testdata/figures.txt`.
 
 use anyhow::{Context, Result, ensure};
 use raftpool_ledger::COMMAND_VERSION;
@@ -13,7 +13,8 @@ use super::read;
 const NUMBER_WORDS: [&str; 11] =
     ["zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten"];
 
-/// A unit of the manual or the code, in milliseconds, bytes or atomic units.
+/// Returns the value of a unit used in the manual or the code, in milliseconds, bytes or atomic
+/// units.
 fn unit(word: &str) -> Option<u64> {
     Some(match word {
         "s" | "second" | "seconds" => 1_000,
@@ -29,7 +30,7 @@ fn unit(word: &str) -> Option<u64> {
     })
 }
 
-/// Evaluates a product of literals, shifts and units. A duration is in milliseconds.
+/// Evaluates a product of literals, shifts and units. Durations evaluate to milliseconds.
 fn evaluate(expression: &str) -> Option<u64> {
     let product =
         expression.replace("Duration::from_secs(", "1000 * ").replace("Duration::from_millis(", "");
@@ -43,7 +44,7 @@ fn evaluate(expression: &str) -> Option<u64> {
         .product()
 }
 
-/// The value of a constant, of a field in a struct expression, or of a key in embedded TOML.
+/// Returns the value of a constant, a field in a struct expression, or a key in embedded TOML.
 fn defined_value(source: &str, name: &str) -> Option<u64> {
     let constant = format!("const {name}: ");
     source.lines().find_map(|line| {
@@ -55,7 +56,8 @@ fn defined_value(source: &str, name: &str) -> Option<u64> {
     })
 }
 
-/// The default of `SECTION.KEY` in the configuration reference, which is generated from the code.
+/// Returns the default of `SECTION.KEY` in the configuration reference, which is generated from the
+/// code.
 fn default_value(reference: &str, path: &str) -> Option<u64> {
     let (section, key) = path.rsplit_once('.')?;
     let (_, rest) = reference.split_once(&format!("## `[{section}]`\n"))?;
@@ -64,7 +66,7 @@ fn default_value(reference: &str, path: &str) -> Option<u64> {
     row.split('`').next()?.parse().ok()
 }
 
-/// Each number in a line, as written and multiplied by the unit that follows it.
+/// Returns each number in a line, both as written and scaled by the unit that follows it.
 fn figures(line: &str) -> Vec<[f64; 2]> {
     let words = line.split(|c: char| !c.is_alphanumeric() && !",._".contains(c));
     let words = words.map(|word| word.trim_end_matches([',', '.']));
@@ -82,7 +84,7 @@ fn figures(line: &str) -> Vec<[f64; 2]> {
     words.iter().enumerate().filter_map(figure).collect()
 }
 
-/// Whether the line has these values in this order, possibly among other numbers.
+/// Returns whether the line contains these values in order, possibly among other numbers.
 fn states(line: &str, values: &[u64]) -> bool {
     let mut remaining = figures(line).into_iter();
     values.iter().all(|value| remaining.any(|figure| figure.contains(&(*value as f64))))

@@ -1,4 +1,4 @@
-//! The manual is organised by reader: the index reaches every page, and the binary has the guides.
+//! Checks the manual's organisation: the index links every page, and the binary embeds the guides.
 
 use std::path::PathBuf;
 
@@ -23,7 +23,8 @@ const TASKS: [(&str, &str); 13] = [
     ("Add an endpoint", "internals/recipes.md#add-an-endpoint"),
 ];
 
-/// The pages below `docs` in one of these folders, relative to `docs`. The empty name selects all.
+/// Returns the pages in the given folders of `docs`, relative to `docs`. An empty name selects all
+/// pages.
 fn pages_in(folders: &[&str]) -> Result<Vec<String>> {
     let docs = root().join("docs");
     let relative = |page: &PathBuf| Some(page.strip_prefix(&docs).ok()?.to_str()?.to_owned());

@@ -1,4 +1,5 @@
-//! Monero is added only with a confirmed network and address, and moves to other wallets.
+//! Monero is added only after its network and address are verified, and can be moved to another
+//! wallet.
 
 use anyhow::{Context, Result, ensure};
 use raftpool_monero_chain::regtest::RegtestWallet;
@@ -54,7 +55,8 @@ async fn run(world: &World) -> Result<()> {
     node.verify_books()
 }
 
-/// Nothing is added for a wrong address, without a daemon or without a wallet.
+/// Adds the coin, after checking that it is not added with a wrong address, without a daemon or
+/// without a wallet.
 async fn add(world: &World, node: &NodeProcess) -> Result<()> {
     let (right, wrong) = (world.wallet.address().as_str(), regtest::address(7));
     let third = world.pool.member(3)?;
@@ -85,7 +87,8 @@ async fn add(world: &World, node: &NodeProcess) -> Result<()> {
     Ok(())
 }
 
-/// Waits until the cluster's status names the cause, and checks that the coin is neither added nor mined.
+/// Waits until the cluster status reports `cause`, and checks that the coin is neither added nor
+/// mined.
 async fn until_reported(node: &NodeProcess, cause: &str) -> Result<()> {
     let config = node.config_file().display().to_string();
     wait::until(cause, DEADLINE, || async {
@@ -123,7 +126,7 @@ async fn move_wallet(
     restart_and_mine(world, node).await
 }
 
-/// The test funds a wallet with a block, which the scanner reports.
+/// Acknowledges the blocks with which the test funds a wallet, which the scanner reports as stray.
 fn acknowledge_strays(node: &NodeProcess) -> Result<()> {
     let listed = node.tell_json(&["block", "list-stray"], &["--coin", COIN])?;
     for block in listed["blocks"].as_array().context("blocks")? {
@@ -133,8 +136,8 @@ fn acknowledge_strays(node: &NodeProcess) -> Result<()> {
     Ok(())
 }
 
-/// Credits the payee, funds the wallet, and waits for the payout with this ID. Returns all that the payee
-/// has received, which is what the ledger says.
+/// Credits the payee, funds the wallet, and waits for payout `id`. Returns the total that the payee
+/// has received, after checking it against the ledger.
 async fn pay(world: &World, node: &NodeProcess, wallet: &RegtestWallet, id: u64) -> Result<u64> {
     let (payee, credit) = (world.payee.address().as_str(), CREDIT_ATOMIC.to_string());
     world.daemon.generate(1, wallet.address()).await?;
@@ -175,7 +178,7 @@ async fn restart(node: &NodeProcess) -> Result<()> {
     node.start(&[]).await
 }
 
-/// Node 1 also takes the lead, because the other nodes are not restarted after a move.
+/// Restarts node 1 and makes it the leader, because the other nodes are not restarted after a move.
 async fn restart_and_mine(world: &World, node: &NodeProcess) -> Result<()> {
     restart(node).await?;
     wait::until("node 1 listens for Monero miners", DEADLINE, || async {

@@ -1,4 +1,5 @@
-//! The site's coin switch in Chromium (`dashboard/e2e/coins.mjs`), which needs a pool with two coins.
+//! Tests the dashboard's coin switcher in Chromium (`dashboard/e2e/coins.mjs`), which needs a pool
+//! with two coins.
 
 use std::process::{Command, Stdio};
 

@@ -1,4 +1,4 @@
-//! Shares over plain TCP and TLS, a killed hasher, and one block.
+//! Mining Monero: shares over plain TCP and TLS, a hasher restart, and one block.
 
 use std::net::SocketAddr;
 use std::process::Command;
@@ -19,11 +19,11 @@ use tokio::time::timeout;
 
 use super::world::{SHARE_DIFFICULTY, World};
 
-/// No share of the test is a block at this difficulty.
+/// High enough that no share is a block.
 const UNREACHABLE_DIFFICULTY: u64 = 1_000_000_000;
 
-/// Adds the coin, and mines shares and then exactly one block, which it returns. The network ends at
-/// difficulty 1.
+/// Adds the coin, then mines several shares and exactly one block, which it returns. Leaves the
+/// network at difficulty 1.
 pub async fn mine(world: &mut World) -> Result<Value> {
     let hasher = start_hasher()?;
     world.step("add the coin");
@@ -65,7 +65,7 @@ pub async fn mine(world: &mut World) -> Result<Value> {
     Ok(block)
 }
 
-/// The miners' own RandomX.
+/// Starts a separate RandomX hasher for the miners.
 fn start_hasher() -> Result<Arc<dyn Hasher>> {
     let mut command = Command::new(executable()?);
     command.arg("hasher");
@@ -88,7 +88,7 @@ async fn wait_for_job(world: &World, difficulty: u64) -> Result<u64> {
     Ok(height)
 }
 
-/// Logs in as a worker of the payee, and has one share accepted.
+/// Logs in as one of the payee's workers and mines one accepted share.
 async fn mine_share(
     world: &World,
     pool: SocketAddr,
@@ -105,8 +105,8 @@ async fn mine_share(
     mined.with_context(|| format!("the share of worker {worker}"))
 }
 
-/// Submits nonces without hashing until the node rejects one, which shows that it hashes them. Returns
-/// how many met the target by luck.
+/// Submits nonces without hashing until one is rejected, which proves that the node verifies them.
+/// Returns how many met the target by chance.
 async fn guess(world: &World, pool: SocketAddr) -> Result<u64> {
     let login = format!("{}.guess", world.payee.address());
     let mut miner = Miner::connect(pool, &login, None).await?;
@@ -124,7 +124,7 @@ async fn guess(world: &World, pool: SocketAddr) -> Result<u64> {
     bail!("20 guessed shares were accepted")
 }
 
-/// An address whose first connection is forwarded to the pool over TLS.
+/// Returns a local address whose first connection is forwarded to the pool over TLS.
 async fn tls_tunnel(world: &World, pool: SocketAddr) -> Result<SocketAddr> {
     let mut node = tls::handshake(TcpStream::connect(pool).await?, world.pool.root()).await?;
     let listener = TcpListener::bind("127.0.0.1:0").await?;
@@ -138,7 +138,7 @@ async fn tls_tunnel(world: &World, pool: SocketAddr) -> Result<SocketAddr> {
     Ok(address)
 }
 
-/// Kills the child process of node 1, and waits for its successor.
+/// Kills node 1's hasher process and waits for its replacement.
 async fn kill_hasher(world: &World) -> Result<()> {
     let member = world.pool.member(1)?;
     let node = member.process.id().await.context("node 1 is down")?;

@@ -1,4 +1,4 @@
-//! The operator's commands, applied to Monero.
+//! Operator commands for Monero.
 
 use std::path::{Path, PathBuf};
 
@@ -78,7 +78,7 @@ async fn reconcile(world: &World, node: &NodeProcess, payout: &Value) -> Result<
         Ok(Some(()))
     })
     .await?;
-    // The wallet does not know whom a transaction paid.
+    // The wallet does not know the transaction's recipients.
     let paid = format!("{hash}:{payee}:{amount}");
     let apply = ["--coin", COIN, "--apply", "--reason", "restored"];
     node.tell(&command, &[&apply[..], &["--paid", paid.as_str()]].concat())?;

@@ -1,4 +1,4 @@
-//! A pool that takes over another pool's wallet, and wallets that can never pay.
+//! Taking over another pool's wallet, and detecting wallets that cannot pay.
 
 use std::path::Path;
 
@@ -60,7 +60,8 @@ async fn import_doctor_and_reports_tell_what_a_monero_wallet_knows_and_can_do() 
     setup.check_named(&view_only, "view-only").await
 }
 
-/// Has the wallet itself pay 0.1 XMR to the payee and 0.2 XMR to itself, and makes that stable.
+/// Sends 0.1 XMR to the payee and 0.2 XMR to the wallet itself, bypassing the pool, and mines until
+/// the transaction is stable.
 async fn send(daemon: &RegtestDaemon, wallet: &RegtestWallet, payee: &Address) -> Result<()> {
     wallet.client().refresh().await?;
     let payees = [(payee, TENTH_ATOMIC), (wallet.address(), 2 * TENTH_ATOMIC)];
@@ -111,14 +112,14 @@ impl Setup {
         self.pool.start_node(&[]).await
     }
 
-    /// What a command printed on both streams, however it ended.
+    /// Runs a command and returns its stdout and stderr, regardless of the exit code.
     fn printed(&self, command: &[&str], options: &[&str]) -> Result<String> {
         let config = self.pool.node.config_file().display().to_string();
         let output = run(&[command, &[config.as_str()], options].concat())?;
         Ok(String::from_utf8([output.stdout, output.stderr].concat())?)
     }
 
-    /// Repeats a command about Monero until it prints a text.
+    /// Repeats a command for Monero until its output contains `text`.
     async fn until(&self, command: &[&str], options: &[&str], text: &str) -> Result<String> {
         let options = [options, &["--coin", COIN]].concat();
         wait::until(text, DEADLINE, || async {
@@ -135,7 +136,8 @@ impl Setup {
         self.until(&["import"], &options, "Unassigned").await
     }
 
-    /// The exit code of `doctor` also depends on the host.
+    /// Returns the wallet finding of `doctor`. The exit code is ignored, because it also depends on
+    /// the host.
     fn wallet_finding(&self) -> Result<Value> {
         let config = self.pool.node.config_file().display().to_string();
         let output = run(&["doctor", config.as_str(), "--output", "json"])?;
@@ -155,7 +157,7 @@ impl Setup {
         Ok(())
     }
 
-    /// A manual transfer is reported as any other wallet would report it.
+    /// Checks that a manual transfer is reported in the same way as with any other wallet.
     async fn check_reconciliation(
         &self,
         daemon: &RegtestDaemon,
@@ -167,7 +169,7 @@ impl Setup {
         reconcile.await.map(drop)
     }
 
-    /// `doctor` and the node both name the reason why the wallet cannot pay.
+    /// Checks that `doctor` and the node both report why the wallet cannot pay.
     async fn check_named(&mut self, wallet: &RegtestWallet, cause: &str) -> Result<()> {
         self.run_with(wallet).await?;
         let finding = self.wallet_finding()?;

@@ -1,4 +1,4 @@
-//! The cluster, the private chain and the two wallets.
+//! Test fixture with a cluster, a regtest chain and two wallets.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -17,19 +17,19 @@ pub const SHARE_DIFFICULTY: u64 = 4;
 
 pub struct World {
     pub pool: Arc<ClusterPool>,
-    /// Node 1, as Monero's miners and visitors see it.
+    /// A handle to node 1 for Monero's API and stratum listener.
     pub first: NodeProcess,
     pub daemon: RegtestDaemon,
     /// The pool's wallet.
     pub wallet: RegtestWallet,
     pub payee: RegtestWallet,
     start: Instant,
-    // Last, so that the programs end before their files go.
+    // Dropped last, so that the processes exit before their files are deleted.
     directory: TempDir,
 }
 
 impl World {
-    /// Starts everything at once. The nodes have no Monero section yet.
+    /// Starts all processes concurrently. The nodes have no Monero section yet.
     pub async fn start() -> Result<Self> {
         let (start, directory) = (Instant::now(), tempfile::tempdir()?);
         let cluster = ClusterPool::start(ClusterOptions {
@@ -38,7 +38,7 @@ impl World {
                 sections: "[backup]\ndirectory = \"backups\"\nafter_payouts = false\n".into(),
                 ..PoolOptions::default()
             },
-            // RandomX keeps the cores busy, and the test chooses the leader.
+            // RandomX keeps the cores busy, which must not trigger an election.
             heartbeat_ms: 300,
             election_timeout_ms: 3_000,
             has_crash_file: true,
@@ -131,7 +131,7 @@ payout_interval_ms = 200
         Ok(std::fs::write(file, text)?)
     }
 
-    /// Mines other people's blocks, and has the pool's wallet scan them.
+    /// Mines blocks to an unrelated address, and refreshes the pool's wallet.
     pub async fn generate(&self, count: u64) -> Result<()> {
         let others = regtest::address(0);
         let generated = self.daemon.generate(count, &others).await;
@@ -186,7 +186,7 @@ payout_interval_ms = 200
     }
 }
 
-/// A wallet's first call to a restarted daemon fails.
+/// Refreshes a wallet with retries, because its first call to a restarted daemon fails.
 async fn refresh(wallet: &RegtestWallet) -> Result<()> {
     wait::until("a wallet scans the chain", DEADLINE, || async {
         wallet.client().refresh().await?;

@@ -1,4 +1,4 @@
-//! Branding from the command line.
+//! Tests of the `branding` commands.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! Incentives from the command line.
+//! Managing incentives through the CLI.
 
 use std::fs;
 

@@ -1,4 +1,5 @@
-//! What is combined: when the leader dies, what else goes wrong, and when that begins.
+//! The dimensions of the matrix: when the leader crashes, which other fault occurs, and when that
+//! fault starts.
 
 use std::fmt;
 
@@ -7,14 +8,14 @@ use rand::Rng;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 
-/// When the leader ends.
+/// The moment at which the leader crashes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Death {
-    /// At a point of its own.
+    /// At a named crash point in the payout code.
     At(PayoutPoint),
-    /// The wallet has built the transaction, and the answer is on its way.
+    /// The wallet has built the transaction, and its response is in flight.
     InsideBuild,
-    /// The daemon has taken the transaction, and the answer is on its way.
+    /// The daemon has accepted the transaction, and its response is in flight.
     InsideSend,
 }
 
@@ -37,23 +38,23 @@ impl Death {
     ];
 }
 
-/// What else goes wrong, and comes right by itself.
+/// A transient fault that occurs in addition to the crash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Trouble {
     None,
-    /// The wallet builds, and does not answer in time.
+    /// The wallet builds the transaction, but its response times out.
     WalletTimesOut,
-    /// The mempool is lost after it took the transaction.
+    /// The daemon accepts the transaction and then loses its mempool.
     MempoolLost,
-    /// The daemon refuses the next sendings with this error (protocol facts, section 6.3).
+    /// The daemon rejects the next submissions with this error (protocol facts, section 6.3).
     Refused(&'static str),
-    /// The transaction is executed, then the chain is rewound, and it waits again.
+    /// The transaction executes, then the chain is rewound and it returns to the mempool.
     ReorderKeeps,
-    /// The transaction is executed, then the chain is rewound, and nobody has it any more.
+    /// The transaction executes, then the chain is rewound and it is dropped.
     ReorderDrops,
-    /// The daemon is behind its peers, and shows an old chain.
+    /// The daemon is behind its peers and serves an outdated chain.
     Unsynced,
-    /// The old leader does not die: it stands still, and goes on when another one leads.
+    /// The old leader is frozen instead of killed, and resumes after another node has been elected.
     TwoLeaders,
 }
 
@@ -77,8 +78,8 @@ impl Trouble {
     ];
 }
 
-/// When the trouble begins. The old leader of two goes on at once when another one leads, or only
-/// when that one has brought everything to an end.
+/// When the fault starts. For [`Fault::TwoLeaders`], this selects whether the old leader resumes
+/// right after the election or only after the new leader has completed the payout.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum When {
     FromTheBeginning,
@@ -96,13 +97,13 @@ pub struct Combination {
     pub when: When,
 }
 
-/// Every combination, those of one death together.
+/// Returns all combinations, grouped by crash point.
 pub fn combinations() -> Vec<Combination> {
     let mut all = Vec::new();
     for death in Death::ALL {
         for trouble in Trouble::ALL {
             for when in When::ALL {
-                // Nothing begins at no particular time.
+                // Timing is irrelevant without a fault.
                 if trouble != Trouble::None || when == When::FromTheBeginning {
                     all.push(Combination { death, trouble, when });
                 }
@@ -112,7 +113,7 @@ pub fn combinations() -> Vec<Combination> {
     all
 }
 
-/// As many combinations as there are troubles: each trouble once, and each death at least once.
+/// Returns a random sample that contains each fault once and each crash point at least once.
 pub fn sample(random: &mut StdRng) -> Vec<Combination> {
     let mut deaths = Death::ALL.to_vec();
     deaths.push(Death::ALL[random.random_range(0..Death::ALL.len())]);

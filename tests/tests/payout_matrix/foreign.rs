@@ -1,5 +1,5 @@
-//! The one thing that may need a person: somebody spends from the pool's wallet while the leader is
-//! dead, and uses up the nonce that a payout has or would have got.
+//! The only case that may need an operator: while the leader is down, a foreign transaction spends
+//! from the pool's wallet and consumes the nonce that a payout has or would have used.
 
 use std::process::Stdio;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -16,7 +16,7 @@ use super::judge::{payments_to, quiet};
 use super::round::Round;
 use super::scene::{Look, Scene, is_done};
 
-/// Carries out one death; whether the leader met it.
+/// Runs one round. Returns whether the leader crashed.
 pub async fn run(pool: &ClusterPool, death: Death) -> Result<bool> {
     let combination = Combination { death, trouble: Trouble::None, when: When::FromTheBeginning };
     let round = Round::new(pool, combination).await;
@@ -29,19 +29,19 @@ pub async fn run(pool: &ClusterPool, death: Death) -> Result<bool> {
     pool.network.control("foreign_spend", amount).await?;
     let (comes_back, asked) = (round.come_back(victim.as_ref()), AtomicU64::new(0));
     tokio::try_join!(comes_back, operate(scene, blocks, &asked))?;
-    // What was spent after the payout is noticed by the next one.
+    // A spend that follows the payout is detected by the next payout.
     let blocks = scene.find().await.context("find a second block")?;
     operate(scene, blocks, &asked).await?;
     judge(scene, blocks).await?;
-    // Before the first payout the books do not know how often the wallet has paid.
+    // Before the first payout, the ledger does not know the wallet's nonce.
     let is_first = before["executed"] == json!([]);
     let is_noticed = asked.into_inner() > 0;
     ensure!(is_noticed || is_first, "nobody was told of the spend");
     Ok(victim.is_some())
 }
 
-/// Drives on until all is settled and paid, counts how often payouts have stopped, and does what the
-/// documentation tells an operator to do then.
+/// Advances the chain until everything is settled and paid. Whenever payouts are paused, follows
+/// the documented operator procedure and counts the intervention.
 async fn operate(scene: &Scene<'_>, blocks: u64, asked: &AtomicU64) -> Result<()> {
     let what = "an operator has brought it to an end";
     let driven = wait::until(what, DEADLINE, || async {
@@ -64,8 +64,8 @@ async fn operate(scene: &Scene<'_>, blocks: u64, asked: &AtomicU64) -> Result<()
     scene.explained(driven.await).await
 }
 
-/// Runs `raftpool payout COMMAND`. It may be refused: a payout can be given up only when the leader
-/// has seen often enough that its nonce is gone.
+/// Runs `raftpool payout COMMAND`. A rejection is tolerated, because a payout can be abandoned only
+/// after the leader has observed often enough that its nonce is used.
 async fn tell(leader: &Member, command: &str) -> Result<()> {
     let mut raftpool = tokio::process::Command::new(executable()?);
     raftpool.args(["payout", command]);
@@ -80,7 +80,7 @@ async fn tell(leader: &Member, command: &str) -> Result<()> {
     Ok(())
 }
 
-/// Everybody has what the books say, and what the chain paid is in the books.
+/// Checks that each miner's payments on chain equal those in the ledger.
 async fn judge(scene: &Scene<'_>, blocks: u64) -> Result<()> {
     let Look { leader, answer, .. } = quiet(scene, blocks).await?;
     let paused = &answer["payouts"]["paused_reason"];

@@ -1,4 +1,4 @@
-//! What must be true after each round.
+//! The invariants that must hold after each round.
 
 use std::time::Duration;
 
@@ -11,11 +11,13 @@ use serde_json::{Value, json};
 
 use super::scene::{Look, Scene, is_done};
 
-/// Longest wait for one node's word about its books.
+/// Timeout for reading one node's ledger digest.
 const LOOK_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Everybody is paid once, nobody was asked for help, and all nodes have the same books. `before`
-/// is what the network knew when the round began, `blocks` how many the pool has found by now.
+/// Checks that every miner was paid once, no operator was needed, and all ledgers are equal.
+///
+/// `before` is the network's state at the start of the round, and `blocks` is the number of blocks
+/// that the pool has found so far.
 pub async fn judge(scene: &Scene<'_>, blocks: u64, before: &Value) -> Result<()> {
     let has_struck = scene.struck.lock().await.is_over();
     ensure!(has_struck, "the trouble did not strike as often as it should");
@@ -36,7 +38,7 @@ pub async fn judge(scene: &Scene<'_>, blocks: u64, before: &Value) -> Result<()>
     Ok(())
 }
 
-/// Waits until all nodes have the same books, all is done, and no alarm is left.
+/// Waits until all ledgers are equal, all work is done, and no alarm remains.
 pub async fn quiet(scene: &Scene<'_>, blocks: u64) -> Result<Look> {
     same_books(scene.pool).await?;
     let quiet = wait::until("no alarm is left", DEADLINE, || async {
@@ -47,7 +49,7 @@ pub async fn quiet(scene: &Scene<'_>, blocks: u64) -> Result<Look> {
     scene.explained(quiet.await).await
 }
 
-/// What the chain has paid somebody, in atomic units.
+/// Returns the payments to `payee` on chain, in atomic units.
 pub fn payments_to(state: &Value, payee: &str) -> Vec<u64> {
     let executed = state["executed"].as_array().into_iter().flatten();
     let payments = executed.flat_map(|one| one["payments"].as_array().into_iter().flatten());
@@ -55,7 +57,7 @@ pub fn payments_to(state: &Value, payee: &str) -> Vec<u64> {
     of_payee.filter_map(|payment| payment[1].as_u64()).collect()
 }
 
-/// Waits until every node runs and has the same books as the others.
+/// Waits until every node is running and has the same ledger digest.
 async fn same_books(pool: &ClusterPool) -> Result<()> {
     wait::until("all nodes have the same books", DEADLINE, || async {
         let mut books = Vec::new();

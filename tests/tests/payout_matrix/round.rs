@@ -1,5 +1,5 @@
-//! One round: a block is found, the leader dies while it is settled or paid, something else goes
-//! wrong, another node brings it all to an end, and the dead one comes back.
+//! One round of the matrix: a block is found, the leader crashes while settling or paying it,
+//! another fault occurs, a new leader completes the work, and the crashed node rejoins.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -17,22 +17,22 @@ use super::judge::judge;
 use super::scene::{Look, Scene, is_done};
 use super::trouble::Struck;
 
-/// Ends the wait for a crash point after the last step, which a round may never reach.
+/// Timeout for a crash point after the last step, which a round may never reach.
 const LAST_POINT_DEADLINE: Duration = Duration::from_secs(30);
 
-/// What befell the node that led.
+/// The leader that was killed or frozen.
 pub struct Victim {
     member: Arc<Member>,
-    /// Whether it stands still and does not end.
+    /// Whether it was frozen instead of killed.
     is_frozen: bool,
 }
 
-/// Carries out one combination; whether the leader met its death.
+/// Runs one combination. Returns whether the leader crashed.
 pub async fn run(pool: &ClusterPool, combination: Combination) -> Result<bool> {
     Round::new(pool, combination).await.carry_out().await
 }
 
-/// The nodes by the ids of their processes.
+/// Returns the members by process ID.
 async fn processes(pool: &ClusterPool) -> HashMap<u32, Arc<Member>> {
     let mut processes = HashMap::new();
     for member in pool.members() {
@@ -76,7 +76,7 @@ impl<'a> Round<'a> {
             driven.context("after the death")
         })?;
         if !scene.struck.lock().await.is_over() {
-            // Too late for the first block: the next one suffers it.
+            // The fault started too late for the first block, so apply it to a second one.
             blocks = scene.find().await.context("find a second block")?;
             let driven = scene.settle_and_pay(blocks).await;
             driven.context("with a second block")?;
@@ -91,7 +91,7 @@ impl<'a> Round<'a> {
         struck.begin(&self.scene.pool.network).await
     }
 
-    /// Orders the death.
+    /// Schedules the crash.
     pub async fn arm(&self) -> Result<()> {
         let pool = self.scene.pool;
         let (endpoint, method) = match self.combination.death {
@@ -102,13 +102,14 @@ impl<'a> Round<'a> {
             Death::InsideBuild => ("wallet", "build_transaction"),
             Death::InsideSend => ("daemon", "submit_transaction"),
         };
-        // The index tells it from the trouble, which is ordered for all daemons and wallets.
+        // The index distinguishes this from the round's other fault, which applies to all daemons
+        // and wallets.
         let held = json!({"endpoint": endpoint, "method": method, "index": 0,
             "kind": "time_out_after_doing", "count": 1});
         pool.network.control("fault", held).await.map(drop)
     }
 
-    /// Takes the death back; whether it was still to come.
+    /// Cancels the crash. Returns whether it was still pending.
     async fn disarm(&self) -> Result<bool> {
         let pool = self.scene.pool;
         if let Death::At(_) = self.combination.death {
@@ -122,7 +123,7 @@ impl<'a> Round<'a> {
         self.combination.trouble == Trouble::TwoLeaders
     }
 
-    /// Drives until the leader has met its death; `None` when everything was done before.
+    /// Advances the chain until the leader crashes. Returns `None` if all work was completed first.
     pub async fn death(&self, blocks: u64) -> Result<Option<Victim>> {
         let met = wait::until("the death or the end", DEADLINE, || async {
             if let Some(victim) = self.taken().await? {
@@ -141,7 +142,7 @@ impl<'a> Round<'a> {
             if let Ok(victim) = late.await {
                 return Ok(Some(Some(victim)));
             }
-            // A node that has just taken the order is about to end.
+            // If a node has just claimed the scheduled crash, it is about to exit.
             Ok(self.disarm().await?.then_some(None))
         });
         let victim = self.scene.explained(met.await).await?;
@@ -151,7 +152,7 @@ impl<'a> Round<'a> {
         Ok(victim)
     }
 
-    /// The node that has carried out the order of the crash file.
+    /// Returns the node that has claimed the crash scheduled in the crash file, if any.
     async fn taken(&self) -> Result<Option<Victim>> {
         let Death::At(_) = self.combination.death else {
             return Ok(None);
@@ -167,7 +168,7 @@ impl<'a> Round<'a> {
         Ok(Some(Victim { member: member.clone(), is_frozen }))
     }
 
-    /// Ends or stops the leader once the wallet or the daemon holds back the answer it waits for.
+    /// Kills or freezes the leader once the wallet or daemon is withholding its response.
     async fn held(&self, look: &Look) -> Result<Option<Victim>> {
         let is_inside = !matches!(self.combination.death, Death::At(_));
         if !is_inside || has_held_call(&look.state) {
@@ -181,7 +182,8 @@ impl<'a> Round<'a> {
         Ok(Some(Victim { member, is_frozen }))
     }
 
-    /// The dead node starts again, and the one that stood still goes on, when another one leads.
+    /// Waits for a new leader, then restarts a killed node. A frozen node is thawed now or later,
+    /// depending on the timing.
     pub async fn come_back(&self, victim: Option<&Victim>) -> Result<()> {
         let Some(Victim { member, is_frozen }) = victim else {
             return Ok(());
@@ -194,8 +196,8 @@ impl<'a> Round<'a> {
         }
     }
 
-    /// What stood still until everything was done goes on with what it had in hand, and has a block
-    /// to do it in.
+    /// Thaws a node that stayed frozen until all work was done. It resumes its interrupted step,
+    /// and one more block is produced for that step to take effect.
     async fn come_back_late(&self, victim: Option<&Victim>) -> Result<()> {
         let Some(Victim { member, .. }) = victim else {
             return Ok(());
@@ -223,7 +225,7 @@ impl<'a> Round<'a> {
     }
 }
 
-/// Whether the call whose answer is to be held is still to come.
+/// Returns whether the call whose response will be withheld has yet to occur.
 fn has_held_call(state: &Value) -> bool {
     let faults = state["faults"].as_array().into_iter().flatten();
     faults.into_iter().any(|fault| fault["index"] == json!(0))

@@ -1,5 +1,5 @@
-//! What happens during a round, whatever is combined in it: who leads, blocks that are found, the
-//! chain that grows, and the trouble that strikes meanwhile.
+//! The parts of a round that all combinations share: tracking the leader, finding blocks, advancing
+//! the chain and driving the fault.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,30 +16,30 @@ use tokio::sync::Mutex;
 
 use super::trouble::Struck;
 
-/// Longest wait for one node's word; one that stands still gives none.
+/// Timeout for polling one node. A frozen node never responds.
 const LOOK_TIMEOUT: Duration = Duration::from_secs(1);
-/// Difficulty of the share of the one who does not find the block.
+/// Share difficulty of the miner that does not find the block.
 const SHARE_DIFFICULTY: u64 = 4;
 
-/// One look at everything.
+/// The state of the cluster and the network at one moment.
 pub struct Look {
-    /// Who leads.
     pub leader: Arc<Member>,
-    /// What it says of the pool.
+    /// The leader's `/api/v1/pool` response.
     pub answer: Value,
-    /// What the network knows.
+    /// The simulated network's state.
     pub state: Value,
 }
 
 pub struct Scene<'a> {
     pub pool: &'a ClusterPool,
     pub struck: Mutex<Struck>,
-    /// The node that stands still, which must not be asked.
+    /// The frozen node, which must not be queried.
     pub frozen: Mutex<Option<u64>>,
 }
 
 impl Scene<'_> {
-    /// Looks, and lets the trouble strike and the chain grow; nothing while nobody leads.
+    /// Takes a snapshot, drives the fault, and produces a block if the fault allows it. Returns
+    /// `None` while there is no leader.
     pub async fn turn(&self) -> Result<Option<Look>> {
         let Some((look, may_grow)) = self.look().await? else {
             return Ok(None);
@@ -51,7 +51,7 @@ impl Scene<'_> {
         Ok(Some(look))
     }
 
-    /// Looks, and lets the trouble strike; also whether the chain may grow now.
+    /// Takes a snapshot and drives the fault. Also returns whether the chain may advance.
     async fn look(&self) -> Result<Option<(Look, bool)>> {
         let Some((leader, answer)) = self.leading().await? else {
             return Ok(None);
@@ -64,7 +64,7 @@ impl Scene<'_> {
         Ok(Some((look, may_grow)))
     }
 
-    /// The node that leads by its own word, of several that of the newest term, and its word.
+    /// Returns the node that claims leadership in the highest term, and its pool summary.
     pub async fn leading(&self) -> Result<Option<(Arc<Member>, Value)>> {
         let frozen = *self.frozen.lock().await;
         let mut running = self.pool.running().await;
@@ -75,7 +75,7 @@ impl Scene<'_> {
         });
         let mut leading: Option<(u64, _, _)> = None;
         for (member, answer) in running.iter().zip(join_all(answers).await) {
-            // Who is about to end or to stop does not answer, which says nothing.
+            // A node that is about to exit or freeze does not respond, which is not an error.
             let Ok(Ok(answer)) = answer else { continue };
             let term = answer["node"]["term"].as_u64().context("term")?;
             let is_newer = leading.as_ref().is_none_or(|(newest, ..)| term > *newest);
@@ -86,7 +86,7 @@ impl Scene<'_> {
         Ok(leading.map(|(_, member, answer)| (member, answer)))
     }
 
-    /// Waits until a node leads that is not `before`.
+    /// Waits for a leader other than `before`.
     pub async fn successor(&self, before: u64) -> Result<Arc<Member>> {
         wait::until("another node leads", DEADLINE, || async {
             let leading = self.leading().await?;
@@ -96,7 +96,8 @@ impl Scene<'_> {
         .await
     }
 
-    /// Finds a block to which both miners have contributed; how many there are then.
+    /// Finds a block to which both miners have contributed. Returns the pool's total number of
+    /// blocks.
     pub async fn find(&self) -> Result<u64> {
         let leader = self.leader_with_new_jobs().await?;
         let stratum = leader.process.stratum().context("no miners are served")?;
@@ -104,8 +105,9 @@ impl Scene<'_> {
         miner.mine(SHARE_DIFFICULTY).await?;
         ensure!(miner.accepted == 1, "refused: {:?}", miner.refused);
         let block = find_block(self.through(&leader)).await?;
-        // It is sent to the daemons while it is recorded; a daemon that is cut off right now would
-        // be the only one that has it, and the chain would go on without.
+        // The block is submitted to the daemons while it is being recorded. If a daemon were
+        // partitioned now, only that daemon would have the block, and the chain would continue
+        // without it.
         let network = &self.pool.network;
         wait::until("the daemon has the block", DEADLINE, || async {
             Ok(network.has_block(&block).await?.then_some(()))
@@ -116,11 +118,12 @@ impl Scene<'_> {
         answer["totals"]["blocks"].as_u64().context("totals.blocks")
     }
 
-    /// Waits until whoever leads has jobs on top of the chain. After its daemon was behind, it has
-    /// old ones for a moment, and the chain would go on without a block of them.
+    /// Waits until the leader's jobs build on the chain tip. After its daemon was behind, its jobs
+    /// are briefly stale, and a block found on them would be orphaned.
     async fn leader_with_new_jobs(&self) -> Result<Arc<Member>> {
         wait::until("the leader has new jobs", DEADLINE, || async {
-            // A daemon that is behind is noticed also when nothing is left to do.
+            // The snapshot also drives the fault: a lagging daemon is detected even when there is
+            // no work left.
             let Some((look, _)) = self.look().await? else {
                 return Ok(None);
             };
@@ -132,7 +135,7 @@ impl Scene<'_> {
         .await
     }
 
-    /// Drives on until `blocks` are settled and all of them paid.
+    /// Advances the chain until `blocks` blocks are settled and paid.
     pub async fn settle_and_pay(&self, blocks: u64) -> Result<Look> {
         let what = "everything settled and paid";
         let driven = wait::until(what, DEADLINE, || async {
@@ -142,7 +145,7 @@ impl Scene<'_> {
         self.explained(driven.await).await
     }
 
-    /// Adds to an error what the leader waits for.
+    /// Adds the leader's payout status to an error.
     pub async fn explained<T>(&self, result: Result<T>) -> Result<T> {
         match result {
             Ok(value) => Ok(value),
@@ -166,7 +169,7 @@ impl Scene<'_> {
     }
 }
 
-/// Whether the leader has so many blocks and nothing is left to do about them.
+/// Returns whether the leader has exactly `blocks` blocks and no pending work for them.
 pub fn is_done(look: &Look, blocks: u64) -> bool {
     look.answer["totals"]["blocks"] == json!(blocks) && is_quiet(&look.answer) == Some(true)
 }

@@ -1,5 +1,5 @@
-//! Many rounds, one after the other: each cluster lives through a number of them, and one in which
-//! a round failed is not used again.
+//! Runs rounds in sequence. Each cluster is reused for several rounds, and is discarded if one
+//! fails.
 
 use std::fmt;
 use std::sync::Arc;
@@ -14,15 +14,15 @@ use raftpool_tests::processes::PoolOptions;
 use raftpool_tests::story::hashing_options;
 use serde_json::json;
 
-/// Rounds of one cluster: later ones take longer, because there is more to compare.
+/// Maximum rounds per cluster. Later rounds are slower, because there is more history to audit.
 const ROUNDS_MAX: usize = 29;
 
-/// What came of all rounds.
+/// The results of all rounds.
 #[derive(Default)]
 pub struct Report {
-    /// Rounds in which the leader met its death.
+    /// Number of rounds in which the leader crashed.
     pub met: usize,
-    /// Failed combinations, each with what it said.
+    /// Failed combinations and their errors.
     pub failed: Vec<String>,
     rounds: usize,
     clusters: usize,
@@ -44,8 +44,8 @@ impl fmt::Display for Report {
     }
 }
 
-/// Carries out one round for each combination, whatever becomes of the single ones. A round says
-/// whether the leader met its death.
+/// Runs one round per combination, continuing after failures. `round` returns whether the leader
+/// crashed.
 pub async fn run_in_clusters<C: fmt::Display + Copy>(
     combinations: &[C],
     round: impl AsyncFn(&ClusterPool, C) -> Result<bool>,
@@ -61,7 +61,8 @@ pub async fn run_in_clusters<C: fmt::Display + Copy>(
     report
 }
 
-/// Carries out combinations until the cluster has had enough; how many.
+/// Runs combinations on one cluster until a round fails or the limit is reached. Returns the number
+/// consumed.
 async fn run_in_one<C: fmt::Display + Copy>(
     combinations: &[C],
     round: impl AsyncFn(&ClusterPool, C) -> Result<bool>,
@@ -108,7 +109,8 @@ async fn run_in_one<C: fmt::Display + Copy>(
     done
 }
 
-/// The words of the daemon and the wallet in a round: those that are wished for, or all in turn.
+/// Returns the dialect of the daemon and the wallet for a round: the configured one, or each in
+/// turn.
 fn dialect_of(round: usize) -> Dialect {
     environment::dialect().unwrap_or(Dialect::ALL[round % Dialect::ALL.len()])
 }
@@ -121,9 +123,10 @@ async fn speak(pool: &ClusterPool, dialect: Dialect) -> Result<()> {
 async fn start() -> Result<Arc<ClusterPool>> {
     let pool = ClusterPool::start(ClusterOptions {
         pool: PoolOptions {
-            // The wallet could pay everybody twice: nothing but the pool's care prevents it.
+            // With this fee the wallet could cover every payout twice, so only the pool's logic
+            // prevents that.
             pplns_fee_bps: 6_000,
-            // Each strike of a wallet that does not answer takes so long.
+            // Each injected wallet timeout lasts this long.
             wallet_timeout_ms: 1_000,
             ..hashing_options()
         },
@@ -138,7 +141,7 @@ async fn start() -> Result<Arc<ClusterPool>> {
     Ok(pool)
 }
 
-/// Stops all nodes in order, and has each verify its books (promise P4).
+/// Stops all nodes cleanly and verifies each ledger (guarantee P4).
 async fn stop(pool: &ClusterPool) -> Result<()> {
     let members = pool.members();
     let stopped = join_all(members.iter().map(|member| member.process.stop())).await;

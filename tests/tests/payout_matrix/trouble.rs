@@ -1,4 +1,4 @@
-//! Carries out what goes wrong besides the death, and lets it come right again.
+//! Injects the fault that accompanies the crash, and clears it again.
 
 use anyhow::{Context, Result};
 use raftpool_tests::devnet::SimulatedNetwork;
@@ -6,26 +6,27 @@ use serde_json::{Value, json};
 
 use super::combination::Trouble;
 
-/// How often a trouble strikes that can strike again and again.
+/// Number of times that a repeatable fault is injected.
 const STRIKES: u32 = 3;
-/// Each sending asks the daemon once for each node.
+/// Each submission calls the daemon once per node.
 const REFUSALS: u32 = 3 * STRIKES;
-/// Enough that a daemon without them is not believed.
+/// Enough missed blocks that the daemon is considered out of sync.
 const BLOCKS_MISSED: u32 = 12;
 
-/// The trouble of one round.
+/// The state of one round's fault.
 pub struct Struck {
     trouble: Trouble,
     has_begun: bool,
     strikes_left: u32,
-    /// What the leader said it saw is undone, and it has not looked again.
+    /// The execution that the leader reports has been rewound, and the leader has not polled again
+    /// yet.
     is_outdated: bool,
 }
 
 impl Struck {
     pub fn new(trouble: Trouble) -> Self {
         let strikes = match trouble {
-            // Done by the one who kills.
+            // `TwoLeaders` is implemented by the code that crashes the leader.
             Trouble::None | Trouble::TwoLeaders => 0,
             Trouble::Unsynced => 1,
             _ => STRIKES,
@@ -33,12 +34,12 @@ impl Struck {
         Self { trouble, has_begun: false, strikes_left: strikes, is_outdated: false }
     }
 
-    /// Whether everything that was to go wrong has gone wrong.
+    /// Returns whether all injections have occurred.
     pub fn is_over(&self) -> bool {
         self.strikes_left == 0
     }
 
-    /// From now on it goes wrong.
+    /// Activates the fault.
     pub async fn begin(&mut self, network: &SimulatedNetwork) -> Result<()> {
         self.has_begun = true;
         match self.trouble {
@@ -52,7 +53,7 @@ impl Struck {
                     "kind": "refuse", "error_kind": kind, "count": REFUSALS});
                 network.control("fault", fault).await?;
             }
-            // Otherwise it might be executed before it can be lost.
+            // Otherwise the transaction might execute before it can be dropped.
             Trouble::MempoolLost => stall(network, true).await?,
             Trouble::Unsynced => {
                 sync(network, false).await?;
@@ -65,8 +66,9 @@ impl Struck {
         Ok(())
     }
 
-    /// Strikes when the moment has come; whether the chain may grow now. `leader` is what the
-    /// leader says, `state` what the network knows.
+    /// Injects the fault if it is due. Returns whether the chain may advance.
+    ///
+    /// `leader` is the leader's pool summary, and `state` is the simulated network's state.
     pub async fn tend(
         &mut self,
         network: &SimulatedNetwork,
@@ -109,8 +111,8 @@ impl Struck {
         Ok(true)
     }
 
-    /// Un-executes what is executed and not final, right after the leader was told of it. Until
-    /// then the chain must not grow, or it would become final.
+    /// Rewinds an executed but unstable transaction as soon as the leader has observed it. Until
+    /// then, the chain must not advance, or the transaction would become stable.
     async fn rewind(
         &mut self,
         network: &SimulatedNetwork,
@@ -141,7 +143,7 @@ impl Struck {
     }
 }
 
-/// Whether the leader has noticed that its daemon is behind.
+/// Returns whether the leader has detected that its daemon is behind.
 fn sees_old_chain(leader: &Value) -> bool {
     let node = &leader["node"];
     let says = |text: &Value, words: &str| text.as_str().is_some_and(|text| text.contains(words));

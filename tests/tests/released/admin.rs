@@ -1,4 +1,4 @@
-//! Recording and serving HTTP on an admin socket.
+//! Records and replays HTTP exchanges on an admin socket.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -35,7 +35,7 @@ pub struct Exchange {
     pub response: Response,
 }
 
-/// Exchanges in the order of their requests.
+/// Exchanges in request order.
 #[derive(Clone, Default)]
 pub struct Exchanges(Arc<Mutex<Vec<Exchange>>>);
 
@@ -59,8 +59,8 @@ impl Exchanges {
         Ok(exchanges)
     }
 
-    /// Listens in `directory`, and uses up `recorded`. A request that was not recorded fails,
-    /// because a released node rejects unknown fields.
+    /// Listens in `directory` and responds from `recorded`, consuming each exchange. A request that
+    /// was not recorded fails, because a released node rejects unknown fields.
     pub fn serve(directory: &Path, recorded: Vec<Exchange>) -> Result<Self> {
         let exchanges = Self(Arc::new(Mutex::new(recorded)));
         let left = exchanges.clone();
@@ -92,8 +92,8 @@ pub async fn send(data_directory: &Path, request: &Request) -> Result<Response> 
     Ok(Response { status: response.status().as_u16(), body: response.json().await? })
 }
 
-/// Checks that `current` has every field of `recorded`, with the same type. A null and the length
-/// of a list depend on the moment, and are not compared.
+/// Checks that `current` has every field of `recorded`, with the same type. Nulls and list lengths
+/// depend on timing and are not compared.
 pub fn check_fields(recorded: &Value, current: &Value) -> Result<()> {
     match (recorded, current) {
         (Value::Null, _) | (_, Value::Null) => {}

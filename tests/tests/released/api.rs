@@ -1,4 +1,4 @@
-//! The API, from the document that nodes serve of it.
+//! Compatibility of the HTTP API, checked against its OpenAPI document.
 
 use std::collections::BTreeSet;
 
@@ -7,10 +7,10 @@ use serde_json::Value;
 
 use super::list::{Surface, compare, read};
 
-/// Deeper than any answer goes; a shape that holds itself ends there.
+/// Recursion limit for self-referential schemas. Greater than the depth of any response.
 const DEPTH_MAX: usize = 8;
 
-/// What the document of the API says of each operation.
+/// Collects the parameters and fields of each operation in an OpenAPI document.
 struct Document<'a> {
     schemas: &'a Value,
     found: Surface,
@@ -51,7 +51,7 @@ impl<'a> Document<'a> {
         }
     }
 
-    /// The fields of an object at a place within an answer, and all below them.
+    /// Collects the fields of the object at `path` within a message, recursively.
     fn fields(&mut self, name: &str, place: &str, schema: &'a Value, depth: usize) {
         if depth == 0 {
             return;
@@ -71,7 +71,8 @@ impl<'a> Document<'a> {
         }
     }
 
-    /// A field with what it may be: `height:integer`, and `status=settled` where only some values are.
+    /// Records a field with its types (`height:integer`) and any enumerated values
+    /// (`status=settled`).
     fn field(&mut self, name: &str, place: &str, field: &str, schema: &'a Value, depth: usize) {
         let mut words = BTreeSet::new();
         for shape in self.shapes(schema) {
@@ -99,7 +100,7 @@ impl<'a> Document<'a> {
         self.fields(name, inner.trim_start_matches('.'), schema, depth);
     }
 
-    /// A schema without references and alternatives: all that it may be.
+    /// Resolves a schema's references and alternatives, and returns all resulting schemas.
     fn shapes(&self, schema: &'a Value) -> Vec<&'a Value> {
         let mut shapes = Vec::new();
         let mut open = vec![schema];

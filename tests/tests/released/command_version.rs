@@ -1,6 +1,8 @@
-//! Ledger commands: whatever the previous release lacks requires the one command version after its own.
+//! Every ledger command or field that the previous release lacks must require the next command
+//! version.
 //!
-//! A node of that release stops at an unknown command, and drops an unknown field and then diverges.
+//! A node of that release stops at an unknown command, and diverges after dropping an unknown
+//! field.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +16,7 @@ use raftpool_tests::upgrade::Release;
 use super::list::{Surface, add, is_recording, read, released};
 
 const PACKAGE: &str = "raftpool.command.v1.";
-/// The message that holds every command.
+/// The top-level message that wraps every command.
 const ROOT: &str = "Command";
 
 struct Field<'a> {
@@ -37,7 +39,7 @@ impl<'a> Schema<'a> {
             let (owner, name) = path.rsplit_once('.').context("no field")?;
             let mut words = rest.split(' ');
             let number = words.next().context("no number")?.parse()?;
-            // The values of an enumeration have no type.
+            // Enum values have no type.
             let Some(kind) = words.next_back() else {
                 enumerations.insert(owner);
                 continue;
@@ -55,7 +57,7 @@ impl<'a> Schema<'a> {
         self.messages.get(message).map_or(&[], Vec::as_slice)
     }
 
-    /// The field's type, if that is a message.
+    /// Returns the field's type if it is a message.
     fn message_of(&self, field: &Field<'a>) -> Option<&'a str> {
         let name = field.kind.strip_prefix(PACKAGE);
         name.filter(|it| !self.enumerations.contains(it))
@@ -69,7 +71,7 @@ impl<'a> Schema<'a> {
         messages.collect()
     }
 
-    /// Encodes a field with a value other than its default; a message is filled to this depth.
+    /// Encodes a field with a non-default value. Messages are filled to `depth` levels.
     fn sample(&self, field: &Field<'a>, depth: u32) -> Vec<u8> {
         if ["string", "bytes"].contains(&field.kind) {
             return delimited(field.number, b"a");
@@ -82,7 +84,8 @@ impl<'a> Schema<'a> {
         delimited(field.number, &content)
     }
 
-    /// The path and an encoded sample of each field at or below a message that `known` lacks.
+    /// Returns the path and an encoded sample of each field of `message`, at any depth, that
+    /// `known` lacks.
     fn additions(&self, message: &str, known: &Surface) -> Vec<(String, Vec<u8>)> {
         let numbers = known.get(&format!("ledger {message}"));
         let mut found = Vec::new();
@@ -99,7 +102,7 @@ impl<'a> Schema<'a> {
         found
     }
 
-    /// The command version that each addition requires.
+    /// Returns the command version that each addition requires.
     fn versions(&self, known: &Surface) -> Result<BTreeMap<String, u32>> {
         let mut versions = BTreeMap::new();
         for (path, bytes) in self.additions(ROOT, known) {
@@ -153,7 +156,7 @@ fn no_unreleased_command_or_field_claims_a_released_command_version() -> Result<
     Ok(())
 }
 
-/// The control for the test above.
+/// Negative control for the test above.
 #[test]
 fn a_command_or_field_that_the_list_lacks_is_found_with_its_version() -> Result<()> {
     let text = read("proto/schema.txt")?;

@@ -1,4 +1,4 @@
-//! The command line and the configuration file.
+//! Compatibility of the command line and the configuration file.
 
 use std::collections::BTreeMap;
 
@@ -8,11 +8,14 @@ use raftpool_tests::command::tell;
 
 use super::list::{Surface, add, compare, is_recording, read, released, repository};
 
-/// Commands with their flags (`--output=` takes a value, `--output=json` is one) and arguments (`$1`),
-/// from the page that is made of the program's help. An alias counts as a command or flag of its own.
+/// Parses the command reference, which is generated from the help text, into commands with their
+/// flags and positional arguments.
+///
+/// `--output=` denotes a flag that takes a value, `--output=json` one of its values, and `$1` a
+/// positional argument. An alias counts as a separate command or flag.
 fn commands(page: &str) -> Surface {
     let mut commands = Surface::new();
-    // The present command under each of its names.
+    // The current command's name and aliases.
     let (mut names, mut arguments) = (Vec::new(), 0);
     for line in page.lines() {
         let heading = line.trim_start_matches('#').trim().strip_prefix("`raftpool ");
@@ -46,7 +49,8 @@ fn commands(page: &str) -> Surface {
     commands
 }
 
-/// A flag or argument and its aliases, each alone and with every value that its description lists.
+/// Returns a flag or argument and its aliases, each alone and with every value listed in its
+/// description.
 fn spellings(word: &str, description: &str) -> Vec<String> {
     let mut parts = description.split(" Alias: ");
     let about = parts.next().unwrap_or_default().trim_end_matches('.');
@@ -70,7 +74,7 @@ fn every_command_and_flag_that_was_released_is_still_there() -> Result<()> {
     compare("command", commands(&read("docs/reference/commands.md")?))
 }
 
-/// The text of each released configuration file, by its name.
+/// Returns the text of each released configuration file, by file name.
 fn configurations() -> Result<BTreeMap<String, String>> {
     let mut files = BTreeMap::new();
     for entry in std::fs::read_dir(repository().join("tests/testdata/released"))? {
@@ -84,7 +88,7 @@ fn configurations() -> Result<BTreeMap<String, String>> {
     Ok(files)
 }
 
-/// The keys of each section in the configuration reference.
+/// Returns the keys of each section in the configuration reference.
 fn documented_keys(page: &str) -> Surface {
     let (mut keys, mut section) = (Surface::new(), "");
     for line in page.lines() {
@@ -111,7 +115,7 @@ fn collect_keys(section: &str, value: &toml::Value, keys: &mut Surface) {
     }
 }
 
-/// Some keys exclude each other, so a release has several files.
+/// Some keys are mutually exclusive, so a release has several files.
 #[test]
 fn the_released_configurations_together_set_every_released_key() -> Result<()> {
     if is_recording() {

@@ -1,4 +1,4 @@
-//! Ledger exports that the releases wrote.
+//! Compatibility with ledger exports written by earlier releases.
 
 use std::fs;
 use std::path::Path;
@@ -18,7 +18,7 @@ use super::admin::check_fields;
 
 const PLAIN: &str = "export.jsonl";
 const TABLE: &str = "export.csv";
-/// Of a pool with incentives, which 0.1.0 does not have.
+/// The export of a pool with incentives, which 0.1.0 does not support.
 const INCENTIVES: &str = "export-incentives.jsonl";
 
 /// Finds a block and pays it out.
@@ -60,7 +60,7 @@ fn rows(export: &str) -> Result<Vec<Value>> {
     Ok(rows.collect::<Result<_, _>>()?)
 }
 
-/// The export replays, and does not without one of its entries.
+/// Checks that the export replays, and that it fails to replay if an entry is removed.
 fn check_replay(export: &str, file: &Path) -> Result<()> {
     let replay = ["ledger", "replay", &file.display().to_string()];
     fs::write(file, export)?;
@@ -72,7 +72,7 @@ fn check_replay(export: &str, file: &Path) -> Result<()> {
     refusal(&replay).map(drop)
 }
 
-/// Every current row is of a kind that the release wrote, and has that kind's fields.
+/// Checks that every current row is of a kind that the release wrote, and has that kind's fields.
 fn check_readable(current: &str, released: &str) -> Result<()> {
     let (current, released) = (rows(current)?, rows(released)?);
     ensure!(current[0]["format"] == released[0]["format"]);
@@ -81,7 +81,7 @@ fn check_readable(current: &str, released: &str) -> Result<()> {
             |other: &&Value| (&other["row"], &other["kind"]) == (&row["row"], &row["kind"]);
         let like = released.iter().find(is_like);
         let mut like = like.with_context(|| format!("unknown row {row}"))?.clone();
-        // Which accounts change differs from row to row.
+        // The affected accounts differ from row to row.
         if let Some(amounts) = like.get_mut("amounts") {
             *amounts = json!({});
         }

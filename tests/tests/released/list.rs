@@ -1,4 +1,4 @@
-//! The list of what was released, and the comparison with what there is.
+//! The list of released interfaces, and its comparison with the current ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 
-/// Words by what they belong to: fields by answer, flags by command.
+/// Interface items by owner, such as fields by response or flags by command.
 pub type Surface = BTreeMap<String, BTreeSet<String>>;
 
 pub fn repository() -> PathBuf {
@@ -18,7 +18,7 @@ pub fn read(path: &str) -> Result<String> {
     std::fs::read_to_string(repository().join(path)).with_context(|| format!("read {path}"))
 }
 
-/// The part of the list whose lines begin with a word.
+/// Returns the entries of the list that start with `kind`.
 pub fn released(kind: &str) -> Result<Surface> {
     let text = read("tests/testdata/released/interfaces.txt")?;
     let lines = text.lines().filter(|line| line.starts_with(kind));
@@ -36,7 +36,8 @@ pub fn is_recording() -> bool {
     std::env::var_os("UPDATE_EXPECT").is_some()
 }
 
-/// Checks that all that was released is in what there is now, or adds what there is to the list.
+/// Checks that `current` contains every released item. When recording, adds `current` to the list
+/// instead.
 pub fn compare(kind: &str, now: Surface) -> Result<()> {
     if is_recording() {
         return add(now);
@@ -60,7 +61,7 @@ pub fn compare(kind: &str, now: Surface) -> Result<()> {
 }
 
 pub fn add(now: Surface) -> Result<()> {
-    // Tests in several processes write to one list.
+    // Tests in several processes write to the same list.
     let directory = repository().join("tests/testdata/released");
     let lock = File::open(&directory)?;
     lock.lock()?;

@@ -1,4 +1,4 @@
-//! What only a node that runs can tell: its metrics, and the paths of its admin socket.
+//! Compatibility checks that need a running node: metrics and admin socket paths.
 
 use std::collections::BTreeSet;
 
@@ -11,11 +11,11 @@ use serde_json::{Value, json};
 
 use super::list::{Surface, compare, is_recording, read, released, repository};
 
-/// What begins a metric's name; the code has the rest.
+/// Metric name prefixes. Only the remainder of a name appears in the source.
 const METRIC_PREFIXES: [&str; 4] =
     ["", "raftpool_stratum_", "raftpool_payout_", "raftpool_notices_"];
 
-/// All of our own code that goes into the program.
+/// Returns the concatenated first-party sources of the binary.
 fn sources() -> Result<String> {
     let mut text = String::new();
     let mut directories = vec![repository().join("node"), repository().join("cluster")];
@@ -34,7 +34,8 @@ fn sources() -> Result<String> {
     Ok(text)
 }
 
-/// What a node exports, and the metrics that come with their first event, which the code names.
+/// Returns the metrics that a node exports, plus those named in the source that appear only after
+/// their first event.
 async fn metrics(pool: &Pool) -> Result<Surface> {
     let exported = wait::until("Monero's metrics are registered", DEADLINE, || async {
         let text = pool.node.metrics().await?;
@@ -66,8 +67,8 @@ async fn metrics(pool: &Pool) -> Result<Surface> {
     Ok(now)
 }
 
-/// Asks for each path of the admin socket with its method, and says which are served. A body without an
-/// author changes nothing.
+/// Requests each released admin path with its method, and returns those that are served. A body
+/// without an author has no effect.
 async fn paths_for_operators(pool: &Pool) -> Result<Surface> {
     let socket = pool.config_file().with_file_name("data").join("admin.sock");
     let http = reqwest::Client::builder().unix_socket(socket).build()?;
@@ -77,7 +78,7 @@ async fn paths_for_operators(pool: &Pool) -> Result<Surface> {
         let request = http.request(method.parse()?, url).json(&json!({}));
         let answer = request.send().await?;
         let is_allowed = answer.status() != StatusCode::METHOD_NOT_ALLOWED;
-        // An export of the whole books is no problem, and no JSON.
+        // The ledger export is not JSON, which is not an error.
         let answer: Value = serde_json::from_str(&answer.text().await?).unwrap_or_default();
         anyhow::Ok(is_allowed && answer["code"] != "unknown_path")
     };
@@ -95,7 +96,7 @@ async fn paths_for_operators(pool: &Pool) -> Result<Surface> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_has_every_metric_and_every_path_for_operators_that_was_released() -> Result<()> {
-    // Monero is added only after a daemon and a wallet have confirmed it.
+    // Monero is added only after a daemon and a wallet have verified it.
     let directory = tempfile::tempdir()?;
     let path = |name: &str| directory.path().join(name);
     let daemon = RegtestDaemon::start(&path("daemon")).await?;

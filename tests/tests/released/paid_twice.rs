@@ -1,6 +1,6 @@
-//! A data directory in which 0.2.0 paid a payout twice, with the simulated chain that goes with it.
+//! A data directory in which 0.2.0 paid a payout twice, and the matching simulated chain.
 //!
-//! `runbooks::abandoned` has the steps that cause and repair the damage.
+//! `runbooks::abandoned` has the steps that cause and repair the double payment.
 
 use std::path::Path;
 
@@ -25,14 +25,14 @@ pub(crate) struct PaidTwice {
 }
 
 impl PaidTwice {
-    /// Has the binary of 0.2.0 pay twice.
+    /// Reproduces the double payment with the 0.2.0 binary.
     pub(crate) async fn live(program: &Path) -> Result<Self> {
         let pool = Self::start(tempfile::tempdir()?).await?;
         pool.pay_twice(program).await?;
         Ok(pool)
     }
 
-    /// Restores what [`Self::live`] left when it was recorded.
+    /// Restores the recorded result of [`Self::live`].
     pub(crate) async fn recorded() -> Result<Self> {
         if let Some(program) = RELEASE.program_to_record(FIXTURE)? {
             Self::live(&program).await?.save().await?;
@@ -42,14 +42,14 @@ impl PaidTwice {
         Self::start(directory).await
     }
 
-    /// A node on the data directory, which is not running.
+    /// Returns a stopped node for the data directory.
     pub(crate) fn node(&self) -> Result<NodeProcess> {
         NodeProcess::new("node", self.directory.path(), Vec::new())
     }
 
     async fn start(directory: TempDir) -> Result<Self> {
         let (options, at) = (hashing_options(), |name| directory.path().join(name));
-        // `SimulatedNetwork` keeps no state file, so it is pointed at a process that does.
+        // `SimulatedNetwork` keeps no state file, so point it at a process that does.
         let mut network = SimulatedNetwork::start(directory.path(), &options).await?;
         let password_file = network.password_file().display();
         let arguments = [

@@ -1,4 +1,5 @@
-//! The node-to-node protocol of every release, from its descriptors and its recorded traffic.
+//! Compatibility with the peer protocol of every release, using its descriptors and recorded
+//! traffic.
 
 mod grpc;
 mod record;
@@ -37,19 +38,19 @@ use schema::{
 };
 
 const FIXTURE: &str = "peer-traffic.json.gz";
-/// The RPCs whose responses depend only on the requests before them.
+/// The RPCs whose responses depend only on the preceding requests.
 const CONSENSUS: [&str; 5] =
     ["AppendEntries", "InstallSnapshot", "PreVote", "TransferLeader", "Vote"];
-/// More than the log has before node 4 joins.
+/// More entries than the log has before node 4 joins.
 const SNAPSHOT_ENTRIES: u64 = 60;
 const PAUSE_REASON: &str = "recorded";
 
-/// Successful RPCs in the order of their completion; see [`record`] for the scenario.
+/// Successful RPCs in completion order. See [`record`] for the scenario.
 #[derive(Serialize, Deserialize)]
 struct Recording {
-    /// Between nodes 1 to 3.
+    /// Traffic between nodes 1 to 3.
     cluster: Vec<Exchange>,
-    /// To node 4.
+    /// Traffic to node 4.
     snapshot: Vec<Exchange>,
 }
 
@@ -66,7 +67,8 @@ impl Call {
         Ok(DynamicMessage::decode(input, request.0.as_slice())?)
     }
 
-    /// The log entries of an `AppendEntries` request, each of which must encode to the same bytes.
+    /// Decodes the log entries of an `AppendEntries` request, and checks that each re-encodes to
+    /// the same bytes.
     fn entries(&self, schema: &Schema) -> Result<Vec<Entry>> {
         let list = field(&self.decode(schema)?, "entries")?;
         let mut entries = Vec::new();
@@ -86,7 +88,7 @@ impl Exchange {
         Ok(DynamicMessage::decode(output, self.response.0.as_slice())?)
     }
 
-    /// The encoded `NodeRequest` and `NodeResponse` of an `Ask`.
+    /// Returns the encoded `NodeRequest` and `NodeResponse` of an `Ask` RPC.
     fn node_messages(&self, schema: &Schema) -> Result<(Vec<u8>, Vec<u8>)> {
         let request = bytes(&self.call.decode(schema)?, "request")?;
         Ok((request, bytes(&self.decode_response(schema)?, "response")?))
@@ -99,7 +101,7 @@ impl Exchange {
     }
 }
 
-/// Writes the configuration of a node that never starts an election by itself.
+/// Configures a node that never starts an election by itself.
 fn configure(
     certificates: &Certificates,
     network: &SimulatedNetwork,
@@ -154,7 +156,7 @@ async fn check(release: Release) -> Result<()> {
     result.with_context(|| tail(&replay.node.log(), 40))
 }
 
-/// The messages inside `bytes` fields survive decoding by the current types.
+/// Checks that the messages nested in `bytes` fields round-trip through the current types.
 fn check_decoding(schema: &Schema, recording: &Recording) -> Result<()> {
     fn round_trip<M: Message + Default>(bytes: &[u8]) -> Result<()> {
         let is_same = M::decode(bytes)?.encode_to_vec() == bytes;
@@ -177,7 +179,7 @@ fn check_decoding(schema: &Schema, recording: &Recording) -> Result<()> {
             _ => {}
         }
     }
-    // These two take a silent leader or an ageing certificate.
+    // These two RPCs need an unresponsive leader or an expiring certificate.
     missing.retain(|method| method != "PreVote" && method != "Renew");
     ensure!(missing.is_empty(), "not recorded: {missing:?}");
     Ok(())
@@ -200,8 +202,9 @@ async fn start_second_node(
     Ok(Replay { id: 2, node, peers, certificates: certificates.clone(), addresses })
 }
 
-/// The addresses in a snapshot cannot be replaced, and their ports may be anybody's now. The node
-/// therefore gets a source address that it cannot bind, and so opens no connection to a peer.
+/// Starts node 4. The addresses in a snapshot cannot be rewritten, and their ports may now belong
+/// to other processes. The node therefore gets a source address that it cannot bind, so that it
+/// never connects to a peer.
 async fn start_fourth_node(
     certificates: &Certificates,
     network: &SimulatedNetwork,
@@ -218,7 +221,7 @@ async fn start_fourth_node(
     Ok(Replay { id: 4, node, peers, certificates: certificates.clone(), addresses })
 }
 
-/// The node joins, follows two leaders, is elected, and serves its followers.
+/// Checks that the node joins, follows two leaders, is elected, and serves its followers.
 async fn check_membership(release: Release, replay: &Replay) -> Result<()> {
     let schema = &replay.peers.schema;
     let transfer = replay.exchanges().find(|(_, Exchange { call, .. })| {
@@ -255,7 +258,7 @@ async fn check_membership(release: Release, replay: &Replay) -> Result<()> {
     check_every_rpc_is_served(replay).await
 }
 
-/// Each kind of node request gets the kind of response that the released node gave.
+/// Checks that each kind of node request gets the same kind of response as from the released node.
 async fn check_node_requests(replay: &Replay) -> Result<()> {
     let schema = &replay.peers.schema;
     let mut kinds = BTreeSet::new();
@@ -271,7 +274,7 @@ async fn check_node_requests(replay: &Replay) -> Result<()> {
         wait::until(&kind, DEADLINE, || async {
             let response = bytes(&replay.send(&exchange.call).await?, "response")?;
             let response = schema.decode(NODE_RESPONSE, &response)?;
-            // Deeper variants describe the chain, which is another one now.
+            // Deeper variants depend on the chain, which differs from the recorded one.
             let actual = variant(&response);
             let is_same = actual.split('.').take(2).eq(expected.split('.').take(2));
             ensure!(is_same, "expected {expected}, got {}", describe(&response));
@@ -284,7 +287,8 @@ async fn check_node_requests(replay: &Replay) -> Result<()> {
     Ok(())
 }
 
-/// Each side reads the other's command version, and an older member holds back finalization.
+/// Checks that each side reads the other's command version, and that an older member blocks
+/// finalization.
 async fn check_versions(release: Release, replay: &Replay) -> Result<()> {
     let (own, known) = (replay.status().await?, release.command_version());
     ensure!(field(&own, "command_version")?.as_u32() == Some(COMMAND_VERSION));
@@ -306,7 +310,7 @@ async fn check_versions(release: Release, replay: &Replay) -> Result<()> {
     Ok(())
 }
 
-/// 0.1.0 reads the outcome of its proposal in the leader's response.
+/// Checks the outcome in the leader's response, which 0.1.0 reads for its proposals.
 fn check_outcome(recorded: &DynamicMessage, response: &DynamicMessage) -> Result<()> {
     let message = |message: &DynamicMessage, path: &str| {
         let value = field(message, path)?;
@@ -317,7 +321,7 @@ fn check_outcome(recorded: &DynamicMessage, response: &DynamicMessage) -> Result
     let kind = enum_name(&outcome, "kind")?;
     let is_understood = match enum_name(&expected, "kind")?.as_str() {
         "SHARES_CREDITED" | "ALREADY_CREDITED" | "SETTINGS_CHANGED" => outcome == expected,
-        // It only prints the reason.
+        // 0.1.0 only prints the reason.
         "REJECTED" => {
             let reason = enum_name(&message(&outcome, "rejection")?, "kind")?;
             kind == "REJECTED" && reason != "KIND_UNSPECIFIED"
@@ -328,7 +332,7 @@ fn check_outcome(recorded: &DynamicMessage, response: &DynamicMessage) -> Result
     Ok(())
 }
 
-/// The forwarded commands did what they did in the recording.
+/// Checks that the forwarded commands had the same effects as in the recording.
 async fn check_effects(replay: &Replay) -> Result<()> {
     let credited = credited_by_worker(&replay.node, MINERS[0]).await?;
     let expected = [("current", 1), ("early", 5), ("paid", 2)];
@@ -341,7 +345,8 @@ async fn check_effects(replay: &Replay) -> Result<()> {
     Ok(())
 }
 
-/// The release can decode every request of the current node, and every field of its commands.
+/// Checks that the release can decode every request of the current node, and every field of its
+/// commands.
 fn check_sent_requests(peers: &RecordedPeers) -> Result<()> {
     let mut commands = 0;
     for call in peers.received.lock().expect("no panic").iter() {
@@ -366,7 +371,7 @@ fn check_sent_requests(peers: &RecordedPeers) -> Result<()> {
     Ok(())
 }
 
-/// An empty request is enough to tell whether an RPC exists.
+/// A placeholder request is enough to determine whether an RPC exists.
 async fn check_every_rpc_is_served(replay: &Replay) -> Result<()> {
     let mut calls = replay.exchanges().map(|(_, exchange)| &exchange.call);
     let template = calls.find(|call| call.method == "Admit").context("Admit")?;

@@ -1,6 +1,7 @@
-//! The admin socket between a CLI and a node, of which one is of an earlier release.
+//! Admin socket compatibility between a CLI and a node, one of which is from an earlier release.
 //!
-//! The functions that run a released binary record the fixtures, and are the live tests in `upgrade`.
+//! The functions that run a released binary record the fixtures, and also serve as the live tests
+//! in `upgrade`.
 
 use std::fs;
 use std::path::Path;
@@ -18,12 +19,13 @@ use super::admin::{Exchange, Exchanges, check_fields, send};
 
 const CLI_FIXTURE: &str = "admin-released-cli.json";
 const NODE_FIXTURE: &str = "admin-released-node.json";
-/// Settings that 0.1.0 does not know.
+/// Settings that 0.1.0 does not support.
 const NEWER: [&str; 3] =
     ["registration = \"closed\"", "payout_two_approvals = true", "incentives.referral_bps = 1000"];
 const CHANGE: &str = "solo_fee_bps = 77";
 
-/// A current node with the newer settings, and its configuration before they were added.
+/// Starts a current node with the newer settings. Also returns its configuration from before they
+/// were added.
 async fn start_current_node() -> Result<(Pool, String)> {
     let pool = Pool::start(PoolOptions::default()).await?;
     let config = fs::read_to_string(pool.config_file())?;
@@ -151,7 +153,7 @@ async fn replay_released_cli(release: Release) -> Result<()> {
             continue;
         };
         let mut current = current.body["settings"].as_object().cloned();
-        // Only 0.1.0 rejects settings that it does not know.
+        // Only 0.1.0 rejects unknown settings.
         if let Some(current) = current.as_mut().filter(|_| release != Release::First) {
             current.retain(|name, _| settings.contains_key(name));
         }

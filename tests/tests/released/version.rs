@@ -1,4 +1,4 @@
-//! The command version of a cluster that no earlier release has been part of.
+//! The command version of a cluster that has never had a node of an earlier release.
 
 use anyhow::{Result, ensure};
 use raftpool_ledger::COMMAND_VERSION;

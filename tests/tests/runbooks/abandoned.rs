@@ -1,4 +1,4 @@
-//! Payouts that do not execute, that execute late, and whose nonce somebody else takes.
+//! Payouts that never execute, execute late, or lose their nonce to another transaction.
 
 use std::path::Path;
 
@@ -38,7 +38,7 @@ async fn a_recorded_ledger_in_which_0_2_0_paid_twice_is_repaired() -> Result<()>
 }
 
 impl PaidTwice {
-    /// Has 0.2.0 pay twice, by following its own manual.
+    /// Makes 0.2.0 pay twice by following its own manual.
     pub(crate) async fn pay_twice(&self, program: &Path) -> Result<()> {
         let (network, node) = (&self.network, &self.node()?.with_program(program.into()));
         node.start(&[]).await?;
@@ -47,7 +47,7 @@ impl PaidTwice {
         Ok(())
     }
 
-    /// Has the current version take over the data directory, and follows the runbook.
+    /// Starts the current version on the data directory and follows the runbook.
     pub(crate) async fn repair(&self) -> Result<()> {
         let (network, new, directory) = (&self.network, &self.node()?, &self.directory);
         new.start(&[]).await?;
@@ -70,7 +70,7 @@ impl PaidTwice {
 async fn pay_twice(pool: Through<'_>) -> Result<()> {
     let Through { network, node } = pool;
     network.control("produce_blocks", json!({"count": 2})).await?;
-    // Coins in the wallet besides the miner's, so that it can pay twice.
+    // Add funds beyond the miner's balance, so that the wallet can pay twice.
     let amount = super::send_coins(pool).await?;
     let deposit =
         ["--from", "deposits", "--to", "reserve", "--reason", "test", "--amount", &amount];

@@ -1,4 +1,4 @@
-//! Blocks that the ledger lacks or cannot settle.
+//! Blocks that are missing from the ledger or cannot be settled.
 
 use anyhow::{Context, Result, ensure};
 use raftpool_payout::AlarmKind;
@@ -10,12 +10,12 @@ use serde_json::json;
 
 use super::{alarm, check_paid_exactly, follow, start};
 
-/// A block that pays the pool and is not in its ledger; returns its hash once it is reported.
+/// Mines a block that pays the pool but is not in its ledger. Returns its hash once it is reported.
 pub(super) async fn mine_stray(pool: Through<'_>) -> Result<String> {
     let own = json!({"count": 1, "miner": pool.network.addresses.pool_address});
     let mined = pool.network.control("produce_blocks", own).await?;
     let hash = mined["hashes"][0].as_str().context("hash")?;
-    // The alarm alone may still be that of an earlier block.
+    // The alarm could still be for an earlier block, so check the list too.
     wait::until("the block is listed", DEADLINE, || async {
         alarm(pool, AlarmKind::StrayBlocks).await?;
         let listed = pool.node.tell_json(&["block", "list-stray"], &[])?;
@@ -62,7 +62,7 @@ async fn a_stray_block_that_was_recorded_as_a_deposit_is_not_distributed_as_well
     check_paid_exactly(&pool).await.map(drop)
 }
 
-/// The runbook's command, given by mistake for a block that does pay the pool.
+/// The runbook's command is run by mistake for a block that does pay the pool.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_discarded_block_is_reopened_when_the_chain_pays_it() -> Result<()> {
     let pool = start(hashing_options()).await?;
@@ -81,14 +81,14 @@ async fn a_discarded_block_is_reopened_when_the_chain_pays_it() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_block_with_fees_that_one_daemon_claims_is_confirmed_by_the_operator() -> Result<()> {
     let pool = start(hashing_options()).await?;
-    // The caller of the contract mines its gas first.
+    // The contract's caller must first mine enough to pay for gas.
     pool.control("produce_blocks", json!({"count": 200})).await?;
     pool.control("call_contract", json!({"gas_atomic": 7_500_000_000_u64})).await?;
-    // The next template carries the call; a job may be older than that.
+    // The next template includes the call, but the current job may predate it.
     while pool.network_state().await?["mempool"] != json!([]) {
         find_block(&pool).await?;
     }
-    // As an operator does, take the block and the amount from the alarm.
+    // Take the block hash and the amount from the alarm, as an operator would.
     let told = alarm(&pool, AlarmKind::ImplausibleReward).await?;
     let hash = told.split(' ').find(|word| word.len() == 64);
     let amount = told.split("a reward of ").nth(1).and_then(|rest| rest.split_once(" XEL"));

@@ -1,4 +1,4 @@
-//! Wallets and daemons that fail, and a leader that lacks what its duties need (promise P10).
+//! Failing wallets and daemons, and leaders that lack a resource that they need (guarantee P10).
 
 use std::time::Instant;
 
@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::{check_paid_exactly, start};
 
-/// Restarts a node without one section of its configuration, and has it lead.
+/// Restarts a node without the given configuration sections, and makes it the leader.
 async fn lead_without(pool: &ClusterPool, node_id: u64, sections: &[&str]) -> Result<()> {
     let node = &pool.member(node_id)?.process;
     node.stop().await;
@@ -48,7 +48,7 @@ async fn payouts_go_on_without_the_leaders_wallet_or_daemon() -> Result<()> {
         anyhow::Ok(())
     };
     network.control("produce_blocks", json!({"count": 2})).await?;
-    // Only node 3 is left with what is missing, so that an election among the others changes nothing.
+    // Only node 3 keeps this backend, so that an election between the others changes nothing.
     for backend in ["wallet", "daemon"] {
         pool.insist(&["transfer"], &["1"]).await?;
         for on in [false, true] {
@@ -72,7 +72,7 @@ async fn a_leader_without_a_wallet_probes_the_payees_through_a_peers() -> Result
     let pool = ClusterPool::start(ClusterOptions {
         pool: PoolOptions { backends: 3, ..hashing_options() },
         is_plain: true,
-        // The search is lost with the leadership.
+        // A change of leader would discard the progress of the probe.
         election_timeout_ms: 3_000,
         ..ClusterOptions::default()
     })
@@ -97,7 +97,7 @@ async fn a_leader_without_the_accounts_key_hands_over_to_a_voter_that_has_it() -
     let pool = ClusterPool::start(ClusterOptions {
         pool: PoolOptions { has_accounts: true, ..PoolOptions::default() },
         is_plain: true,
-        // No election by chance may do the work.
+        // An unplanned election must not be the cause of the handover.
         election_timeout_ms: 2_000,
         ..ClusterOptions::default()
     })

@@ -1,4 +1,4 @@
-//! The pool's own fees reach their recipients on the chain.
+//! The pool's fees are paid to their recipients on chain.
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::command::{holds, tell};
@@ -7,10 +7,10 @@ use raftpool_tests::story::{atomic, find_block, hashing_options, mine_until, min
 
 use super::{check_paid_exactly, start};
 
-/// Has no shares, so everything that it is paid comes from fees.
+/// Has no shares, so all of its payments come from fees.
 const RECIPIENT: &str = MINERS[1];
 
-/// A pool that has collected fees above the payout threshold, and their amount.
+/// Starts a pool and collects fees above the payout threshold. Also returns their amount.
 async fn with_fees() -> Result<(Pool, u128)> {
     let pool = start(PoolOptions { pplns_fee_bps: 5_000, ..hashing_options() }).await?;
     find_block(&pool).await?;
@@ -20,7 +20,7 @@ async fn with_fees() -> Result<(Pool, u128)> {
     Ok((pool, fees))
 }
 
-/// Checks that the recipient earned exactly `fees` and was paid, and that the export adds up.
+/// Checks that the recipient earned exactly `fees` and was paid, and that the export replays.
 async fn check_received(pool: &Pool, fees: u128) -> Result<()> {
     mine_until(pool, "the fees are credited", "/api/v1/pool", |response| {
         (atomic(&response["accounts"]["pool_fees_atomic"])? == 0).then_some(())

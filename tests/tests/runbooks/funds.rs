@@ -1,4 +1,4 @@
-//! Wrong entries, and accounts of the pool that are too low.
+//! Incorrect ledger entries and underfunded pool accounts.
 
 use anyhow::{Context, Result, ensure};
 use raftpool_payout::AlarmKind;
@@ -75,7 +75,7 @@ async fn an_empty_reserve_books_work_under_pplns_until_it_is_filled() -> Result<
     let mut miner = ScriptedMiner::connect(pool.stratum(), MINERS[1], "rig", "scheme=pps").await?;
     mine_block(&pool, &mut miner).await?;
     holds(&alarm(&pool, AlarmKind::ReserveExhausted).await?, "PPLNS")?;
-    // It takes ten blocks' worth to leave this state.
+    // The reserve needs ten block rewards to leave this state.
     for _ in 0..11 {
         let amount = send_coins((&pool).into()).await?;
         follow(&pool, "ReserveLow", "or add money", &[("AMOUNT", &amount)]).await?;

@@ -1,4 +1,4 @@
-//! Addresses that the pool cannot pay are never credited (promise P9).
+//! Addresses that the pool cannot pay are never credited (guarantee P9).
 
 use anyhow::{Result, ensure};
 use raftpool_chain::{Address, Network};
@@ -7,7 +7,7 @@ use raftpool_tests::story::{find_block, hashing_options, mine_until_quiet};
 
 use super::{check_paid_exactly, start};
 
-/// An integrated address with the 128-bit number 1.
+/// An integrated address whose data is the number 1 as a 128-bit integer.
 const WIDE: &str =
     "xet:w6pfeud7h57j3zrtkjfyvapyef92q5wlzrcdx0vzwtpmydz6takszqqxqqqqqqqqqqqqqqqqqqqqqqqqqyvyjljx";
 

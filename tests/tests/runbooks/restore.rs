@@ -1,4 +1,4 @@
-//! A restore that lacks payouts to integrated addresses, under PPS.
+//! Restoring a backup that predates payouts to integrated addresses, under PPS.
 
 use anyhow::{Context, Result, ensure};
 use raftpool_chain::{Address, Network};
@@ -12,7 +12,7 @@ use super::{
     alarm, check_paid_exactly, follow, mine_block, read, run_all, send_coins, start, wallet_atomic,
 };
 
-/// Three addresses of one exchange: plain, with a 32-bit deposit id, and with a long memo.
+/// Returns three addresses of one exchange: plain, with a 32-bit deposit ID, and with a long memo.
 fn addresses() -> Result<[String; 3]> {
     let key = *Address::parse(MINERS[1], Network::Devnet)?.public_key();
     let memo = [&[0, 1, 255][..], &[b'm'; 255]].concat();
@@ -20,7 +20,7 @@ fn addresses() -> Result<[String; 3]> {
     Ok([with(Vec::new())?, with(vec![0, 4, 0, 0, 0, 7])?, with(memo)?])
 }
 
-/// One share of each address, which finds a block.
+/// Mines one share for each address. Each share is a block.
 async fn mine(pool: &Pool, password: &str) -> Result<()> {
     mine_with(pool, &addresses()?, password).await
 }
@@ -52,7 +52,8 @@ async fn integrated_addresses_are_paid_with_their_data_and_have_balances_of_thei
 {
     let pool = start(hashing_options()).await?;
     mine(&pool, "x").await?;
-    // The audit compares the ledger with what the chain paid to each key and data.
+    // The audit compares the ledger with the on-chain payments for each combination of key and
+    // data.
     check_paid_exactly(&pool).await?;
     let paid = paid_to_each(&pool).await?;
     ensure!(paid[0] > paid[1] && paid[1] > paid[2] && paid[2] > 0, "{paid:?}");
@@ -160,7 +161,8 @@ async fn back_up(pool: &mut Pool) -> Result<String> {
     Ok(backup)
 }
 
-/// Returns what `backup restore` printed.
+/// Kills the node and restores the backup into a new data directory. Returns the output of `backup
+/// restore`.
 async fn lose_and_restore(pool: &mut Pool, backup: &str) -> Result<String> {
     pool.kill_node().await;
     let text = std::fs::read_to_string(pool.config_file())?;
@@ -193,7 +195,7 @@ async fn distribute_lost_blocks(pool: Through<'_>, pplns_block: &str) -> Result<
     Ok(())
 }
 
-/// Runs the block of commands in the restore runbook that has this one.
+/// Runs the code block of the restore runbook that contains `command`.
 async fn follow_step(pool: Through<'_>, command: &str, values: &[(&str, &str)]) -> Result<String> {
     let text = read("ops/runbooks/recovery/RestoreFromBackup.md")?;
     let mut blocks = text.split("```").skip(1).step_by(2);

@@ -1,4 +1,4 @@
-//! Sales whose outcome only an operator can determine, and payments that come back.
+//! Sales whose outcome only an operator can determine, and returned payments.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use crate::accounts::scene::{api, options};
 
 const RUNBOOK: &str = "SaleUnresolved";
 const EMAIL: &str = "seller@example.org";
-/// Every sale is of 1 USD, so that one block's reward lasts for several.
+/// Every sale is 1 USD, so that one block reward covers several.
 const TERMS: &str = "gateway = { providers = [\"paypal\"], min_minor = 100, first_max_minor = 100, \
                      max_minor = 100, approval_above_minor = 100 }";
 
@@ -28,7 +28,7 @@ const TERMS: &str = "gateway = { providers = [\"paypal\"], min_minor = 100, firs
 async fn the_runbook_resolves_a_paid_and_an_unpaid_unknown_sale_and_corrects_a_mistake()
 -> Result<()> {
     let paypal = Fake::paypal(Arc::new(SystemClock)).await?;
-    // The first sale is paid, and the second is not. A rejected retry says nothing about either.
+    // The first sale is paid, and the second is not. A rejected retry reveals neither outcome.
     for fault in [Fault::HangAfter, Fault::Invalid, Fault::Hold, Fault::Invalid] {
         paypal.fail_next(fault);
     }
@@ -57,7 +57,7 @@ async fn the_runbook_resolves_a_paid_and_an_unpaid_unknown_sale_and_corrects_a_m
     follow(&pool, RUNBOOK, "recorded as paid by mistake", &values).await?;
     ensure!(account(&pool, "sold").await? == sale_atomic);
 
-    // The miner sees the pause, and takes the rest of the balance on chain.
+    // The miner sees the pause, and switches to on-chain payment for the remaining balance.
     let mut seller = seller.at(api(&pool.node)?);
     let methods = seller.get("/payout-methods").await?.expect(200)?;
     ensure!(methods["items"][0]["obstacle"] == "paused", "{methods}");
@@ -115,7 +115,7 @@ async fn the_runbook_settles_refunds_even_after_the_bought_coins_are_gone() -> R
     Ok(())
 }
 
-/// Also returns the file with the secret, which a restart needs.
+/// Starts a pool with a PayPal gateway. Also returns the secret file, which a restart needs.
 async fn start_with(paypal: &Fake) -> Result<(Pool, NamedTempFile)> {
     let secret = NamedTempFile::new()?;
     std::fs::write(secret.path(), SECRET)?;
@@ -128,7 +128,7 @@ async fn start_with(paypal: &Fake) -> Result<(Pool, NamedTempFile)> {
     Ok((pool, secret))
 }
 
-/// Offers PayPal, and returns the account and the address of a miner who is paid through it.
+/// Enables PayPal, and returns the session and address of a miner who is paid through it.
 async fn choose_paypal(pool: &Pool) -> Result<(Visitor, String)> {
     let node = &pool.node;
     node.apply(TERMS)?;
@@ -154,7 +154,7 @@ async fn choose_paypal(pool: &Pool) -> Result<(Visitor, String)> {
 
 /// Mines a block for the address, and waits until it is settled.
 async fn earn(pool: &Pool, address: &str) -> Result<()> {
-    // The share that made the address known may have been a block.
+    // The share that registered the address may have been a block.
     wait::until("a block is found", DEADLINE, || async {
         if pool.api("/api/v1/pool").await?["totals"]["blocks"] != 0 {
             return Ok(Some(()));
@@ -164,7 +164,8 @@ async fn earn(pool: &Pool, address: &str) -> Result<()> {
         Ok(None)
     })
     .await?;
-    // The ledger can have the block before the daemon does, and the next blocks would orphan it.
+    // The ledger can record the block before the daemon has it, and blocks produced at that point
+    // would orphan it.
     let blocks = pool.api("/api/v1/blocks?limit=1").await?;
     let hash = blocks["items"][0]["hash"].as_str().context("hash")?;
     wait::until("the daemon has the block", DEADLINE, || async {

@@ -1,4 +1,4 @@
-//! A wallet that keeps the balance of a lost branch.
+//! A wallet whose balance still reflects an orphaned branch.
 
 use anyhow::Result;
 use raftpool_tests::command::holds;

@@ -1,4 +1,5 @@
-//! The pool's seed is stolen, and a cluster moves to a new wallet; then a restore loses the move.
+//! The pool's seed is stolen and the cluster moves to a new wallet. A backup from before the move
+//! is then restored.
 
 use std::path::Path;
 
@@ -34,7 +35,7 @@ async fn after_a_theft_the_miner_is_paid_from_the_new_wallet_exactly_once() -> R
             sections: "[backup]\ndirectory = \"backups\"\nafter_payouts = false\n".into(),
             ..hashing_options()
         },
-        // The test chooses the leader.
+        // Prevents unplanned elections.
         election_timeout_ms: 3_000,
         is_plain: true,
         ..ClusterOptions::default()
@@ -85,7 +86,8 @@ async fn recover(pool: &ClusterPool, chain_file: &Path) -> Result<()> {
     restore(pool, network, &backup).await
 }
 
-/// After one payout, the thief takes the nonce of the next, which the operator has abandoned by force.
+/// Simulates the theft: after one payout, the thief uses the nonce of the next, which the operator
+/// has force-abandoned.
 async fn steal(old: Through<'_>, chain_file: &Path) -> Result<()> {
     let Through { network, node } = old;
     network.control("produce_blocks", json!({"count": 2})).await?;
@@ -140,7 +142,7 @@ async fn with_new_wallet(
     .await
 }
 
-/// Replaces the address, the daemon and the wallet in a node's file.
+/// Replaces the pool address, daemon and wallet in a node's configuration.
 fn switch(node: &NodeProcess, from: &SimulatedNetwork, to: &SimulatedNetwork) -> Result<()> {
     let (from, to) = (&from.addresses, &to.addresses);
     let mut text = std::fs::read_to_string(node.config_file())?;
@@ -175,7 +177,7 @@ async fn restart_each_node(pool: &ClusterPool, new: Through<'_>) -> Result<()> {
     for member in pool.members() {
         until_not_mining(&member.process, 1).await?;
     }
-    // Until its restart, the node would compare the ledger with the old wallet.
+    // Until it restarts, the node would compare the ledger with the old wallet.
     let stale = new.node.refusal(&["payout", "reconcile"], &[])?;
     holds(&stale, "but this node's is")?;
 
@@ -189,7 +191,7 @@ async fn restart_each_node(pool: &ClusterPool, new: Through<'_>) -> Result<()> {
         let member = pool.member(id)?;
         ensure!(member.process.stop().await, "node {id} ended badly");
         if id == 2 {
-            // This takes the vote of node 3, whose file has the old address.
+            // This needs the vote of node 3, whose configuration has the old address.
             run_all(new, ["raftpool payout pause CONFIG"].into_iter(), &[]).await?;
         }
         switch(&member.process, &pool.network, new.network)?;
@@ -202,7 +204,8 @@ async fn restart_each_node(pool: &ClusterPool, new: Through<'_>) -> Result<()> {
     pool.insist(&["transfer"], &["1"]).await
 }
 
-/// The miner has received what three blocks earned: one from the old wallet, and two from the new one.
+/// Checks that the miner has received the earnings of three blocks: one from the old wallet and two
+/// from the new one.
 async fn check_paid_once_from_the_new_wallet(new: Through<'_>) -> Result<()> {
     let Through { network, node } = new;
     mine_until_quiet(new).await?;
@@ -230,7 +233,7 @@ async fn check_paid_once_from_the_new_wallet(new: Through<'_>) -> Result<()> {
     tell(&["ledger", "replay", &export]).map(drop)
 }
 
-/// The backup has the old address, and the balance that the new wallet has paid since.
+/// Restores a backup that has the old address and a balance that the new wallet has since paid.
 async fn restore(pool: &ClusterPool, new: &SimulatedNetwork, backup: &Path) -> Result<()> {
     let (old, directory) = (&pool.network, pool.root().join("restored"));
     std::fs::create_dir(&directory)?;

@@ -1,5 +1,5 @@
-//! Three nodes that are set up as the manual says run for 400 days without an operator. They are restarted
-//! in turn, and after half a year one is lost for good.
+//! Three nodes, set up as documented, run for 400 days without an operator. They are restarted in
+//! turn, and one is permanently lost after half a year.
 
 use anyhow::{Context, Result, ensure};
 use raftpool::system::now_ms;
@@ -29,7 +29,7 @@ async fn after_400_days_the_pool_still_mines_pays_credits_backs_up_and_notifies(
         pool: PoolOptions { pplns_fee_bps: 500, ..options(sections) },
         has_clock_file: true,
         is_plain: true,
-        // Outlasts most stalls; a longer one would delay every restart that loses the quorum.
+        // Longer than most stalls. A higher value would delay every restart that loses the quorum.
         election_timeout_ms: 800,
         ..ClusterOptions::default()
     })
@@ -67,7 +67,7 @@ async fn pass_the_days(pool: &ClusterPool, relay: &mut MailServer) -> Result<()>
                 serves(next).await?;
                 serves(node).await?;
                 work_a_day(through, time_ms).await?;
-                // Notifications of payouts within an hour are sent together.
+                // Payout notifications within an hour are batched.
                 pool.set_clock(time_ms + DAY_MS / 12).await?;
                 relay.mail(MAILBOX, &date_of(time_ms)?).await?;
             }
@@ -102,7 +102,7 @@ async fn pass_the_days(pool: &ClusterPool, relay: &mut MailServer) -> Result<()>
     node.verify_books()
 }
 
-/// As in the `Date` header of a mail.
+/// Formats a date as in an email's `Date` header.
 fn date_of(time_ms: u64) -> Result<String> {
     let printed = std::process::Command::new("date")
         .env("LC_ALL", "C")
@@ -112,7 +112,8 @@ fn date_of(time_ms: u64) -> Result<String> {
     Ok(String::from_utf8(printed.stdout)?.trim().to_owned())
 }
 
-/// A real node has days for it, where the test would give it milliseconds.
+/// Waits for certificate renewal. A real node has days to renew, but the test would leave it only
+/// milliseconds.
 async fn wait_for_renewal(pool: &ClusterPool, time_ms: u64) -> Result<()> {
     for member in pool.running().await {
         let name = "raftpool_peer_certificate_expires_timestamp_seconds";

@@ -1,4 +1,4 @@
-//! Certificates between nodes that expire, or that cannot be loaded.
+//! Peer certificates that expire or cannot be loaded.
 
 use std::fs::{Permissions, metadata, set_permissions};
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
@@ -64,7 +64,7 @@ async fn issuing_keeps_the_owner_and_a_failed_reload_is_an_alert() -> Result<()>
     .await?;
     let member = pool.member(1)?;
     let key = member.certificates().join("node.key");
-    // Only root can give a file away; anybody else checks the group's access alone.
+    // Only root can change a file's owner. For other users, only the group permission is tested.
     if metadata(&key)?.uid() == 0 {
         chown(&key, Some(4_321), Some(4_322))?;
     }

@@ -1,4 +1,5 @@
-//! A single node, which has no peers to compare its clock with. `chaos::liveness` has clusters.
+//! Clock faults on a single node, which has no peers to compare its clock with. `chaos::liveness`
+//! covers clusters.
 
 use anyhow::{Context, Result, ensure};
 use raftpool::system::now_ms;
@@ -22,7 +23,7 @@ async fn start() -> Result<Pool> {
     Ok(pool)
 }
 
-/// Restarts the node with the network's time and an error of its own.
+/// Restarts the node with the network's clock plus a node-specific offset.
 async fn restart(pool: &mut Pool) -> Result<()> {
     pool.stop_node().await;
     let (shared, own) = (pool.network.clock_file(), pool.directory().join("error"));
@@ -40,7 +41,7 @@ fn skew(pool: &Pool, offset_ms: i64) -> Result<()> {
     write_clock_file(&pool.directory().join("error"), offset_ms)
 }
 
-/// Finds a block and has it paid. Returns the time that the ledger gave it.
+/// Finds a block and waits for its payout. Returns the block's ledger time.
 async fn earn(pool: &Pool) -> Result<u64> {
     find_block(pool).await?;
     mine_until_quiet(pool).await?;
@@ -99,7 +100,7 @@ async fn real_downtime_of_months_is_accepted() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_ledger_that_is_a_year_ahead_is_repaired_as_the_runbook_says() -> Result<()> {
     let pool = start().await?;
-    // Without a daemon nothing contradicts the forced time.
+    // Without a daemon, nothing contradicts the forced time.
     pool.control("daemon", json!({"on": false})).await?;
     skew(&pool, YEAR_MS)?;
     let node = &pool.node;

@@ -1,4 +1,4 @@
-//! Set-ups that operators commonly have.
+//! Common deployment configurations.
 
 use std::process::Stdio;
 

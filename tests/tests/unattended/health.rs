@@ -1,4 +1,5 @@
-//! Status, `doctor`, panel, public page and metrics show one model of health.
+//! The status command, `doctor`, the panel, the public page and the metrics all report the same
+//! health.
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::account::{PASSWORD, Visitor};
@@ -14,7 +15,7 @@ use super::{alert, alert_ends, outcome, status};
 use crate::accounts::mail::MailServer;
 use crate::accounts::scene::{api, options, panel};
 
-/// Checks that status and metrics, `doctor` and the panel all have the alert.
+/// Checks that the alert appears in the status, the metrics, `doctor` and the panel.
 async fn all_show(node: &NodeProcess, operator: &mut Visitor, name: &str) -> Result<()> {
     alert(node, name).await?;
     holds(&outcome(node, &["doctor"], &[])?.1, &format!("{name}.md"))?;
@@ -51,7 +52,7 @@ async fn a_missing_backup_and_a_waiting_approval_are_shown_alike_everywhere() ->
 #[tokio::test(flavor = "multi_thread")]
 async fn a_filling_disk_is_reported_and_its_node_drained_until_space_is_freed() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
-        // Only the disk is to affect readiness, so a busy machine must not cause an election.
+        // Only the disk may affect readiness, so a busy machine must not cause an election.
         election_timeout_ms: 1_500,
         ..ClusterOptions::default()
     })

@@ -1,5 +1,5 @@
-//! Commands that the ledger cannot apply. A miner's record that is damaged alike on all nodes stands in
-//! for a defect in `apply`.
+//! Commands that the ledger cannot apply. A miner's record that is corrupted identically on all
+//! nodes simulates a bug in `apply`.
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
@@ -20,7 +20,7 @@ async fn connect(node: &NodeProcess, address: &str) -> Result<ScriptedMiner> {
     ScriptedMiner::connect(stratum, address, "rig", "x").await
 }
 
-/// Returns how many of ten shares were acknowledged.
+/// Submits ten shares, and returns how many were acknowledged.
 async fn work(node: &NodeProcess, address: &str) -> Result<u64> {
     let mut miner = connect(node, address).await?;
     miner.submit_fresh(10).await?;
@@ -28,7 +28,8 @@ async fn work(node: &NodeProcess, address: &str) -> Result<u64> {
     Ok(miner.accepted)
 }
 
-/// Damages the second miner's record on every node's disk. Returns the first one's acknowledged shares.
+/// Corrupts the second miner's record on every node's disk. Returns the number of the first miner's
+/// acknowledged shares.
 async fn damage(pool: &ClusterPool, node: &NodeProcess) -> Result<u64> {
     ensure!(work(node, MINERS[1]).await? > 0);
     pool.wait_same_books().await?;
@@ -52,7 +53,7 @@ async fn damage(pool: &ClusterPool, node: &NodeProcess) -> Result<u64> {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_operators_command_fails_its_dry_run_and_a_committed_entry_is_skipped() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
-        // Only the test is to change the leader.
+        // Prevents unplanned elections.
         election_timeout_ms: 1_500,
         ..ClusterOptions::default()
     })

@@ -1,5 +1,5 @@
-//! A price that jumps or whose sources fail raises an alert with a way out, and leaves the public
-//! status alone.
+//! A price jump or a failing price source raises an alert that an operator can resolve, and does
+//! not affect the public status.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

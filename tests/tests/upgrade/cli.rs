@@ -1,4 +1,4 @@
-//! A CLI and a node of which one is of an earlier release, and the exports that they exchange.
+//! A CLI and a node from different releases, and the compatibility of their exports.
 
 use std::fs;
 use std::process::Command;

@@ -1,4 +1,4 @@
-//! Rebates and bonuses in a pool that release 0.1.0 has founded and kept the books of.
+//! Rebates and bonuses in a pool that was bootstrapped and run by release 0.1.0.
 
 use anyhow::{Context, Result, ensure};
 use raftpool::system::now_ms;
@@ -43,9 +43,9 @@ async fn incentives_begin_only_when_the_upgrade_is_finalized_and_count_older_wor
 
 async fn story(pool: &ClusterPool) -> Result<()> {
     let (first, second, last) = (pool.member(1)?, pool.member(2)?, pool.member(3)?);
-    // Ten hashes per second over 30 days.
+    // Equivalent to ten hashes per second over 30 days.
     work(&first, MINERS[0], "d=25920000").await?;
-    // Of the next week, so that this work has no part in the bonus.
+    // Use next week's Sunday, so that this work does not count towards the bonus.
     let sunday = Period::around(BonusPeriod::Week, day_of(now_ms()) + 7).last_day;
     for (member, leader) in [(&first, "3"), (&second, "2")] {
         run_with(pool, member, &executable()?).await?;
@@ -62,7 +62,8 @@ async fn story(pool: &ClusterPool) -> Result<()> {
         })
         .await?;
 
-    // Midnights and a week's end pass for a leader that knows of runs, beside a node that does not.
+    // Several days and the end of a week pass under a leader that supports daily runs, while
+    // another node does not.
     pool.insist(&["transfer"], &["2"]).await?;
     pool.set_clock(noon_ms(sunday)).await?;
     let looks = || second.process.metric("raftpool_payout_steps_total{reconciler=\"credits\"}");
@@ -81,7 +82,8 @@ async fn story(pool: &ClusterPool) -> Result<()> {
     are_credited(pool, sunday).await
 }
 
-/// Both miners do the same work on the Sunday, and only the first one's earlier work reaches the tier.
+/// Both miners do the same work on the Sunday, but only the first reaches the higher tier, through
+/// its earlier work.
 async fn are_credited(pool: &ClusterPool, sunday: u64) -> Result<()> {
     let last = pool.member(3)?;
     let node = &last.process;
@@ -110,14 +112,15 @@ async fn are_credited(pool: &ClusterPool, sunday: u64) -> Result<()> {
     Ok(())
 }
 
-/// The settings stay in the node's file.
+/// Checks that incentives cannot be enabled or funded. The settings remain in the node's
+/// configuration file.
 fn are_refused(member: &Member) -> Result<()> {
     let refused = member.process.apply(SETTINGS).err();
     holds(&refused.context("it was applied")?.to_string(), "finaliz")?;
     holds(&member.process.refusal(&["pool", "move"], &TO_POT)?, "finaliz")
 }
 
-/// One accepted share.
+/// Submits one share, which must be accepted.
 async fn work(member: &Member, address: &str, password: &str) -> Result<()> {
     let node = member.process.stratum().context("it serves no miners")?;
     let mut miner = ScriptedMiner::connect(node, address, "rig", password).await?;

@@ -1,5 +1,5 @@
-//! Moving money between accounts by an operator's decision: filling the reserve or the pot, taking
-//! surplus out of them, taking or giving away the pool's fees, and adjusting a miner's balance.
+//! Manual transfers between accounts: funding or drawing on the reserve and the bonus pool, taking
+//! or donating pool fees, and adjusting a miner's balance.
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;
@@ -21,14 +21,15 @@ use crate::version::known::WALLET_VERSION;
 use crate::version::{has_corrections, is_finalized};
 use crate::{ACCESS_VERSION, Outcome, Rejection, incentives, key};
 
-/// Moves money. The ledger cannot see the wallet: the proposer checks a deposit against it.
+/// Applies a `MoveFunds` command. The ledger cannot see the wallet, so the proposer must check a
+/// deposit against it.
 pub(crate) fn move_funds(
     books: &mut Draft<'_>,
     settings: &Settings,
     command: &MoveFunds,
 ) -> Result<Outcome, Stop> {
     let (from, to) = (command.from(), command.to());
-    // Logs from before version 4 may hold such moves, which were rejected.
+    // Logs from before version 4 may contain correction transfers, which were rejected.
     let is_allowed = is_ordinary_route(from, to)
         || is_correction_route(from, to) && has_corrections(books)?
         || to == Account::Reconciled && spends_bought(books, from)?;
@@ -56,12 +57,14 @@ pub(crate) fn move_funds(
     Ok(Outcome::Done)
 }
 
-/// Whether bought coins are moved, under the rules that make them cover what a restore lost.
+/// Returns whether bought coins are being moved under the rules that make them cover a restore's
+/// losses.
 fn spends_bought(ledger: &Draft<'_>, from: Account) -> Result<bool, Stop> {
     Ok(from == Account::Bought && is_finalized(ledger, WALLET_VERSION)?)
 }
 
-/// Bought coins that match an uncovered `reconciled` may have left the wallet already (promise P4).
+/// Bought coins that match an uncovered `reconciled` balance may already have left the wallet
+/// (guarantee P4).
 fn check_not_retained(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop> {
     if ledger.view().must_reconcile_payouts()? {
         let problem = "cannot be taken from bought coins until the restored ledger is reconciled";
@@ -82,7 +85,7 @@ fn check_not_retained(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), 
     Ok(())
 }
 
-/// Carries out a move on any route, if the accounts allow it.
+/// Performs a transfer if the balances allow it, without checking the route.
 pub(super) fn transfer(books: &mut Draft<'_>, command: &MoveFunds) -> Result<(), Stop> {
     let (from, to, amount_atomic) = (command.from(), command.to(), command.amount_atomic);
     let currency = books.coin.currency;
@@ -125,8 +128,8 @@ pub(super) fn transfer(books: &mut Draft<'_>, command: &MoveFunds) -> Result<(),
     debit(books, open, to, amount_atomic)
 }
 
-/// Takes earnings back from a miner, moved funds first, and notifies the address's followers. What the
-/// balance does not cover becomes debt.
+/// Takes earnings back from a miner, moved funds first, and notifies the address's followers. Any
+/// shortfall in the balance becomes debt.
 pub(crate) fn debit(
     books: &mut Draft<'_>,
     mut open: OpenMiner,
@@ -156,17 +159,15 @@ pub(crate) fn debit(
     books.close_miner(open)
 }
 
-/// Whether the pot of the bonus gives or gets the money.
 pub(crate) fn is_of_pot(command: &MoveFunds) -> bool {
     [command.from(), command.to()].contains(&Account::Bonus)
 }
 
-/// Whether it moves coins that the pool has bought.
 pub(crate) fn is_of_purchases(command: &MoveFunds) -> bool {
     command.from() == Account::Bought
 }
 
-/// Whether the move needs version 4 of the commands.
+/// Returns whether the transfer is a correction, which requires command version 4.
 pub(crate) fn is_correction(command: &MoveFunds) -> bool {
     command.allows_debt || is_correction_route(command.from(), command.to())
 }
@@ -209,7 +210,7 @@ fn is_correction_route(from: Account, to: Account) -> bool {
     }
 }
 
-/// What can exist beside what came in already.
+/// Returns the coin's maximum supply minus the total inflow.
 pub(crate) fn room_atomic(books: &mut Draft<'_>) -> Result<u64, Stop> {
     let mut room = books.coin.supply_max_atomic;
     for outer in [Account::Income, Account::Deposits, Account::Reconciled] {

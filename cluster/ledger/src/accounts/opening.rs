@@ -1,7 +1,8 @@
-//! Opening balances: what another pool owed its miners when the operator switched to this one.
+//! Opening balances: the amounts that a previous pool owed its miners when the operator migrated.
 //!
 //! An address has at most one, so an import can be repeated, interrupted or saved in another form
-//! without crediting anybody twice. Undoing it (promise P12) makes room for a corrected one.
+//! without crediting an address twice. Undoing an opening balance (guarantee P12) allows a
+//! corrected one to be imported.
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;
@@ -18,11 +19,11 @@ use crate::reader::{LedgerView, Result as ViewResult};
 use crate::stop::Stop;
 use crate::{Outcome, key, terms};
 
-/// Most balances in one command.
+/// Maximum number of balances per command.
 pub const IMPORTED_MAX: usize = 1_000;
 
-/// Credits or undoes opening balances. The ledger cannot see the wallet: the proposer checks that it
-/// covers them.
+/// Credits or undoes opening balances. The ledger cannot see the wallet, so the proposer must check
+/// that the wallet covers them.
 pub(crate) fn import(
     ledger: &mut Draft<'_>,
     settings: &Settings,
@@ -53,7 +54,7 @@ pub(crate) fn import(
     Ok(Outcome::Done)
 }
 
-/// Returns the amount credited; none if the address had its opening balance already.
+/// Returns the amount credited, or `None` if the address already has this opening balance.
 fn credit(
     ledger: &mut Draft<'_>,
     settings: &Settings,
@@ -90,8 +91,8 @@ fn credit(
     Ok(Some(amount_atomic))
 }
 
-/// Returns the amount taken back; none if the address has no opening balance. What has been paid out
-/// becomes debt.
+/// Returns the amount taken back, or `None` if the address has no opening balance. Any part that
+/// was already paid out becomes debt.
 fn undo(ledger: &mut Draft<'_>, miner: &str) -> Result<Option<u64>, Stop> {
     let Some(record) = ledger.get(&key::opening_balance(miner))? else {
         return Ok(None);
@@ -109,10 +110,7 @@ fn undo(ledger: &mut Draft<'_>, miner: &str) -> Result<Option<u64>, Stop> {
 }
 
 impl LedgerView<'_> {
-    /// The amount imported for an address, in atomic units; none if it was never imported.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns the amount imported for an address, in atomic units.
     pub fn opening_balance(&self, miner: &str) -> ViewResult<Option<u64>> {
         let record = self.load(key::opening_balance(miner))?;
         Ok(record.map(|record| record.amount_atomic))

@@ -1,7 +1,7 @@
-//! Paying out the pool's own fees: daily to the fee recipients, or on request to one address.
+//! Pays out pool fees, either daily to the fee recipients or on request to one address.
 //!
 //! Both only credit a balance, which an ordinary payout then sends. Only the four fee accounts are
-//! debited, so the reserve, donations, incentives and the open payout's fee budget are out of reach.
+//! debited, never the reserve, donations, incentives or an open payout's fee budget.
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;
@@ -24,12 +24,12 @@ const RECIPIENTS_MAX: usize = 16;
 /// A pool that pays network fees retains the fee budgets of this many recent payouts.
 const RETAINED_PAYOUTS: usize = 24;
 
-/// How much of the pool's fees can be paid out.
+/// The pool's fees, split into available and retained amounts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PoolFees {
-    /// What the fee recipients or a withdrawal can be credited now.
+    /// Amount that can be paid to the fee recipients or withdrawn now.
     pub available_atomic: u64,
-    /// The rest of the fee accounts, kept for network fees and for payments that a restore lost.
+    /// The remainder, retained for network fees and for payments that a restore lost.
     pub retained_atomic: u64,
     /// The number that the next withdrawal must carry.
     pub next_withdrawal: u64,
@@ -132,8 +132,10 @@ pub(crate) fn withdraw(
     })
 }
 
-/// Credits fees to a balance, and returns what each account gave. Whatever the address was paid in a
-/// period that a restore lost is offset, so that the same fees are not paid twice (promise P3).
+/// Credits fees to a balance and returns the amount taken from each account. Payments to the
+/// address in a period that a restore lost are offset, so that the same fees are not paid twice
+/// (guarantee P3).
+///
 /// `moved_atomic` is the part that an operator has moved into the fee accounts.
 fn credit(
     ledger: &mut Draft<'_>,
@@ -162,9 +164,7 @@ fn credit(
     Ok(parts)
 }
 
-/// Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// How much of the pool's fees can be paid out.
     pub fn pool_fees(&self) -> ViewResult<PoolFees> {
         let accounts = self.accounts()?;
         let held_atomic = u64::try_from(accounts.pool_fees_atomic()).unwrap_or(u64::MAX);
@@ -179,7 +179,7 @@ impl LedgerView<'_> {
         })
     }
 
-    /// Whether a `PayFeeRecipients` that is proposed at this time has anything to do.
+    /// Returns whether a `PayFeeRecipients` proposed at `now_ms` would have any effect.
     pub fn are_fee_recipients_due(&self, now_ms: u64) -> ViewResult<bool> {
         let settings = self.settings()?.unwrap_or_default();
         if settings.fee_recipients_bps.is_empty() || self.must_reconcile_payouts()? {

@@ -1,4 +1,5 @@
-//! Reversing a move (promise P12). The move stays in the journal, and the reversal is a new entry.
+//! Reverses a manual transfer (guarantee P12). The original stays in the journal, and the reversal
+//! is a new entry.
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;
@@ -15,7 +16,7 @@ use crate::reader::{LedgerView, Result as ViewResult};
 use crate::stop::Stop;
 use crate::{Outcome, key};
 
-/// Moves the same amount back. A miner who has been paid it owes it.
+/// Transfers the same amount back. If a miner has already been paid that amount, it becomes debt.
 pub(crate) fn reverse(books: &mut Draft<'_>, command: &ReverseMove) -> Result<Outcome, Stop> {
     check_reason(&command.reason)?;
     let index = command.index;
@@ -32,7 +33,7 @@ pub(crate) fn reverse(books: &mut Draft<'_>, command: &ReverseMove) -> Result<Ou
         reclaim(books, index, recorded.time_ms, original.amount_atomic)?;
     }
     move_back(books, command, original)?;
-    // A withdrawal of fees is one move from each account that it debited.
+    // A fee withdrawal consists of one transfer from each debited account.
     for further in recorded.more {
         if let Some(Change::FundsMoved(original)) = further.change {
             move_back(books, command, original)?;
@@ -57,10 +58,7 @@ fn move_back(
 }
 
 impl LedgerView<'_> {
-    /// The log index at which the move of this index was reversed, if it was.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns the log index at which the transfer at `index` was reversed, if any.
     pub fn reversal_of(&self, index: u64) -> ViewResult<Option<u64>> {
         Ok(self.load(key::reversal(index))?.map(|at| at.number))
     }

@@ -1,7 +1,7 @@
-//! The rows of a segment, read from the ledger's own records in pages.
+//! Reads the rows of a segment from the ledger's records, page by page.
 //!
-//! They are the same on every node and at every log index until pruning begins. What can still happen to
-//! an orphaned block or an abandoned payout happens after the segment's end, and is left out.
+//! The rows are identical on every node and at every log index until pruning begins. Later changes
+//! to an orphaned block or an abandoned payout happen after the segment's end and are excluded.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -23,14 +23,15 @@ use crate::series::step::{Owner, Step};
 use crate::state::Direction;
 use crate::view::SeriesQuery;
 
-/// A page ends once its transactions have this many bytes.
+/// A page ends once its transactions reach this size.
 const PAGE_BYTES_MAX: usize = 4 << 20;
 
 impl LedgerView<'_> {
-    /// The rows of a table that follow the row `after`. An empty page is the end.
+    /// Returns the rows of a table that follow `after`. An empty page marks the end.
     ///
     /// # Errors
-    /// When the state cannot be read, or pruning of the segment has begun.
+    ///
+    /// Fails if the state cannot be read or pruning of the segment has begun.
     pub fn segment_rows(
         &self,
         range: &SegmentRange,
@@ -62,7 +63,7 @@ impl LedgerView<'_> {
     }
 }
 
-/// The settlement of a block whose weights belong to a segment.
+/// Returns the settlement of a block if the block's weights belong to the segment.
 pub(super) fn settled_in<'b>(
     range: &SegmentRange,
     found: &'b row::Block,
@@ -81,7 +82,7 @@ struct Page<'a> {
 }
 
 impl Page<'_> {
-    /// Takes a row, unless it belongs to an earlier or a later page.
+    /// Adds a row unless it belongs to an earlier or later page.
     fn offer(&mut self, row: Row) {
         let is_new = self.after.is_empty() || row.get(..self.after.len()) > Some(self.after);
         if is_new && self.flow().is_continue() {
@@ -100,7 +101,7 @@ impl Page<'_> {
     }
 }
 
-/// Offers rows to a page, beginning at or shortly before the key `after`.
+/// Feeds rows to a page, starting at or shortly before the key `after`.
 struct Source<'a> {
     view: &'a LedgerView<'a>,
     range: &'a SegmentRange,
@@ -121,12 +122,13 @@ impl Source<'_> {
         })
     }
 
-    /// Where the first column continues.
+    /// Returns the value of the first column at which to resume.
     fn first(&self, least: u64) -> u64 {
         number_at(self.after, 0).max(least)
     }
 
-    /// The number that follows `prefix` in the previous page's last key; 0 if that began otherwise.
+    /// Returns the number that follows `prefix` in the previous page's last key, or 0 if that key
+    /// has a different prefix.
     fn continued(&self, prefix: &[u64]) -> u64 {
         let is_same = |(column, number): (usize, &u64)| number_at(self.after, column) == *number;
         match prefix.iter().enumerate().all(is_same) {
@@ -245,7 +247,8 @@ impl Source<'_> {
         })
     }
 
-    /// Every change has a row of zeros, so that one which ends all rebates is visible.
+    /// Every settings change starts with a row of zeros, so that a change that removes all rebates
+    /// is visible.
     fn tiers(&self, page: &mut Page<'_>) -> Result<()> {
         let audits = key::audits_between(self.first(self.range.first_index), self.range.end_index);
         self.each(page, audits, |page, _, audit| {

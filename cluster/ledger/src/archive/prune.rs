@@ -1,8 +1,8 @@
-//! Replacing the records of a stored segment with their summaries.
+//! Replaces the records of a stored segment with summaries.
 //!
-//! The ledger alone says where a step continues, so a new leader carries on and a repeated command is
-//! simply the next step. Each record enters its summary in the command that deletes it, so the ledger
-//! adds up after every step.
+//! Progress is stored in the ledger, so a new leader can resume and a repeated command simply
+//! performs the next step. Each record is added to its summary by the command that deletes it, so
+//! the ledger balances after every step.
 
 use std::collections::BTreeMap;
 
@@ -21,8 +21,8 @@ use crate::series::step::{Owner, Step};
 use crate::series::{merge, start_of};
 use crate::stop::Stop;
 
-/// Records after which a step ends. A block's weights, a payout, and the month of a miner or worker are
-/// never divided.
+/// Number of records after which a step ends. A block's weights, a payout, and one month of a miner
+/// or worker are never split across steps.
 pub const RECORDS_PER_STEP: usize = 1_024;
 
 pub(crate) fn step(draft: &mut Draft<'_>, command: &PruneSegment) -> Result<Outcome, Stop> {
@@ -63,12 +63,12 @@ struct Pruner<'d, 'a> {
     draft: &'d mut Draft<'a>,
     head: row::ArchiveHead,
     range: SegmentRange,
-    /// How many records this step has visited.
+    /// Number of records visited in this step.
     records: usize,
 }
 
 impl Pruner<'_, '_> {
-    /// Prunes the next item of the phase, or begins the next phase.
+    /// Prunes the next item of the current phase, or starts the next phase.
     fn advance(&mut self) -> Result<(), Stop> {
         let (has_more, next_phase, first) = match self.head.phase() {
             PrunePhase::Journal => (self.entry()?, PrunePhase::Weights, self.range.first_block),
@@ -96,7 +96,7 @@ impl Pruner<'_, '_> {
         })
     }
 
-    /// Deletes a range, and returns how many records it had.
+    /// Deletes a range and returns the number of deleted records.
     fn delete<R>(&mut self, range: Range<R>) -> Result<usize, Stop> {
         let found = keys(self.draft.state(), range, usize::MAX)?;
         let count = found.len();
@@ -105,7 +105,7 @@ impl Pruner<'_, '_> {
         Ok(count)
     }
 
-    /// The keys that find an entry by its block or payout stay, like the block and the payout.
+    /// Index keys by block and by payout are kept, as are the block and the payout themselves.
     fn entry(&mut self) -> Result<bool, Stop> {
         let entries = key::journal_entries_between(self.head.next, self.range.end_index);
         let entries = self.draft.view().page(entries, 2, |_, entry| Ok(entry))?;
@@ -173,8 +173,8 @@ impl Pruner<'_, '_> {
         Ok(true)
     }
 
-    /// The hashes of the transactions stay, so that none is recorded twice. An abandoned payout stays
-    /// whole, because it is charged to its payees if it executes after all.
+    /// Transaction hashes are kept so that no transaction is recorded twice. An abandoned payout is
+    /// kept in full, because its payees are charged if it executes after all.
     fn payout(&mut self) -> Result<bool, Stop> {
         let id = self.head.next;
         if id >= self.range.end_payout {
@@ -208,7 +208,7 @@ impl Pruner<'_, '_> {
         Ok(true)
     }
 
-    /// Prunes the next worker of a miner, or the miner itself after the last one.
+    /// Prunes the next worker of a miner, or the miner itself after its last worker.
     fn miner(&mut self) -> Result<bool, Stop> {
         let number = self.head.next;
         let Some(row::MinerNumber { address }) = self.draft.get(&key::miner_number(number))? else {
@@ -236,8 +236,8 @@ impl Pruner<'_, '_> {
         Ok(true)
     }
 
-    /// Returns whether it took the running span, which an idle owner would otherwise add to a pruned day
-    /// with its next share.
+    /// Returns whether the running span was taken. Otherwise an idle owner's next share would add
+    /// that span to a pruned day.
     fn work(
         &mut self,
         miner: u64,
@@ -290,7 +290,8 @@ impl Pruner<'_, '_> {
     }
 }
 
-/// Sums of the journal are bounded by the supply; a summary that is wrong must not stop a node.
+/// Saturates: journal sums are bounded by the supply, and an incorrect summary must not stop a
+/// node.
 fn add(sums: &mut BTreeMap<i32, i64>, amounts: &BTreeMap<i32, i64>) {
     for (account, amount) in amounts {
         let sum = sums.entry(*account).or_default();

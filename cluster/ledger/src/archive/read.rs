@@ -1,7 +1,7 @@
-//! Reading history across the boundary between the archive and the ledger.
+//! Reads history across the boundary between the archive and the ledger.
 //!
-//! Everything below the boundary comes from the archive, also while pruning is under way, so a reader
-//! never sees half a step. A question that stays above the boundary opens no file.
+//! Everything below the boundary is read from the archive, even during pruning, so a reader never
+//! sees a partially pruned segment. A query that stays above the boundary opens no file.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow::{self, Break, Continue};
@@ -24,13 +24,15 @@ use crate::view::{EntryPlace, SPANS_MAX, SeriesQuery, Span};
 use crate::{StateError, key};
 
 impl LedgerView<'_> {
-    /// The newest segment that is read from the archive; all zero without one.
+    /// Returns the range of the newest segment that is read from the archive, or all zeros if there
+    /// is none.
     pub(crate) fn boundary(&self) -> Result<SegmentRange> {
         let head = self.load(key::archive_head())?;
         Ok(head.and_then(|head| head.boundary).unwrap_or_default())
     }
 
-    /// Visits the rows from `start` on that share its first `fixed` values. Returns whether `visit` broke.
+    /// Visits the rows from `start` onwards that share its first `fixed` values. Returns whether
+    /// `visit` stopped the scan.
     pub(super) fn scan_archive(
         &self,
         segment: &Segment,
@@ -62,7 +64,7 @@ impl LedgerView<'_> {
         Ok(result?.is_break())
     }
 
-    /// The first rows from `start` on that share its first `fixed` values.
+    /// Returns up to `limit` rows from `start` onwards that share its first `fixed` values.
     fn archived_rows(
         &self,
         segment: &Segment,
@@ -84,7 +86,7 @@ impl LedgerView<'_> {
         self.segment(number)?.ok_or_else(|| damaged("segment"))
     }
 
-    /// The segments up to the boundary, oldest first.
+    /// Returns the segments up to the boundary, oldest first.
     fn archived_segments(&self) -> Result<Vec<Segment>> {
         let mut segments = self.segments()?;
         let last = self.boundary()?.number;
@@ -92,7 +94,7 @@ impl LedgerView<'_> {
         Ok(segments)
     }
 
-    /// The segments that can have a miner's records of one kind, newest first.
+    /// Returns the segments that may contain a miner's records of one kind, newest first.
     pub(super) fn segments_of(
         &self,
         miner: u64,
@@ -102,7 +104,7 @@ impl LedgerView<'_> {
             return Ok(Vec::new());
         };
         let mut numbers = Vec::new();
-        // Its summaries are incomplete.
+        // The summaries of a segment that is being pruned are incomplete.
         if head.phase() != PrunePhase::Done {
             numbers.push(head.boundary.unwrap_or_default().number);
         }
@@ -115,7 +117,8 @@ impl LedgerView<'_> {
         numbers.into_iter().map(segment).collect()
     }
 
-    /// Visits the journal's entries in order, from a log index on or after one of its entries.
+    /// Visits journal entries in order, starting at log index `index`, or after its entry of kind
+    /// `after`.
     pub(crate) fn each_entry(
         &self,
         index: u64,
@@ -142,7 +145,7 @@ impl LedgerView<'_> {
         each(self.state, stored, Direction::Ascending, |_, it| visit(it))
     }
 
-    /// The entries at these places, in the same order.
+    /// Returns the entries with the given IDs, in the same order.
     pub(crate) fn entries_at(&self, places: &[EntryPlace]) -> Result<Vec<row::JournalEntry>> {
         let end_index = self.boundary()?.end_index;
         let old = places.iter().filter(|(index, _)| *index < end_index);
@@ -175,7 +178,7 @@ impl LedgerView<'_> {
         places.iter().map(entry).collect()
     }
 
-    /// The lines of an entry with their miners' numbers, after the miner `after`.
+    /// Returns the lines of an entry with their miner numbers, starting after miner number `after`.
     pub(crate) fn lines_of(
         &self,
         (index, kind): EntryPlace,
@@ -197,7 +200,7 @@ impl LedgerView<'_> {
         Ok(found.into_iter().map(line).collect())
     }
 
-    /// The log index of the first archived entry that began at a time or later.
+    /// Returns the log index of the first archived entry that began at or after `time_ms`.
     pub(crate) fn first_archived_entry_since(&self, time_ms: u64) -> Result<Option<u64>> {
         let (mut first, day) = (None, day_of(time_ms));
         if day >= self.boundary()?.end_day {
@@ -215,7 +218,7 @@ impl LedgerView<'_> {
         Ok(first)
     }
 
-    /// The pruned weights of a block, from the miner `first` on.
+    /// Returns the pruned weights of a block, starting at miner number `first`.
     pub(crate) fn archived_weights(
         &self,
         block: &row::Block,
@@ -229,7 +232,7 @@ impl LedgerView<'_> {
         Ok(found.into_iter().map(weight).collect())
     }
 
-    /// The pruned payees of a payout.
+    /// Returns the pruned payees of a payout.
     pub(crate) fn archived_payees(&self, id: u64, pruned: row::PayeeSummary) -> Result<Vec<Payee>> {
         let segment = self.archived_segment(pruned.segment)?;
         let start = [Unsigned(id)];
@@ -248,7 +251,8 @@ impl LedgerView<'_> {
         Ok(found.into_iter().map(payee).collect())
     }
 
-    /// The IDs of a miner's pruned payouts below `before`: at least the newest `limit`, in any order.
+    /// Returns the IDs of a miner's pruned payouts below `before`, in any order. Includes at least
+    /// the newest `limit`.
     pub(crate) fn pruned_payout_ids(
         &self,
         miner: u64,
@@ -263,7 +267,7 @@ impl LedgerView<'_> {
         Ok(ids)
     }
 
-    /// A miner's archived credits of some days with their parties, newest first.
+    /// Returns a miner's archived credits for `days`, with their parties, newest first.
     pub(crate) fn archived_credits(
         &self,
         miner: u64,
@@ -275,7 +279,7 @@ impl LedgerView<'_> {
         found.into_iter().map(rows::read_credit).collect()
     }
 
-    /// The series of a miner or worker, including its archived days.
+    /// Returns the series of a miner or worker, including archived days.
     pub(crate) fn whole_series(
         &self,
         owner: Owner<'_>,
@@ -301,7 +305,7 @@ impl LedgerView<'_> {
         old.chain(recent.into_iter().map(Ok)).collect()
     }
 
-    /// The newest rows of a table whose key is an owner and a day, newest first.
+    /// Returns the newest rows of a table that is keyed by owner and day, newest first.
     fn archived_days(
         &self,
         table: Table,

@@ -1,4 +1,4 @@
-//! Records as rows of the archive's tables, and back.
+//! Conversion between ledger records and archive rows.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -15,11 +15,11 @@ use crate::view::{EntryPlace, MINERS_ACCOUNTS, Span, accounts, entry_kind_name};
 
 static ACCOUNTS: LazyLock<Vec<Account>> = LazyLock::new(|| accounts().collect());
 
-/// The values of a row that fits its table, taken from left to right.
+/// Reads the values of a row from left to right. The row must match its table's schema.
 pub(super) struct Cells(std::vec::IntoIter<Value>);
 
 impl Cells {
-    /// Without the first `skipped` values.
+    /// Skips the first `skipped` values.
     pub(super) fn after(row: Row, skipped: usize) -> Self {
         let mut cells = row.into_iter();
         cells.by_ref().take(skipped).for_each(drop);
@@ -51,7 +51,7 @@ impl Cells {
         }
     }
 
-    /// The journal stores no zero amounts.
+    /// Omits zero amounts, as the journal does.
     fn amounts(&mut self, accounts: &[Account]) -> BTreeMap<i32, i64> {
         let pairs = accounts.iter().zip(&mut self.0);
         let amounts = pairs.filter_map(|(account, value)| match value {
@@ -62,7 +62,7 @@ impl Cells {
     }
 }
 
-/// The number in a column; 0 if there is none.
+/// Returns the number in a column, or 0 if there is none.
 pub(super) fn number_at(row: &[Value], column: usize) -> u64 {
     match row.get(column) {
         Some(Unsigned(number)) => *number,
@@ -74,7 +74,7 @@ pub(super) fn kind_number(kind: EntryKind) -> u64 {
     i32::from(kind).unsigned_abs().into()
 }
 
-/// The log index in a column, and the kind in the next one.
+/// Reads the log index from `column` and the entry kind from the next column.
 pub(super) fn place_at(row: &[Value], column: usize) -> Result<EntryPlace> {
     let number = i32::try_from(number_at(row, column + 1)).ok();
     let kind = number.and_then(|number| EntryKind::try_from(number).ok());
@@ -123,7 +123,7 @@ pub(super) fn read_entry(row: Row) -> Result<row::JournalEntry> {
     })
 }
 
-/// A row of the lines or of the statements, which differ in the order of the key.
+/// Builds a row of the lines or statements table, which differ only in key order.
 pub(super) fn line_row(key: [u64; 3], miner: String, line: &row::JournalLine) -> Result<Row> {
     let mut row = Vec::from(key.map(Unsigned));
     row.extend([
@@ -146,7 +146,8 @@ pub(super) fn read_line(row: Row) -> row::JournalLine {
     }
 }
 
-/// A day of the miner or worker that `owner` names. Rejected shares are pairs such as `2=17`.
+/// Builds the row of one day for the miner or worker `owner`. Rejected shares are encoded as
+/// `reason=count` pairs, such as `2=17`.
 pub(super) fn work_row(owner: &[Value], miner: &str, span: &Span) -> Row {
     let rejects = span.rejects.iter();
     let rejects = Vec::from_iter(rejects.map(|(reason, count)| format!("{reason}={count}")));
@@ -198,7 +199,7 @@ pub(super) fn credit_row(number: u64, miner: &str, credit: &row::Credit, party: 
     ]
 }
 
-/// A credit and its party.
+/// Returns a credit and the miner numbers of its party.
 pub(super) fn read_credit(row: Row) -> Result<(row::Credit, Vec<u64>)> {
     let day = number_at(&row, 1);
     let mut cells = Cells::after(row, 3);

@@ -1,4 +1,4 @@
-//! Sealing, storing and discarding a segment.
+//! Commands that seal, store and discard a segment.
 
 use prost::Message;
 use raftpool_proto::ledger::{self as row, SegmentStage};
@@ -38,7 +38,7 @@ pub(crate) fn seal(draft: &mut Draft<'_>, command: &SealSegment) -> Result<Outco
     Ok(Outcome::Done)
 }
 
-/// The ledger cannot see the files, so their durability is the leader's word.
+/// The ledger cannot see the files, so it trusts the leader that they are durable.
 pub(crate) fn store(draft: &mut Draft<'_>, command: &StoreSegment) -> Result<Outcome, Stop> {
     let mut segment = find(draft, command.number, &command.hash)?;
     if command.node_ids.len() > NODES_MAX || (command.node_ids.is_empty() && !command.is_remote) {
@@ -67,7 +67,8 @@ pub(crate) fn discard(draft: &mut Draft<'_>, command: &DiscardSegment) -> Result
     Ok(Outcome::Done)
 }
 
-/// Rejects a time at which commands would change a sealed day; the daily run writes to yesterday.
+/// Rejects a rewind to a time at which commands would change a sealed day. The daily run writes to
+/// the previous day.
 pub(crate) fn check_rewind(draft: &Draft<'_>, time_ms: u64) -> Result<(), Stop> {
     match draft.view().newest_segment()? {
         Some(segment) if day_of(time_ms) <= segment.range.end_day => {
@@ -79,14 +80,14 @@ pub(crate) fn check_rewind(draft: &Draft<'_>, time_ms: u64) -> Result<(), Stop> 
     }
 }
 
-/// The segment that a command names.
+/// Returns the segment with this number and hash.
 pub(super) fn find(draft: &Draft<'_>, number: u64, hash: &[u8]) -> Result<row::Segment, Stop> {
     let segment = draft.get(&key::segment(number))?;
     let missing = || invalid("hash", format!("no segment {number} has this hash")).into();
     segment.filter(|it| it.hash == hash).ok_or_else(missing)
 }
 
-/// The hash of a segment.
+/// Computes the hash of a segment from its content and its predecessor's hash.
 pub(super) fn chained(previous_hash: &[u8], content: &SealSegment) -> Vec<u8> {
     let mut hasher = blake3::Hasher::new();
     hasher.update(previous_hash).update(&content.encode_to_vec());
@@ -109,7 +110,7 @@ fn check_files(files: &[ArchiveFile]) -> Result<(), Rejection> {
     Ok(())
 }
 
-/// Every node makes a path of the name, so it must not lead out of the archive's directory.
+/// Every node uses the name as a path, so it must not escape the archive directory.
 fn is_name_part(part: &str) -> bool {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._-=".contains(&byte);
     !part.is_empty() && !part.starts_with('.') && part.bytes().all(is_allowed)

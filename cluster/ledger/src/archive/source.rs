@@ -13,16 +13,18 @@ use crate::command::{ArchiveFile, Command};
 use crate::state::{Direction, Visit};
 use crate::{Cluster, StateError, StateRead};
 
-/// Why a file cannot be read.
+/// An error from reading an archive file.
 pub type ArchiveError = Box<dyn std::error::Error + Send + Sync>;
 
-/// The files of the archive, of all coins.
+/// Read access to the archive files of all coins.
 pub trait Archive: Send + Sync {
-    /// Visits the rows of a file in order until `visit` breaks, beginning with the first row whose leading
-    /// values are not less than `start`. It blocks, and `visit` does not call it again.
+    /// Visits the rows of a file in order until `visit` breaks, starting at the first row whose
+    /// leading values are not less than `start`. This call blocks, and `visit` must not re-enter
+    /// it.
     ///
     /// # Errors
-    /// When the file is missing or does not have its hash.
+    ///
+    /// Fails if the file is missing or does not match its hash.
     fn scan(
         &self,
         file: &ArchiveFile,
@@ -32,14 +34,13 @@ pub trait Archive: Send + Sync {
     ) -> Result<(), ArchiveError>;
 }
 
-/// A state whose views continue into the archive.
+/// A state whose views also read from the archive.
 pub struct ArchivedState<'a> {
     state: &'a dyn StateRead,
     archive: &'a dyn Archive,
 }
 
 impl<'a> ArchivedState<'a> {
-    /// Attaches an archive to a state.
     pub fn new(state: &'a dyn StateRead, archive: &'a dyn Archive) -> Self {
         Self { state, archive }
     }
@@ -69,19 +70,18 @@ impl StateRead for ArchivedState<'_> {
     }
 }
 
-/// A cluster handle whose reads continue into the archive.
+/// A cluster handle whose reads include the archive.
 pub struct ArchivedCluster {
     cluster: Arc<dyn Cluster>,
     archive: Arc<dyn Archive>,
 }
 
 impl ArchivedCluster {
-    /// Attaches an archive to a handle.
     pub fn new(cluster: Arc<dyn Cluster>, archive: Arc<dyn Archive>) -> Self {
         Self { cluster, archive }
     }
 
-    /// The same, as a handle.
+    /// Like [`Self::new`], but returns a trait object.
     pub fn of(cluster: Arc<dyn Cluster>, archive: Arc<dyn Archive>) -> Arc<dyn Cluster> {
         Arc::new(Self::new(cluster, archive))
     }

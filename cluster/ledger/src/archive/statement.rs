@@ -1,4 +1,4 @@
-//! A miner's journal lines across the boundary, and their totals by day.
+//! A miner's journal lines from both the ledger and the archive, and their daily totals.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::{ControlFlow, Range};
@@ -20,14 +20,12 @@ use crate::view::{EntryPlace, MINERS_ACCOUNTS};
 
 type Line = (EntryPlace, row::JournalLine);
 
-/// A miner's lines of one kind on one day.
+/// Totals of a miner's lines of one kind on one day.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct DayTotal {
-    /// How many there are.
     pub lines: u64,
-    /// The sum of their fees.
     pub fee_atomic: u64,
-    /// The sums of their changes by account, in atomic units.
+    /// Net change by account, in atomic units.
     pub amounts: BTreeMap<Account, i64>,
 }
 
@@ -45,10 +43,7 @@ impl DayTotal {
 }
 
 impl LedgerView<'_> {
-    /// A miner's lines in a period, added up by UTC day and kind of entry.
-    ///
-    /// # Errors
-    /// When the state or the archive cannot be read.
+    /// Returns a miner's lines in a period, summed by UTC day and entry kind.
     pub fn statement_days(
         &self,
         address: &str,
@@ -86,7 +81,7 @@ impl LedgerView<'_> {
         Ok(days)
     }
 
-    /// A miner's newest lines below a log index, newest first.
+    /// Returns a miner's newest lines below log index `before`, newest first.
     pub(crate) fn statement_lines(
         &self,
         miner: u64,
@@ -114,7 +109,7 @@ impl LedgerView<'_> {
         Ok(lines)
     }
 
-    /// Visits those lines of a miner that are in the ledger, oldest first.
+    /// Visits a miner's lines that are stored in the ledger, oldest first.
     pub(super) fn each_stored_line(
         &self,
         miner: u64,
@@ -146,7 +141,7 @@ impl LedgerView<'_> {
         result.map(drop)
     }
 
-    /// A miner's newest lines in a segment below a log index, newest first.
+    /// Returns a miner's newest lines in a segment below log index `before`, newest first.
     fn newest_lines(
         &self,
         segment: &Segment,

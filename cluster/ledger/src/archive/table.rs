@@ -1,19 +1,20 @@
-//! The tables of a segment. Files that exist keep these columns forever, so a change needs a new table.
+//! The table schemas of a segment. Existing files are immutable, so a schema change requires a new
+//! table.
 
 use ColumnKind::{Bytes, Signed, Text, Unsigned, Wide};
 
-/// A table of the archive. Each segment has one file for each.
+/// An archive table. Each segment has one file per table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Table {
     /// Journal entries.
     Entries,
-    /// The miners' lines, in the order of the journal.
+    /// Journal lines, in journal order.
     Lines,
-    /// The same lines in the order of the miners.
+    /// Journal lines, ordered by miner.
     Statements,
     /// Settled blocks.
     Blocks,
-    /// Their frozen weights.
+    /// Frozen weights of the settled blocks.
     Weights,
     /// The payees of payouts.
     Payouts,
@@ -25,11 +26,11 @@ pub enum Table {
     WorkerWork,
     /// Rebates and commissions by miner and day.
     Credits,
-    /// The rebate rules after each change of the settings.
+    /// The rebate rules after each settings change.
     Tiers,
 }
 
-/// The type of a column. No column has nulls.
+/// The type of a column. Columns are not nullable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ColumnKind {
     /// `u64`.
@@ -40,36 +41,27 @@ pub enum ColumnKind {
     Wide,
     /// UTF-8 text.
     Text,
-    /// Any bytes.
+    /// Arbitrary bytes.
     Bytes,
 }
 
-/// A column of a table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Column {
-    /// Its name.
     pub name: &'static str,
-    /// Its type.
     pub kind: ColumnKind,
 }
 
 /// A cell of a row.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Value {
-    /// Of [`ColumnKind::Unsigned`].
     Unsigned(u64),
-    /// Of [`ColumnKind::Signed`].
     Signed(i64),
-    /// Of [`ColumnKind::Wide`].
     Wide(u128),
-    /// Of [`ColumnKind::Text`].
     Text(String),
-    /// Of [`ColumnKind::Bytes`].
     Bytes(Vec<u8>),
 }
 
 impl Value {
-    /// The type of its column.
     pub fn kind(&self) -> ColumnKind {
         match self {
             Self::Unsigned(_) => Unsigned,
@@ -137,7 +129,7 @@ const TIERS: &[Column] = columns! {
 };
 
 impl Table {
-    /// All of them, in the order of a segment's files.
+    /// All tables, in the order of a segment's files.
     pub const ALL: [Self; 11] = [
         Self::Entries,
         Self::Lines,
@@ -152,27 +144,24 @@ impl Table {
         Self::Tiers,
     ];
 
-    /// Its name in file names and commands.
+    /// Returns the name used in file names and commands.
     pub fn name(self) -> &'static str {
         self.definition().0
     }
 
-    /// The table of a name.
     pub fn of_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|table| table.name() == name)
     }
 
-    /// Its columns.
     pub fn columns(self) -> &'static [Column] {
         self.definition().1
     }
 
-    /// Its rows are sorted by so many leading columns, and unique in them.
+    /// Returns the number of leading columns that form the unique sort key.
     pub fn key_len(self) -> usize {
         self.definition().2
     }
 
-    /// Whether a row has this table's columns.
     pub fn fits(self, row: &[Value]) -> bool {
         let kinds = self.columns().iter().map(|column| column.kind);
         kinds.eq(row.iter().map(Value::kind))
@@ -195,21 +184,19 @@ impl Table {
     }
 }
 
-/// The hash of a table's rows, with which a node compares a file against its own ledger.
+/// Incremental hash of a table's rows, which a node uses to compare a file with its own ledger.
 pub struct ContentHash {
     hasher: blake3::Hasher,
     rows: u64,
 }
 
 impl ContentHash {
-    /// The hash of an empty table.
     pub fn new(table: Table) -> Self {
         let mut hasher = blake3::Hasher::new();
         add_bytes(&mut hasher, table.name().as_bytes());
         Self { hasher, rows: 0 }
     }
 
-    /// Adds the next row.
     pub fn add(&mut self, row: &[Value]) {
         self.rows += 1;
         for value in row {
@@ -223,12 +210,12 @@ impl ContentHash {
         }
     }
 
-    /// How many rows were added.
+    /// Returns the number of rows added.
     pub fn rows(&self) -> u64 {
         self.rows
     }
 
-    /// The hash of the rows so far.
+    /// Returns the hash of the rows added so far.
     pub fn finish(&self) -> [u8; 32] {
         *self.hasher.finalize().as_bytes()
     }
@@ -244,7 +231,7 @@ mod tests {
     use super::*;
     use crate::view::{MINERS_ACCOUNTS, account_name, accounts};
 
-    /// A new account would be lost in pruning, or shift the columns of existing files.
+    /// A new account would either be lost in pruning or shift the columns of existing files.
     #[test]
     fn the_amount_columns_are_the_accounts() {
         let amounts = |table: Table| {

@@ -1,4 +1,5 @@
-//! The chain of segments, and the summaries of payouts. Each subject adds up its own summaries.
+//! Verifies the hash chain of segments and the payout summaries. Other modules verify their own
+//! summaries.
 
 use raftpool_proto::ledger::{self as row, PrunePhase};
 
@@ -10,7 +11,7 @@ use crate::key::{self, Range};
 use crate::reader::LedgerView;
 use crate::scan::Scan;
 
-/// The newest segment that is completely pruned; all zero without one.
+/// Returns the newest fully pruned segment, or the default if there is none.
 pub(crate) fn newest_pruned(scan: &Scan<'_>) -> Result<row::Segment, StateError> {
     let head = scan.load(key::archive_head())?;
     let unfinished = u64::from(head.phase() != PrunePhase::Done);
@@ -18,7 +19,7 @@ pub(crate) fn newest_pruned(scan: &Scan<'_>) -> Result<row::Segment, StateError>
     scan.load(key::segment(number.saturating_sub(unfinished)))
 }
 
-/// Checks the segments after the pruned segment `known`, or all if that is 0.
+/// Checks the segments after the pruned segment `known`, or all segments if `known` is 0.
 pub(crate) fn check(scan: &mut Scan<'_>, known: u64) -> Result<(), StateError> {
     let head = scan.load(key::archive_head())?;
     let start = match known {

@@ -1,4 +1,4 @@
-//! The segments of the archive, and which one is due.
+//! Queries for archive segments and the next archiving step.
 
 use std::ops::ControlFlow;
 
@@ -15,21 +15,20 @@ use crate::record::{each, keys};
 use crate::series::step::{Owner, Step};
 use crate::state::Direction;
 
-/// Where a segment stands.
+/// The lifecycle stage of a segment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Stage {
-    /// Its files are chained into the ledger.
+    /// The file hashes are chained into the ledger.
     Sealed,
-    /// Its files are as durable as the ledger.
+    /// The files are as durable as the ledger.
     Stored,
-    /// It is read from the archive, and its records are being removed.
+    /// Reads use the archive, and the records are being removed from the ledger.
     Pruning,
-    /// Only its summaries are left in the ledger.
+    /// Only summaries remain in the ledger.
     Pruned,
 }
 
 impl Stage {
-    /// Its name in output.
     pub fn name(self) -> &'static str {
         match self {
             Self::Sealed => "sealed",
@@ -43,24 +42,21 @@ impl Stage {
 /// A month of history in the archive.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Segment {
-    /// What it covers.
     pub range: SegmentRange,
-    /// One file for each table.
+    /// One file per table.
     pub files: Vec<ArchiveFile>,
-    /// The hash of the previous segment; empty in the first.
+    /// Hash of the previous segment; empty for the first segment.
     pub previous_hash: Vec<u8>,
-    /// The hash over the previous one, the range and the files.
+    /// Hash of `previous_hash`, `range` and `files`.
     pub hash: Vec<u8>,
-    /// Where it stands.
     pub stage: Stage,
-    /// The nodes that had copies when it was stored.
+    /// Nodes that had copies when the segment was stored.
     pub node_ids: Vec<u64>,
-    /// Whether the remote storage had a copy then.
+    /// Whether remote storage had a copy when the segment was stored.
     pub is_remote: bool,
 }
 
 impl Segment {
-    /// The file of a table.
     pub fn file(&self, table: Table) -> Option<&ArchiveFile> {
         self.files.iter().find(|file| file.table == table.name())
     }
@@ -83,7 +79,7 @@ impl Segment {
     }
 }
 
-/// What the leader does next.
+/// The leader's next archiving action.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ArchiveStep {
     /// Write the files of this range, and propose `SealSegment`.
@@ -94,7 +90,7 @@ pub enum ArchiveStep {
     Prune(Segment),
 }
 
-/// The month of a segment, such as `2026-01`.
+/// Returns the month of a segment, such as `2026-01`.
 pub fn month_name(range: &SegmentRange) -> String {
     match date_of(range.end_day.saturating_sub(1)) {
         Some(date) => format!("{:04}-{:02}", date.year(), u8::from(date.month())),
@@ -102,19 +98,17 @@ pub fn month_name(range: &SegmentRange) -> String {
     }
 }
 
-/// The archive. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// All segments, oldest first.
+    /// Returns all segments, oldest first.
     pub fn segments(&self) -> Result<Vec<Segment>> {
         self.page(key::segments(), usize::MAX, |_, it| Ok(Segment::of(it)))
     }
 
-    /// One segment.
     pub fn segment(&self, number: u64) -> Result<Option<Segment>> {
         Ok(self.load(key::segment(number))?.map(Segment::of))
     }
 
-    /// What the leader does next; `None` when nothing is due.
+    /// Returns the leader's next archiving action, or `None` if nothing is due.
     pub fn archive_step(&self) -> Result<Option<ArchiveStep>> {
         let newest = self.newest_segment()?;
         let Some(segment) = newest.filter(|it| it.stage != Stage::Pruned) else {
@@ -127,7 +121,7 @@ impl LedgerView<'_> {
         })
     }
 
-    /// The range that can be sealed now.
+    /// Returns the range that can be sealed now, if any.
     pub fn next_segment(&self) -> Result<Option<SegmentRange>> {
         if self.finalized_version()?.version < ARCHIVE_VERSION {
             return Ok(None);
@@ -168,8 +162,8 @@ impl LedgerView<'_> {
         Ok(newest.pop())
     }
 
-    /// Whether the days before this one have left the period of full detail. Only days with work count,
-    /// so a clock that jumps ahead ages nothing.
+    /// Returns whether the days before `end_day` are outside the period kept in full detail. Only
+    /// days with work count, so a forward clock jump expires nothing.
     pub(super) fn is_expired(&self, end_day: u64) -> Result<bool> {
         let Some(days) = self.settings()?.as_ref().and_then(history_days) else {
             return Ok(false);
@@ -178,7 +172,8 @@ impl LedgerView<'_> {
         Ok(keys(self.state, later, days as usize)?.len() == days as usize)
     }
 
-    /// The first block from a number on that had not ended by a time.
+    /// Returns the number of the first block, from `first` onwards, that had not ended by
+    /// `time_ms`.
     fn first_block_open_at(&self, first: u64, time_ms: u64) -> Result<u64> {
         let (mut next, blocks) = (first, key::blocks_between(first, u64::MAX));
         each(self.state, blocks, Direction::Ascending, |_, found| {
@@ -196,7 +191,7 @@ impl LedgerView<'_> {
         Ok(next)
     }
 
-    /// The same for payouts.
+    /// Returns the ID of the first payout, from `first` onwards, that had not ended by `time_ms`.
     fn first_payout_open_at(&self, first: u64, time_ms: u64) -> Result<u64> {
         let (mut next, payouts) = (first, key::payouts_between(first, u64::MAX));
         each(self.state, payouts, Direction::Ascending, |_, made| {

@@ -1,7 +1,7 @@
-//! Broad bans: of every worker of an address, or of every miner in an IP network.
+//! Broad bans, which cover every worker of an address or every miner in an IP network.
 //!
-//! Only operators impose them, and they have a limit of their own, so that automatic worker bans
-//! cannot crowd them out. They are few, so expired ones are found without an index.
+//! Only operators create them. They have a separate limit, so that automatic worker bans cannot
+//! crowd them out. There are few of them, so expired ones are found without an index.
 
 use std::fmt;
 
@@ -19,10 +19,9 @@ use crate::record::damaged;
 use crate::stop::Stop;
 use crate::{Outcome, Rejection, StateError, key};
 
-/// Maximum number of broad bans.
 pub const BROAD_BANS_MAX: u64 = 1_000;
 
-/// Whom a broad ban applies to.
+/// The target of a broad ban.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum BanTarget {
     /// Every worker of a miner's address.
@@ -32,7 +31,7 @@ pub enum BanTarget {
 }
 
 impl BanTarget {
-    /// The `miner` and `network` fields of commands and records; one of them is empty.
+    /// Returns the `miner` and `network` fields of commands and records, one of which is empty.
     pub fn fields(&self) -> (String, String) {
         match self {
             Self::Address(address) => (address.clone(), String::new()),
@@ -40,7 +39,7 @@ impl BanTarget {
         }
     }
 
-    /// The target of a stored record.
+    /// Parses the target of a stored record.
     pub(crate) fn read(miner: &str, network: &str) -> Result<Self, StateError> {
         if network.is_empty() {
             return Ok(Self::Address(miner.to_owned()));
@@ -108,7 +107,7 @@ pub(crate) fn lift(books: &mut Draft<'_>, command: &LiftBroadBan) -> Result<Outc
     Ok(Outcome::Done)
 }
 
-/// The same ban as a node's, but audited.
+/// Bans a worker as a node would, but also writes an audit entry.
 fn impose_on_worker(books: &mut Draft<'_>, command: &ImposeBan) -> Result<Outcome, Stop> {
     let ban = BanWorker {
         miner: command.miner.clone(),

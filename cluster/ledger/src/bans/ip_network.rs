@@ -10,8 +10,8 @@ const MAPPED_BITS: u8 = 96;
 
 /// An IPv4 network from /16 to /32, or an IPv6 network from /32 to /64.
 ///
-/// A wider one is almost certainly a typing error. A narrower IPv6 network would be useless, because
-/// a host can choose any address in its /64.
+/// A wider network is almost certainly a typo. A narrower IPv6 network would be useless, because a
+/// host can choose any address in its /64.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct IpNetwork {
     first: IpAddr,
@@ -19,7 +19,7 @@ pub struct IpNetwork {
 }
 
 impl IpNetwork {
-    /// Every such network that contains an address, the widest first.
+    /// Returns every bannable network that contains `ip`, widest first.
     pub fn containing(ip: IpAddr) -> impl Iterator<Item = Self> {
         let ip = ip.to_canonical();
         prefix_lengths(ip).map(move |length| Self::masked(ip, length))
@@ -42,7 +42,7 @@ fn prefix_lengths(ip: IpAddr) -> RangeInclusive<u8> {
     }
 }
 
-/// Parses an IP address as lists and logs show it: alone, in brackets, or with a port.
+/// Parses an IP address as it appears in lists and logs: bare, in brackets, or with a port.
 pub fn parse_ip(text: &str) -> Option<IpAddr> {
     let in_brackets = text.strip_prefix('[').and_then(|text| text.strip_suffix(']'));
     let alone: Option<IpAddr> = in_brackets.unwrap_or(text).parse().ok();

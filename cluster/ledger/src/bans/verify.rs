@@ -1,4 +1,4 @@
-//! Bans against their count and the index of their ends.
+//! Verifies bans against their counts and the expiry index.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Workers no node takes shares of for the time being.
+//! Queries for bans.
 
 use std::net::IpAddr;
 use std::ops::ControlFlow;
@@ -11,45 +11,36 @@ use crate::reader::{LedgerView, Result};
 use crate::record::{count, each};
 use crate::state::Direction;
 
-/// A worker no node takes shares of for the time being.
+/// A temporary ban of a worker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ban {
-    /// The miner's address.
     pub miner: String,
-    /// The worker's name.
     pub worker: String,
-    /// Why.
     pub reason: String,
-    /// Ledger time it began at.
+    /// Ledger time at which the ban began.
     pub since_ms: u64,
-    /// When it is over.
     pub until_ms: u64,
-    /// Who asked for it.
     pub author: String,
 }
 
 /// A ban of every worker of an address, or of every miner in a network.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BroadBan {
-    /// The address or network.
     pub target: BanTarget,
-    /// Reason for the ban.
     pub reason: String,
-    /// Ledger time at which it began.
+    /// Ledger time at which the ban began.
     pub since_ms: u64,
-    /// When it expires.
     pub until_ms: u64,
-    /// Who imposed it.
     pub author: String,
 }
 
-/// Bans. What is over counts as gone, whether it is cleaned away or not.
+/// Expired bans are ignored, whether or not they have been removed.
 ///
-/// The ledger's time stands still while nobody proposes anything, so the reader says what time it
-/// is as well, and the later of the two counts.
+/// Ledger time does not advance without proposals, so callers also pass the current time, and the
+/// later of the two is used.
 impl LedgerView<'_> {
-    /// The ban that applies to a worker at `now_ms`: its own or its address's, whichever expires
-    /// later.
+    /// Returns the ban that applies to a worker at `now_ms`: its own or its address's, whichever
+    /// expires later.
     pub fn ban(&self, address: &str, worker: &str, now_ms: u64) -> Result<Option<Ban>> {
         let of_address = self.broad_ban(&BanTarget::Address(address.to_owned()), now_ms)?;
         let of_address = of_address.map(|ban| Ban {
@@ -64,7 +55,7 @@ impl LedgerView<'_> {
         Ok(own.into_iter().chain(of_address).max_by_key(|ban| ban.until_ms))
     }
 
-    /// The ban of exactly this address or network that is active at `now_ms`.
+    /// Returns the active ban of exactly this address or network.
     pub fn broad_ban(&self, target: &BanTarget, now_ms: u64) -> Result<Option<BroadBan>> {
         let Some(ban) = self.load(target.key())? else {
             return Ok(None);
@@ -73,9 +64,9 @@ impl LedgerView<'_> {
         is_active.then(|| read_broad_ban(ban)).transpose()
     }
 
-    /// Of the active bans of networks that contain an IP address, the one that expires last.
+    /// Returns the last to expire of the active network bans that cover `ip`.
     pub fn network_ban(&self, ip: IpAddr, now_ms: u64) -> Result<Option<BroadBan>> {
-        // Every login asks, and most pools have none.
+        // Fast path: this runs on every login, and most pools have no broad bans.
         if self.load(key::bans_head())?.unwrap_or_default().broad_count == 0 {
             return Ok(None);
         }
@@ -86,7 +77,7 @@ impl LedgerView<'_> {
         Ok(bans.into_iter().max_by_key(|ban| ban.until_ms))
     }
 
-    /// All bans of addresses and networks that are active at `now_ms`, the addresses first.
+    /// Returns all active broad bans, addresses first.
     pub fn broad_bans(&self, now_ms: u64) -> Result<Vec<BroadBan>> {
         let time_ms = self.time_ms()?.max(now_ms);
         let mut bans = self.stored_broad_bans()?;
@@ -94,20 +85,20 @@ impl LedgerView<'_> {
         Ok(bans)
     }
 
-    /// The same, including expired ones.
+    /// Returns all broad bans, including expired ones.
     pub(super) fn stored_broad_bans(&self) -> Result<Vec<BroadBan>> {
         self.page(key::broad_bans(), usize::MAX, |_, ban| read_broad_ban(ban))
     }
 
-    /// A worker's own ban that is active at `now_ms`.
+    /// Returns a worker's own active ban, ignoring broad bans.
     pub fn worker_ban(&self, address: &str, worker: &str, now_ms: u64) -> Result<Option<Ban>> {
         let time_ms = self.time_ms()?.max(now_ms);
         let ban = self.load(key::ban(address, worker))?;
         Ok(ban.filter(|ban| ban.until_ms > time_ms).map(read_ban))
     }
 
-    /// Bans in force at `now_ms`, behind that of the worker `after`, in the order of their keys:
-    /// those of one miner follow each other.
+    /// Returns active worker bans after the worker `after`, in key order, which groups them by
+    /// miner.
     pub fn bans(&self, after: Option<(&str, &str)>, limit: usize, now_ms: u64) -> Result<Vec<Ban>> {
         let time_ms = self.time_ms()?.max(now_ms);
         let mut bans = Vec::new();
@@ -123,13 +114,14 @@ impl LedgerView<'_> {
         Ok(bans)
     }
 
-    /// How many bans of workers are in force at `now_ms`.
+    /// Returns the number of active worker bans.
     pub fn bans_in_force(&self, now_ms: u64) -> Result<u64> {
         let time_ms = self.time_ms()?.max(now_ms);
         count(self.state, key::ban_ends_after(time_ms))
     }
 
-    /// Log index of the newest command that set or lifted a ban; 0 when there was none.
+    /// Returns the log index of the latest command that set or lifted a ban, or 0 if there was
+    /// none.
     pub fn bans_changed_index(&self) -> Result<u64> {
         let head = self.load(key::bans_head())?.unwrap_or_default();
         Ok(head.changed_index)

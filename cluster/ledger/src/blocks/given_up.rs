@@ -1,9 +1,9 @@
-//! Blocks that are given up, and those of them that come back.
+//! Orphans and reopens blocks.
 //!
-//! The order of a DAG can change long after a block was found. A block that no daemon shows far
-//! past stability is given up; when the chain orders it all the same, its miners have earned it
-//! like any other. So who shares in it stays known, and the block is followed again: whether it is
-//! settled is then decided by the same rules as ever.
+//! The order of a DAG can change long after a block was found. A block that no daemon reports well
+//! past the stable height is orphaned. If the chain orders it anyway, its miners have earned the
+//! reward as usual. The weights are therefore kept, and the block is tracked again and settled by
+//! the normal rules.
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;
@@ -21,7 +21,7 @@ use crate::shares::schemes::is_paid_at_once;
 use crate::stop::Stop;
 use crate::{Outcome, Rejection, StateError, key, reserve, strays};
 
-/// Gives up a block that is not part of the stable chain.
+/// Orphans a block that is not part of the stable chain.
 pub(crate) fn orphan(books: &mut Draft<'_>, command: &OrphanBlock) -> Result<Outcome, Stop> {
     let mut block = open_block(books, &command.hash)?;
     if command.is_manual {
@@ -47,7 +47,7 @@ pub(crate) fn orphan(books: &mut Draft<'_>, command: &OrphanBlock) -> Result<Out
     Ok(Outcome::Done)
 }
 
-/// Takes up again a block that was given up: it is as it was before, maturing.
+/// Returns an orphaned block to the maturing state.
 pub(crate) fn reopen(books: &mut Draft<'_>, command: &ReopenBlock) -> Result<Outcome, Stop> {
     check_reason(&command.reason)?;
     let mut block = find_block(books, &command.hash)?;
@@ -73,7 +73,7 @@ pub(crate) fn reopen(books: &mut Draft<'_>, command: &ReopenBlock) -> Result<Out
     Ok(Outcome::Done)
 }
 
-/// Whether everything is known that settling takes.
+/// Returns whether the weights needed to settle the block are still available.
 fn has_weights(block: &row::Block, are_kept: bool, newest: u64) -> Result<bool, StateError> {
     let is_old = block.number.saturating_add(BLOCKS_KEPT) <= newest;
     Ok(weights::total(block)? == 0 || (are_kept && !is_old))

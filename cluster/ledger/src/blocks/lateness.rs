@@ -1,8 +1,7 @@
-//! What became of found blocks, by how many heights late they were.
+//! Block outcomes, grouped by how many heights late each block was.
 //!
-//! Added up from the blocks' own records whenever somebody asks, and over the newest ones only, so
-//! that the read has a bound. A tally kept beside the records would be quicker to read, but nodes
-//! of an older version would not keep it, and would differ from the others for ever.
+//! Computed on demand from the newest block records, which bounds the read. A stored tally would be
+//! faster, but nodes of an older version would not maintain it and would diverge permanently.
 
 use std::ops::ControlFlow;
 
@@ -14,40 +13,37 @@ use crate::reader::{LedgerView, Result};
 use crate::record::each;
 use crate::state::Direction;
 
-/// Most blocks that are added up.
+/// Maximum number of blocks that are counted.
 pub const LATENESS_BLOCKS_MAX: usize = 10_000;
 
-/// Names of the classes of lateness, in heights. What is later than any grace may be is in the
-/// last one.
+/// Labels of the delay classes, in heights. The last class covers delays beyond the maximum grace
+/// period.
 pub const LATENESS_CLASSES: [&str; 10] = ["0", "1", "2", "3", "4", "5", "6", "7", "8", "9+"];
 
-/// Place of a lateness among [`LATENESS_CLASSES`].
+/// Returns the index of a delay in [`DELAY_CLASSES`].
 pub fn lateness_class(heights_late: u64) -> usize {
     let last = LATENESS_CLASSES.len() - 1;
     usize::try_from(heights_late).map_or(last, |class| class.min(last))
 }
 
-/// The newest blocks by how late they were.
+/// Outcomes of the newest blocks, by delay.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Lateness {
-    /// How many blocks were added up.
+    /// Number of blocks counted.
     pub blocks: u64,
-    /// Ledger time the oldest of them was recorded at; none without any.
+    /// Ledger time at which the oldest counted block was recorded.
     pub oldest_found_at_ms: Option<u64>,
-    /// What became of them, in the order of [`LATENESS_CLASSES`].
+    /// Outcomes in the order of [`DELAY_CLASSES`].
     pub fates: [Fate; LATENESS_CLASSES.len()],
 }
 
-/// What became of blocks.
+/// Block counts by outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Fate {
-    /// Blocks the chain has not settled yet.
     pub maturing: u64,
-    /// Blocks the chain paid.
     pub settled: u64,
-    /// Blocks that were given up.
     pub orphaned: u64,
-    /// What the settled ones paid.
+    /// Total reward of the settled blocks.
     pub amount_atomic: u128,
 }
 
@@ -64,9 +60,8 @@ impl Fate {
     }
 }
 
-/// Lateness. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// What became of the newest blocks, [`LATENESS_BLOCKS_MAX`] at most.
+    /// Returns the outcomes of the newest [`DELAY_BLOCKS_MAX`] blocks.
     pub fn lateness(&self) -> Result<Lateness> {
         self.lateness_of(LATENESS_BLOCKS_MAX)
     }
@@ -99,8 +94,8 @@ mod tests {
         MemoryCluster, change_settings, sample_settings, sample_share, settle_block,
     };
 
-    /// Blocks found so many heights late, one a second; the even ones pay ten times their
-    /// number, every third is given up.
+    /// Creates a cluster with one block per second, delayed by the given heights. Even-numbered
+    /// blocks pay ten times their number, and the remaining multiples of three are orphaned.
     fn cluster(late: &[u32]) -> MemoryCluster {
         let cluster = MemoryCluster::new();
         let propose = |time_ms, body| {

@@ -1,4 +1,4 @@
-//! What blocks pay whom, and would pay.
+//! Actual and projected rewards per miner and block.
 
 use std::ops::ControlFlow;
 
@@ -14,26 +14,23 @@ use crate::reader::{LedgerView, Result};
 use crate::record::{damaged, each, wide};
 use crate::state::Direction;
 
-/// What one miner gets of a block.
+/// One miner's part of a block reward.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BlockPart {
-    /// Number of the miner, in which order parts are listed.
+    /// Parts are ordered by this number.
     pub miner_number: u64,
-    /// The miner's address.
     pub miner: String,
-    /// The miner's score when the block was found; 0 when the scheme has no weights.
+    /// The miner's score when the block was found; 0 if the scheme has no weights.
     pub weight: u128,
-    /// What it gets.
     pub amount_atomic: u64,
 }
 
-/// Blocks. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// What a block would pay each miner if it paid `amount_atomic`, as frozen when it was found;
-    /// in order of address, and without those who would get nothing.
+    /// Splits a reward of `amount_atomic` by the block's frozen weights. The result is ordered by
+    /// address and omits zero amounts.
     ///
-    /// Empty for an orphaned block, for one of PPS or FPPS, and for an old settled one whose
-    /// weights were dropped before there was an archive ([`weights::BLOCKS_KEPT`]).
+    /// Empty for an orphaned block, a PPS or FPPS block, and an old settled block whose weights
+    /// were dropped before archiving was introduced ([`weights::BLOCKS_KEPT`]).
     pub fn block_shares(&self, hash: &[u8; 32], amount_atomic: u64) -> Result<Vec<(String, u64)>> {
         let parts = self.block_parts(hash, amount_atomic, None, usize::MAX)?;
         let parts = parts.into_iter().filter(|part| part.amount_atomic > 0);
@@ -42,7 +39,8 @@ impl LedgerView<'_> {
         Ok(parts)
     }
 
-    /// The same with the weights, in order of the miners' numbers, after the number `after`.
+    /// Like [`Self::block_shares`], but includes the weights and is ordered by miner number,
+    /// starting after `after`.
     pub fn block_parts(
         &self,
         hash: &[u8; 32],
@@ -105,8 +103,8 @@ impl LedgerView<'_> {
         Ok(parts)
     }
 
-    /// What a PPLNS block of `amount_atomic` would pay each miner if it were found now, in order of
-    /// the miners' numbers, after the number `after`; and the sum of all weights.
+    /// Returns the total weight of the window and each miner's part of a PPLNS block of
+    /// `amount_atomic` found now. Parts are ordered by miner number, starting after `after`.
     pub fn window_parts(
         &self,
         amount_atomic: u64,
@@ -132,8 +130,8 @@ impl LedgerView<'_> {
         Ok((total, parts))
     }
 
-    /// What a miner may expect of the blocks that are not final, by what each was expected to pay
-    /// when it was found. Blocks of PPS and FPPS are not among them: their work is paid.
+    /// Returns a miner's expected earnings from blocks that are not final, based on each block's
+    /// expected reward when it was found. Excludes PPS and FPPS blocks, whose work is already paid.
     pub fn immature_atomic(&self, address: &str) -> Result<u64> {
         let Some(miner) = self.load(key::miner(address))? else {
             return Ok(0);
@@ -149,8 +147,9 @@ impl LedgerView<'_> {
         Ok(sum)
     }
 
-    /// The record of a block's frozen weights that has the one of a miner, if there is one: what comes
-    /// before its first miner, or lies between its last one and `miner_number`, is in no record.
+    /// Returns the record of a block's frozen weights that would contain a miner's weight, if any.
+    /// Miners before the first record, or between the returned record's last miner and
+    /// `miner_number`, are in no record.
     pub fn weights_around(&self, block: u64, miner_number: u64) -> Result<Option<FrozenWeights>> {
         if let Some(stored) = weights::around(self.state, block, miner_number)? {
             return Ok(Some(stored));
@@ -164,7 +163,7 @@ impl LedgerView<'_> {
         Ok(own.map(FrozenWeights::single))
     }
 
-    /// What a PPLNS block of `amount_atomic` would pay one miner if it were found now.
+    /// Returns one miner's part of a PPLNS block of `amount_atomic` found now.
     pub fn window_part_of(&self, amount_atomic: u64, address: &str) -> Result<u64> {
         let Some(miner) = self.load(key::miner(address))? else {
             return Ok(0);
@@ -190,11 +189,8 @@ impl LedgerView<'_> {
 }
 
 impl Block {
-    /// What it would pay one miner if it paid `amount_atomic`, whose frozen weight `weight` finds; 0
-    /// for a block of PPS or FPPS. What an orphaned block pays is not asked of it.
-    ///
-    /// # Errors
-    /// When `weight` fails.
+    /// Returns one miner's part if this block paid `amount_atomic`; 0 for a PPS or FPPS block.
+    /// `weight` looks up the miner's frozen weight. Not meant for orphaned blocks.
     pub fn part_of(
         &self,
         amount_atomic: u64,
@@ -207,7 +203,7 @@ impl Block {
     }
 }
 
-/// What miners share of an amount.
+/// Returns the amount that miners share after the pool fee.
 fn shared_of(amount_atomic: u64, fee_bps: u32) -> u64 {
     amount_atomic.saturating_sub(basis_points(amount_atomic, fee_bps))
 }

@@ -1,7 +1,7 @@
-//! Bringing found blocks to their end: settled with what the chain paid.
+//! Settles found blocks with the reward that the chain paid.
 //!
-//! What miners share is handed out in order of their numbers, so many with each command; of a block
-//! of more miners than that the rest waits in an account of its own until the next command.
+//! The reward is distributed in order of miner number, to a limited number of miners per command.
+//! The remainder waits in the undistributed account until the next command.
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;
@@ -25,11 +25,11 @@ use crate::record::{damaged, wide, wide_bytes};
 use crate::stop::Stop;
 use crate::{Outcome, Rejection, key, reserve};
 
-/// Records of weights that one command hands out to.
+/// Number of weight records that one command distributes.
 pub const STEPS_PER_COMMAND: usize = 1;
 
-/// Books what the chain paid for a block, and hands it out as far as one command may. Whether an
-/// operator or the leader says so makes no difference to the money.
+/// Records a block's reward and distributes as much of it as one command may. The amounts are the
+/// same whether an operator or the leader proposes the settlement.
 pub(crate) fn settle(
     books: &mut Draft<'_>,
     settings: &Settings,
@@ -76,7 +76,7 @@ pub(crate) fn settle(
         Scheme::Unspecified | Scheme::Pplns => {
             let fee = take_fee(books, &block, &mut settled)?;
             if set_aside_bps > 0 {
-                // Out of the operator's reach until every miner's part of it is known.
+                // Keep the fee out of the operator's reach until every miner's part of it is known.
                 books.transfer(fee.account, Account::Incentives, fee.kept_atomic)?;
                 settled.unassigned_fee_atomic = fee.kept_atomic;
             }
@@ -95,7 +95,7 @@ pub(crate) fn settle(
     Ok(Outcome::Done)
 }
 
-/// Only an operator gives a reason.
+/// Audits a manual confirmation. Only an operator's command has a reason.
 fn audit_confirmation(ledger: &mut Draft<'_>, command: &SettleBlock) -> Result<(), Stop> {
     if !command.reason.is_empty() {
         check_reason(&command.reason)?;
@@ -108,7 +108,7 @@ fn audit_confirmation(ledger: &mut Draft<'_>, command: &SettleBlock) -> Result<(
     Ok(())
 }
 
-/// Hands out the next part of a settled block; all of it was handed out when it is done already.
+/// Distributes the next part of a settled block. Does nothing if the block is fully distributed.
 pub(crate) fn distribute(
     books: &mut Draft<'_>,
     settings: &Settings,
@@ -124,7 +124,7 @@ pub(crate) fn distribute(
     books.journal.is_marking = block.is_moved;
     let subject = Subject::Block(block.number);
     books.begin_entry(EntryKind::BlockDistributed, subject, "");
-    // Incentives that came after the block have nothing of its fee.
+    // Incentives enabled after the settlement get none of this block's fee.
     let set_aside_bps = match settled.unassigned_fee_atomic {
         0 => 0,
         _ => set_aside_bps(settings),
@@ -141,7 +141,7 @@ pub(crate) fn distribute(
     Ok(Outcome::Done)
 }
 
-/// The pool's part of a block, of which a part may be given away.
+/// Takes the pool fee from a block's reward and splits off the donation.
 fn take_fee(
     books: &mut Draft<'_>,
     block: &row::Block,
@@ -159,8 +159,8 @@ fn take_fee(
     Ok(Fee { amount_atomic: settled.fee_atomic, kept_atomic: kept, account })
 }
 
-/// Hands out to as many miners as one command may. All divisions round down; what no part holds
-/// goes to the rounding account when everybody has theirs.
+/// Credits as many miners as one command may. All divisions round down, and the remainder goes to
+/// the rounding account after the last miner.
 fn distribute_some(
     books: &mut Draft<'_>,
     block: &row::Block,
@@ -223,12 +223,12 @@ fn distribute_some(
     Ok(())
 }
 
-/// Whether the block was adopted, and is so old that a ledger which was lost may have paid it.
+/// Returns whether the block was adopted and is old enough that the lost ledger may have paid it.
 fn is_before_restore(books: &Draft<'_>, block: &row::Block) -> Result<bool, Stop> {
     Ok(block.mined_at_ms > 0 && block.mined_at_ms <= recovery::restored_at_ms(books)?)
 }
 
-/// Refuses amounts that cannot be true, so that a wrong answer of a daemon never becomes money.
+/// Rejects impossible amounts, so that a bad daemon response cannot create funds.
 fn check_amount(books: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop> {
     if amount_atomic == 0 {
         return Err(invalid(
@@ -257,7 +257,7 @@ pub(crate) fn find_block(books: &Draft<'_>, hash: &[u8]) -> Result<row::Block, S
     Ok(block.ok_or_else(|| damaged("block"))?)
 }
 
-/// The recorded block, unless it is final.
+/// Returns a recorded block, or rejects the command if the block is final.
 pub(crate) fn open_block(books: &Draft<'_>, hash: &[u8]) -> Result<row::Block, Stop> {
     let block = find_block(books, hash)?;
     match block.end {
@@ -266,7 +266,7 @@ pub(crate) fn open_block(books: &Draft<'_>, hash: &[u8]) -> Result<row::Block, S
     }
 }
 
-/// Stores a final block and counts it.
+/// Stores a final block and increments its counter.
 pub(crate) fn close(
     books: &mut Draft<'_>,
     block: &row::Block,
@@ -282,7 +282,7 @@ pub(crate) fn close(
     forget_if_old(books, block, newest)
 }
 
-/// Forgets the weights of a block that came to its end late.
+/// Expires the weights of a block that became final after its retention period.
 fn forget_if_old(books: &mut Draft<'_>, block: &row::Block, newest: u64) -> Result<(), Stop> {
     let is_old = block.number.saturating_add(BLOCKS_KEPT) <= newest;
     match is_old && is_done(block) {

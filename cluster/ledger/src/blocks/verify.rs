@@ -1,4 +1,4 @@
-//! Blocks against the accounts, and frozen weights against their blocks.
+//! Verifies blocks against the accounts, and frozen weights against their blocks.
 
 use std::collections::BTreeSet;
 
@@ -37,7 +37,7 @@ impl Sums {
         }
     }
 
-    /// A sum that does not fit makes the checkpoint wrong, which costs a full verification.
+    /// An overflowing sum makes the checkpoint incorrect, which only forces a full verification.
     fn checkpoint(&self) -> row::BlockSums {
         row::BlockSums {
             last_number: self.blocks,
@@ -96,8 +96,8 @@ impl Sums {
     }
 }
 
-/// Checks the blocks after those of `known`, and extends it with those below `end_number`. Returns the
-/// incentive funds that blocks have not assigned to miners yet.
+/// Checks the blocks that `known` does not cover, and extends `known` with those below
+/// `end_number`. Returns the incentive funds that blocks have not assigned to miners yet.
 pub(crate) fn check(
     scan: &mut Scan<'_>,
     accounts: &row::Accounts,

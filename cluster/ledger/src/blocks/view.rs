@@ -1,4 +1,4 @@
-//! Found blocks, as they are read.
+//! Queries for found blocks.
 
 use raftpool_proto::ledger as row;
 use row::block::End;
@@ -8,35 +8,32 @@ use crate::key::{self, Range};
 use crate::reader::{LedgerView, Result};
 use crate::record::{damaged, hash, wide};
 
-/// Where a found block stands.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum BlockStatus {
-    /// Recorded; the chain has not settled it yet.
+    /// Recorded, but not settled yet.
     Maturing,
-    /// The chain paid it for good.
+    /// Paid irreversibly by the chain.
     Settled {
-        /// What it paid.
+        /// Reward paid by the chain.
         amount_atomic: u64,
-        /// The pool's part, the donation included.
+        /// Pool fee, including the donation.
         fee_atomic: u64,
-        /// The part of it that is given away.
+        /// Donated part of the fee.
         donation_atomic: u64,
-        /// What went to the reserve of PPS and FPPS.
+        /// Amount credited to the PPS and FPPS reserve.
         reserve_atomic: u64,
-        /// What no division could give to anyone.
+        /// Remainder after rounding down the miners' parts.
         rounding_atomic: u64,
-        /// What miners got so far.
+        /// Amount distributed to miners so far.
         distributed_atomic: u64,
-        /// Whether every miner has theirs; a block of very many is handed out in steps.
+        /// Whether distribution is complete. A block with many miners is distributed in steps.
         is_distributed: bool,
-        /// Where the chain ordered it.
         topoheight: u64,
         /// Ledger time of the settlement.
         settled_at_ms: u64,
     },
     /// Not part of the stable chain.
     Orphaned {
-        /// Why it was given up.
         reason: String,
     },
 }
@@ -44,63 +41,55 @@ pub enum BlockStatus {
 /// A found block.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Block {
-    /// Its hash.
     pub hash: [u8; 32],
-    /// Order of recording, from 1.
+    /// Sequence number in recording order, starting at 1.
     pub number: u64,
-    /// Its height.
     pub height: u64,
-    /// Who found it.
+    /// Address of the finder.
     pub miner: String,
-    /// With which worker.
     pub worker: String,
-    /// How its reward is shared.
     pub scheme: Scheme,
-    /// Network difficulty it met.
     pub network_difficulty: u128,
-    /// Ledger time it was recorded at.
+    /// Ledger time at which the block was recorded.
     pub found_at_ms: u64,
-    /// How many heights late the share was.
+    /// Number of heights by which the share was late.
     pub heights_late: u32,
-    /// Work of the pool since the previous found block, in 2^-64 of a block's expected work.
+    /// The pool's work since the previous found block, in units of 2^-64 of a block's expected
+    /// work.
     pub effort_score: u128,
-    /// What it was expected to pay when it was found, without fees; 0 when that was unknown.
+    /// Expected reward when the block was found, excluding fees; 0 if unknown.
     pub expected_atomic: u64,
-    /// The pool's fee in force when it was found.
+    /// Pool fee in effect when the block was found.
     pub fee_bps: u32,
-    /// Sum of the frozen weights, in 2^-64 of the expected work of a block; 0 unless it is PPLNS.
+    /// Sum of the frozen weights, in units of 2^-64 of a block's expected work; 0 unless the scheme
+    /// is PPLNS.
     pub weights_total: u128,
-    /// Whether it was given up once, and is followed or was settled because the chain ordered it
-    /// after all.
+    /// Whether the block was orphaned and later reopened because the chain ordered it.
     pub is_reopened: bool,
-    /// Where it stands.
     pub status: BlockStatus,
 }
 
-/// Blocks. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// One block by its hash.
     pub fn block(&self, hash: &[u8; 32]) -> Result<Option<Block>> {
         self.block_row(hash)?.map(read_block).transpose()
     }
 
-    /// Newest first, below the block number `before`.
+    /// Returns blocks numbered below `before`, newest first.
     pub fn blocks(&self, before: Option<u64>, limit: usize) -> Result<Vec<Block>> {
         let range = key::blocks_below(before);
         self.page_back(range, limit, |_, block| read_block(block))
     }
 
-    /// Every block that is neither settled nor orphaned, oldest first.
+    /// Returns all blocks that are neither settled nor orphaned, oldest first.
     pub fn blocks_maturing(&self) -> Result<Vec<Block>> {
         self.blocks_of(key::blocks_maturing())
     }
 
-    /// Settled blocks whose amount is not handed out to all miners yet, oldest first.
+    /// Returns the settled blocks that are not fully distributed, oldest first.
     pub fn blocks_undistributed(&self) -> Result<Vec<Block>> {
         self.blocks_of(key::blocks_undistributed())
     }
 
-    /// The blocks that an index points at.
     fn blocks_of(&self, index: Range<row::Reference>) -> Result<Vec<Block>> {
         self.page(index, usize::MAX, |_, reference| {
             let block = self.load(key::block(reference.number))?;

@@ -1,7 +1,7 @@
-//! Who shares a block's reward: the PPLNS window, frozen when the block was found.
+//! Reward weights: a snapshot of the PPLNS window, frozen when a block is found.
 //!
-//! Weights are kept by number of the miner, many in a record, because a window may hold a hundred
-//! thousand miners and is frozen in one command.
+//! Weights are keyed by miner number and packed many to a record, because a window may hold 100,000
+//! miners and is frozen in one command.
 
 use std::ops::ControlFlow;
 
@@ -16,23 +16,22 @@ use crate::version::is_finalized;
 use crate::version::known::ARCHIVE_VERSION;
 use crate::{StateError, StateRead, key};
 
-/// For how many newer blocks the weights of an orphaned block are kept. Before version 10 of the commands
-/// this also applies to settled blocks; since then, their weights wait for the archive.
+/// Number of newer blocks for which an orphaned block's weights are kept. Before command version 10
+/// this also applies to settled blocks; from then on, their weights are kept until archived.
 pub const BLOCKS_KEPT: u64 = 10_000;
 
-/// Miners in one record of weights, and so in one step of handing a block out.
+/// Number of miners per weight record, and therefore per distribution step.
 pub const MINERS_PER_STEP: usize = 1_024;
 
-/// Bytes of one score.
 const SCORE_BYTES: usize = 16;
 
 /// A miner's number and weight.
 pub(crate) type Weight = (u64, u128);
 
-/// Copies the window's sums to weights of the block; returns their total.
+/// Copies the window's sums to the block's weights and returns their total.
 ///
-/// When the window is empty, because all work so far was too small to count, the finder is the
-/// only one to weigh anything.
+/// If the window is empty, because all work so far was too small to count, the finder gets the only
+/// weight.
 pub(crate) fn freeze(books: &mut Draft<'_>, number: u64, finder: &str) -> Result<u128, Stop> {
     let mut sums: Vec<Weight> = Vec::new();
     let mut total: u128 = 0;
@@ -58,7 +57,8 @@ pub(crate) fn freeze(books: &mut Draft<'_>, number: u64, finder: &str) -> Result
     Ok(total)
 }
 
-/// Gives a block the weights of another one; returns their total, 0 when that has none.
+/// Copies the weights of block `from` to block `to`. Returns their total, which is 0 if `from` has
+/// none.
 pub(crate) fn copy(books: &mut Draft<'_>, from: u64, to: u64) -> Result<u128, Stop> {
     let weights = read(books.state(), from, 0, usize::MAX)?.concat();
     store(books, to, &weights);
@@ -90,8 +90,8 @@ fn decode(weights: &row::Weights) -> Result<Vec<Weight>, StateError> {
     Ok(weights.miners.iter().copied().zip(scores).collect())
 }
 
-/// Weights of a block in order of the miners' numbers: up to `records` records of them, which
-/// begin at the number `first` or later.
+/// Reads up to `records` weight records of a block that start at or after miner number `first`, in
+/// order of miner number.
 pub(crate) fn read(
     state: &dyn StateRead,
     number: u64,
@@ -102,7 +102,6 @@ pub(crate) fn read(
     page(state, range, Direction::Ascending, records, |_, weights| decode(&weights))
 }
 
-/// Visits every weight of a block.
 pub(crate) fn each_weight(
     state: &dyn StateRead,
     number: u64,
@@ -115,14 +114,14 @@ pub(crate) fn each_weight(
     })
 }
 
-/// A record of a block's frozen weights: those of up to [`MINERS_PER_STEP`] miners.
+/// An immutable record with a block's frozen weights for up to [`MINERS_PER_STEP`] miners.
 ///
-/// It never changes. A record from the archive has only the miner that was asked for.
+/// A record read from the archive contains only the requested miner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FrozenWeights {
-    /// In order.
+    /// Miner numbers, sorted.
     miners: Vec<u64>,
-    /// As many scores, in the same order.
+    /// One score per miner, in the same order.
     scores: Vec<u8>,
 }
 
@@ -138,17 +137,17 @@ impl FrozenWeights {
         Self { miners: vec![miner], scores: weight.to_be_bytes().to_vec() }
     }
 
-    /// The smallest number of its miners.
+    /// Returns the lowest miner number.
     pub fn first_miner(&self) -> u64 {
         self.miners.first().copied().unwrap_or_default()
     }
 
-    /// The largest number of its miners.
+    /// Returns the highest miner number.
     pub fn last_miner(&self) -> u64 {
         self.miners.last().copied().unwrap_or_default()
     }
 
-    /// The weight of the miner of this number; 0 when it has none.
+    /// Returns a miner's weight, or 0 if it has none.
     pub fn of(&self, miner_number: u64) -> u128 {
         let (scores, _) = self.scores.as_chunks::<SCORE_BYTES>();
         let place = self.miners.binary_search(&miner_number).ok();
@@ -157,7 +156,8 @@ impl FrozenWeights {
     }
 }
 
-/// The only record that can have the weight of one miner: the last one that begins at or below it.
+/// Returns the only record that can contain a miner's weight: the last one that starts at or below
+/// its number.
 pub(crate) fn around(
     state: &dyn StateRead,
     number: u64,
@@ -169,20 +169,20 @@ pub(crate) fn around(
     Ok(found.into_iter().next())
 }
 
-/// The weight of one miner; 0 without one.
+/// Returns a miner's weight, or 0 if it has none.
 pub(crate) fn of_miner(state: &dyn StateRead, number: u64, miner: u64) -> Result<u128, StateError> {
     let found = around(state, number, miner)?;
     Ok(found.map_or(0, |weights| weights.of(miner)))
 }
 
-/// Forgets the weights of a block.
+/// Deletes all weights of a block.
 pub(crate) fn forget(books: &mut Draft<'_>, number: u64) -> Result<(), Stop> {
     books.delete_all(key::block_weights_from(number, 0))?;
     Ok(())
 }
 
-/// Forgets the weights of a final block that has [`BLOCKS_KEPT`] newer ones, unless they prove a payment
-/// and the archive will take them.
+/// Deletes the weights of a final block that has [`BLOCKS_KEPT`] newer blocks, unless they prove a
+/// payment and will be archived.
 pub(crate) fn expire(books: &mut Draft<'_>, block: &row::Block) -> Result<(), Stop> {
     let is_settled = matches!(block.end, Some(row::block::End::Settled(_)));
     if !is_settled || !is_finalized(books, ARCHIVE_VERSION)? {
@@ -195,7 +195,7 @@ pub(crate) fn expire(books: &mut Draft<'_>, block: &row::Block) -> Result<(), St
     Ok(())
 }
 
-/// The sum of a frozen window, as the block's record has it.
+/// Returns the total weight stored in the block's record.
 pub(crate) fn total(block: &row::Block) -> Result<u128, StateError> {
     wide(&block.weights_total)
 }

@@ -1,12 +1,11 @@
-//! What a branding may contain. These rules decide outcomes, so changing one takes a new command
-//! version.
+//! Validation of the branding. These rules affect command outcomes, so changing one requires a new
+//! command version.
 
 use crate::Rejection;
 use crate::check::invalid;
 use crate::command::{BrandLink, SetBranding};
 use crate::text::is_plain;
 
-/// Maximum size of the logo.
 pub const LOGO_BYTES_MAX: usize = 64 * 1024;
 
 const NAME_CHARS_MAX: usize = 48;
@@ -76,7 +75,7 @@ fn is_allowed_url(url: &str) -> bool {
     }
     if let Some(rest) = url.strip_prefix("https://") {
         let host = rest.split(['/', '?', '#']).next().unwrap_or_default();
-        // A username makes a URL look as if it led to another host.
+        // A username can make a URL appear to lead to another host.
         return !host.is_empty() && !host.contains('@');
     }
     let mailbox = url.strip_prefix("mailto:");
@@ -85,7 +84,7 @@ fn is_allowed_url(url: &str) -> bool {
         .is_some_and(|(user, host)| !user.is_empty() && !host.is_empty())
 }
 
-/// The red, green and blue of a colour in the form `#rrggbb`, in lower case.
+/// Parses a lower-case `#rrggbb` colour into red, green and blue.
 pub fn parse_colour(text: &str) -> Option<[u8; 3]> {
     let digits = text.strip_prefix('#')?;
     let is_digit = |byte: u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
@@ -96,8 +95,8 @@ pub fn parse_colour(text: &str) -> Option<[u8; 3]> {
     Some([red, green, blue])
 }
 
-/// The media type of a raster image, from its first bytes. SVG is excluded because it can carry
-/// scripts.
+/// Detects the media type of a raster image from its first bytes. SVG is excluded because it can
+/// contain scripts.
 pub fn image_type(image: &[u8]) -> Option<&'static str> {
     if image.starts_with(b"\x89PNG\r\n\x1a\n") {
         Some("image/png")

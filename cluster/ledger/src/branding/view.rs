@@ -4,24 +4,22 @@ use super::Branding;
 use crate::key;
 use crate::reader::{LedgerView, Result};
 
-/// Branding. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// The branding; fields that are not set are empty.
+    /// Returns the branding. Unset fields are empty.
     pub fn branding(&self) -> Result<Branding> {
         Ok(self.load(key::branding())?.unwrap_or_default())
     }
 
-    /// The name that overrides the nodes' configured pool name, if one is set.
+    /// Returns the name that overrides the nodes' configured pool name, if set.
     pub fn branding_name(&self) -> Result<Option<String>> {
         Ok(Some(self.branding()?.name).filter(|name| !name.is_empty()))
     }
 
-    /// The logo, if one is set.
     pub fn branding_logo(&self) -> Result<Option<Vec<u8>>> {
         Ok(self.load(key::branding_logo())?.map(|logo| logo.content))
     }
 
-    /// The lines of the terms of service; empty if none are set.
+    /// Returns the lines of the terms of service; empty if unset.
     pub fn branding_terms(&self) -> Result<Vec<String>> {
         let terms = self.load(key::branding_terms())?.unwrap_or_default();
         let text = String::from_utf8_lossy(&terms.content);

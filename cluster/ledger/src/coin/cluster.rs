@@ -1,4 +1,4 @@
-//! The cluster handle of one coin.
+//! A cluster handle scoped to one coin.
 
 use std::sync::Arc;
 
@@ -16,7 +16,8 @@ pub struct CoinCluster {
 }
 
 impl CoinCluster {
-    /// The handle of `coin`, given the cluster's own handle, which is that of the default coin.
+    /// Returns the handle for `coin`. `cluster` must be the unscoped handle, which addresses the
+    /// default coin.
     pub fn of(cluster: Arc<dyn Cluster>, coin: CoinId) -> Arc<dyn Cluster> {
         match coin.is_default() {
             true => cluster,

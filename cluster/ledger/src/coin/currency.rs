@@ -1,10 +1,9 @@
-//! The unit in which amounts of a coin are shown.
+//! Display units for a coin's amounts.
 
 use std::fmt;
 
-/// Longest symbol.
 const SYMBOL_BYTES_MAX: usize = 8;
-/// With more, one coin would not fit into 63 bits.
+/// With more decimals, one coin would not fit into 63 bits.
 const DECIMALS_MAX: u32 = 18;
 
 /// A symbol and a number of decimals.
@@ -16,7 +15,8 @@ pub struct Currency {
 }
 
 impl Currency {
-    /// `None` unless the symbol has 1 to 8 capital letters and digits, and there are at most 18 decimals.
+    /// Returns `None` unless the symbol has 1 to 8 capital letters and digits, and there are at
+    /// most 18 decimals.
     pub const fn new(symbol: &str, decimals: u32) -> Option<Self> {
         let text = symbol.as_bytes();
         if text.is_empty() || text.len() > SYMBOL_BYTES_MAX || decimals > DECIMALS_MAX {
@@ -33,7 +33,7 @@ impl Currency {
         Some(Self { symbol, decimals })
     }
 
-    /// The ticker symbol, such as "XEL".
+    /// Returns the ticker symbol, such as "XEL".
     pub fn symbol(&self) -> &str {
         let padded = std::str::from_utf8(&self.symbol).unwrap_or_default();
         padded.trim_end_matches('\0')
@@ -44,12 +44,11 @@ impl Currency {
         self.decimals
     }
 
-    /// The atomic units of one coin.
+    /// Returns the number of atomic units in one coin.
     pub const fn one_atomic(self) -> u64 {
         10_u64.pow(self.decimals)
     }
 
-    /// An amount of atomic units in this currency.
     pub fn amount(self, atomic: impl Into<u128>) -> Amount {
         Amount { atomic: atomic.into(), currency: self }
     }
@@ -64,14 +63,12 @@ impl fmt::Debug for Currency {
 /// An amount for messages. It displays exactly and without trailing zeros: "0.4343 XEL".
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Amount {
-    /// The amount in atomic units.
     pub atomic: u128,
-    /// Its currency.
     pub currency: Currency,
 }
 
 impl Amount {
-    /// The number of coins with all decimals and without the symbol: "0.43430000".
+    /// Formats the amount with all decimals and without the symbol: "0.43430000".
     pub fn fixed(self) -> String {
         let one = u128::from(self.currency.one_atomic());
         let (whole, fraction) = (self.atomic / one, self.atomic % one);
@@ -81,7 +78,7 @@ impl Amount {
         }
     }
 
-    /// The number of coins without trailing zeros and without the symbol: "0.4343".
+    /// Formats the amount without trailing zeros or the symbol: "0.4343".
     pub fn number(self) -> String {
         let fixed = self.fixed();
         match fixed.contains('.') {

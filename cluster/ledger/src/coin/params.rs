@@ -10,11 +10,11 @@ use crate::command::CoinDefinition;
 pub struct CoinId(u32);
 
 impl CoinId {
-    /// The coin that every ledger has, and that is meant wherever no coin is named. Global records are
+    /// The coin that every ledger has, used wherever no coin is specified. Global records are
     /// stored under its prefix.
     pub const DEFAULT: Self = Self(1);
 
-    /// The coin with this number; 0 means the default coin.
+    /// Creates an ID from a coin number; 0 means the default coin.
     pub const fn new(number: u32) -> Self {
         match number {
             0 => Self::DEFAULT,
@@ -22,18 +22,17 @@ impl CoinId {
         }
     }
 
-    /// The coin's number, from 1.
+    /// Returns the coin number, which starts at 1.
     pub const fn number(self) -> u32 {
         self.0
     }
 
-    /// Whether it is the default coin.
     pub const fn is_default(self) -> bool {
         self.0 == Self::DEFAULT.0
     }
 
-    /// The value of a `coin` field in a command, record or request. It is 0 for the default coin, so that
-    /// the message has the same bytes as in releases without coins.
+    /// Returns the value for the `coin` field of a command, record or request. It is 0 for the
+    /// default coin, so that the message encodes to the same bytes as in single-coin releases.
     pub const fn field(self) -> u32 {
         if self.is_default() { 0 } else { self.0 }
     }
@@ -51,28 +50,26 @@ impl fmt::Display for CoinId {
     }
 }
 
-/// The replicated parameters that the ledger computes with; see [`CoinDefinition`] for their ranges.
+/// The replicated parameters of a coin. See [`CoinDefinition`] for their ranges.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CoinParams {
-    /// The coin.
     pub id: CoinId,
-    /// Its symbol and decimals.
     pub currency: Currency,
-    /// The most that may ever enter the ledger.
+    /// Maximum total inflow into the ledger.
     pub supply_max_atomic: u64,
-    /// The most that one block may be expected to pay.
+    /// Maximum expected reward of one block.
     pub expected_income_max_atomic: u64,
-    /// The most payees of one transaction.
+    /// Maximum number of payees per transaction.
     pub payees_max: u32,
-    /// The most payouts that may be open at once.
+    /// Maximum number of concurrently open payouts.
     pub open_payouts_max: u32,
     /// The number of network blocks over which transaction fees are averaged.
     pub network_blocks_kept: u64,
 }
 
 impl CoinParams {
-    /// The parameters of the default coin, XELIS. No record stores them: they are part of the format,
-    /// because every released ledger was computed with them.
+    /// The parameters of the default coin, XELIS. They are not stored in any record but are part of
+    /// the format, because every released ledger was computed with them.
     pub const DEFAULT: Self = Self {
         id: CoinId::DEFAULT,
         currency: Currency::new("XEL", 8).expect("a valid symbol"),
@@ -84,19 +81,17 @@ impl CoinParams {
     };
 }
 
-/// A coin of the pool.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Coin {
     /// The name in URLs, options and labels, such as "xelis".
     pub name: String,
-    /// The name for people, such as "XELIS".
+    /// The name shown to users, such as "XELIS".
     pub display_name: String,
-    /// Its parameters.
     pub params: CoinParams,
 }
 
 impl Coin {
-    /// `None` if the symbol or the decimals are invalid.
+    /// Returns `None` if the symbol or the decimals are invalid.
     pub fn from_definition(definition: &CoinDefinition) -> Option<Self> {
         Some(Self {
             name: definition.name.clone(),
@@ -113,7 +108,7 @@ impl Coin {
         })
     }
 
-    /// The coin as `AddCoin` carries it.
+    /// Converts the coin to the form used by `AddCoin`.
     pub fn to_definition(&self) -> CoinDefinition {
         let params = &self.params;
         CoinDefinition {
@@ -131,7 +126,6 @@ impl Coin {
     }
 }
 
-/// The default coin.
 impl Default for Coin {
     fn default() -> Self {
         Self {

@@ -1,4 +1,4 @@
-//! The list of the pool's coins, and the command that extends it.
+//! The list of the pool's coins, and the command that adds one.
 
 use super::{Coin, CoinId, CoinParams, CoinState, Currency};
 use crate::check::invalid;
@@ -10,13 +10,13 @@ use crate::stop::Stop;
 use crate::text::is_plain;
 use crate::{Outcome, Rejection, key, settings};
 
-/// Commands that concern every coin, such as a rewind, must stay small.
+/// Commands that affect every coin, such as a rewind, must stay small.
 const COINS_MAX: usize = 16;
-/// The payments of a batch of shares are computed in 128 bits.
+/// Bounded because the payments for a share batch are computed in 128 bits.
 pub(crate) const EXPECTED_INCOME_LIMIT_ATOMIC: u64 = 1 << 46;
 const OPEN_PAYOUTS_LIMIT: u32 = 64;
 
-/// Adds a coin with its first settings. Adding the same coin again changes nothing.
+/// Adds a coin with its initial settings. Idempotent.
 pub(crate) fn add(draft: &mut Draft<'_>, command: &AddCoin) -> Result<Outcome, Stop> {
     let definition = command.coin.clone().unwrap_or_default();
     let coin = check(&definition)?;
@@ -88,14 +88,13 @@ fn check(definition: &CoinDefinition) -> Result<Coin, Rejection> {
     Coin::from_definition(definition).ok_or_else(|| invalid("symbol", problem))
 }
 
-/// The pool's coins. Every method fails only when the state cannot be read, unless it says otherwise.
 impl LedgerView<'_> {
-    /// The coin whose records this view reads.
+    /// Returns the coin whose records this view reads.
     pub fn coin_id(&self) -> CoinId {
         self.state.coin()
     }
 
-    /// Every coin in the order in which they were added, beginning with the default coin.
+    /// Returns all coins in the order in which they were added, starting with the default coin.
     pub fn coins(&self) -> ViewResult<Vec<Coin>> {
         let mut coins = vec![Coin::default()];
         for definition in self.load(key::coins())?.unwrap_or_default().coins {
@@ -104,13 +103,13 @@ impl LedgerView<'_> {
         Ok(coins)
     }
 
-    /// The coin of this view; `None` if it has not been added.
+    /// Returns this view's coin, or `None` if it has not been added.
     pub fn coin(&self) -> ViewResult<Option<Coin>> {
         let mut coins = self.coins()?.into_iter();
         Ok(coins.find(|coin| coin.params.id == self.coin_id()))
     }
 
-    /// The parameters of this view's coin; `None` if it has not been added.
+    /// Returns the parameters of this view's coin, or `None` if it has not been added.
     pub fn coin_params(&self) -> ViewResult<Option<CoinParams>> {
         match self.coin_id().is_default() {
             true => Ok(Some(CoinParams::DEFAULT)),
@@ -118,19 +117,20 @@ impl LedgerView<'_> {
         }
     }
 
-    /// The currency of this view's coin. It is an error if the coin has not been added.
+    /// Returns the currency of this view's coin. Fails if the coin has not been added.
     pub fn currency(&self) -> ViewResult<Currency> {
         let params = self.coin_params()?.ok_or_else(|| damaged("coin"))?;
         Ok(params.currency)
     }
 
-    /// The default coin's settings, which hold the pool-wide ones; all zero before the first.
+    /// Returns the default coin's settings, which include the pool-wide ones; all zero until they
+    /// are first set.
     pub fn pool_settings(&self) -> ViewResult<Settings> {
         let settings = self.in_coin(CoinId::DEFAULT, |view| view.settings())?;
         Ok(settings.unwrap_or_default())
     }
 
-    /// Reads another coin's records as of the same moment.
+    /// Reads another coin's records from the same snapshot.
     pub fn in_coin<T>(&self, coin: CoinId, read: impl FnOnce(&LedgerView<'_>) -> T) -> T {
         read(&LedgerView::new(&CoinState::new(self.state, coin)))
     }

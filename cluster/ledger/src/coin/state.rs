@@ -1,8 +1,8 @@
-//! The state as one coin sees it.
+//! The state, scoped to one coin.
 //!
-//! Typed keys always carry the default coin's prefix. The view of another coin therefore exchanges that
-//! prefix with its own in per-coin keys. An exchange hides no record, so the view of any coin can be built
-//! on the view of any other.
+//! Typed keys always carry the default coin's prefix, so the view of another coin swaps that prefix
+//! with its own in per-coin keys. A swap hides no record, so the view of any coin can be layered on
+//! the view of any other.
 
 use std::borrow::Cow;
 
@@ -20,13 +20,13 @@ pub struct CoinState<'a> {
 }
 
 impl<'a> CoinState<'a> {
-    /// The view of `coin`, whichever coin `base` presents.
+    /// Creates the view of `coin`. `base` may be scoped to any coin.
     pub fn new(base: &'a dyn StateRead, coin: CoinId) -> Self {
         let base_coin = base.coin();
         Self { base, base_coin, coin }
     }
 
-    /// Changes that were made through this view, under the keys of its base.
+    /// Translates changes made through this view to the keys of its base.
     pub(crate) fn to_base(&self, changes: Changes) -> Changes {
         if self.coin == self.base_coin {
             return changes;
@@ -40,7 +40,7 @@ impl<'a> CoinState<'a> {
         changes.into_iter().map(translate).collect()
     }
 
-    /// The prefix that a key has in the base; `None` if it is the same there.
+    /// Returns the prefix of a key in the base, or `None` if it is unchanged.
     fn base_prefix(&self, key: &[u8]) -> Option<CoinId> {
         if self.coin == self.base_coin || !is_per_coin(key) {
             return None;
@@ -79,7 +79,7 @@ impl StateRead for CoinState<'_> {
         }
     }
 
-    /// A range lies within one kind of record, so its start decides its scope.
+    /// A range covers only one kind of record, so its start determines its scope.
     fn scan(
         &self,
         start: &[u8],

@@ -1,4 +1,4 @@
-//! Groups and choices belong to users, followed addresses and groups that exist.
+//! Verifies that groups and worker choices refer to existing users, followed addresses and groups.
 
 use super::place_of;
 use crate::record::count;

@@ -1,4 +1,4 @@
-//! Workers as one user sees them. No read here grows with what other users have.
+//! Queries for a user's view of workers. Their cost does not depend on other users' data.
 
 use std::collections::BTreeMap;
 
@@ -12,29 +12,26 @@ use crate::reader::{LedgerView, Result};
 use crate::record::text;
 use crate::users::followed;
 
-/// A worker with what one user has chosen for it.
+/// A worker with one user's choices for it.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct UserWorker {
-    /// What everybody sees of it.
+    /// The worker's public data.
     pub worker: Worker,
-    /// The group it is in.
     pub group_id: Option<u64>,
-    /// Whether that was chosen by hand, whatever prefixes say.
+    /// Whether the group was assigned manually, overriding the prefixes.
     pub is_placed: bool,
-    /// What the user calls it.
+    /// The user's name for the worker.
     pub name: Option<String>,
-    /// Whether the user has cleared it away since its last share.
+    /// Whether the user has cleared the worker since its last share.
     pub is_cleared: bool,
 }
 
-/// Groups. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// The groups of a user, oldest first.
+    /// Returns a user's groups, oldest first.
     pub fn groups(&self, user_id: u64) -> Result<Vec<Group>> {
         Ok(self.load(key::groups(user_id))?.unwrap_or_default().groups)
     }
 
-    /// One worker of an address.
     pub fn user_worker(
         &self,
         user: &User,
@@ -45,7 +42,8 @@ impl LedgerView<'_> {
         Ok(self.as_seen(user, miner, Vec::from_iter(worker))?.pop())
     }
 
-    /// Workers of an address in order of name, after `after`, cleared ones included.
+    /// Returns the workers of an address, including cleared ones, ordered by name and starting
+    /// after `after`.
     pub fn user_workers(
         &self,
         user: &User,

@@ -1,4 +1,4 @@
-//! What a user chooses for single workers: a group, a name, not to see it.
+//! A user's choices for individual workers: group, display name and visibility.
 
 use raftpool_proto::ledger::{self as row, User, WorkerChoice};
 
@@ -14,11 +14,12 @@ use crate::users::check::{check_count, check_label, check_total, require};
 use crate::users::followed;
 use crate::users::store::recounted;
 
-/// Most workers of one change.
+/// Maximum number of workers per change.
 pub const WORKERS_PER_CHANGE_MAX: usize = 1_000;
-/// Most workers that a user has placed, named or cleared one by one; prefixes take none of these.
+/// Maximum number of workers that a user has individually assigned, named or cleared. Prefix
+/// matches do not count.
 pub const CHOICES_PER_USER_MAX: u64 = 20_000;
-/// The same for all users together.
+/// Maximum number of such workers across all users.
 pub const CHOICES_MAX: u64 = 5_000_000;
 
 pub(crate) fn change(
@@ -62,7 +63,7 @@ pub(crate) fn change(
     Ok(check_total("individually assigned or named workers in this pool", all, CHOICES_MAX)?)
 }
 
-/// One number for each address, however many workers it has.
+/// Clears idle workers by storing one timestamp per address, regardless of the number of workers.
 pub(crate) fn clear(
     books: &mut Draft<'_>,
     user: &mut User,
@@ -86,7 +87,7 @@ pub(crate) fn clear(
     Ok(())
 }
 
-/// A worker of an address that the user follows.
+/// Returns a worker of an address that the user follows.
 pub(crate) fn find(
     books: &Draft<'_>,
     user: &User,
@@ -102,7 +103,7 @@ pub(crate) fn find(
     })
 }
 
-/// Changes every choice for the workers of an address.
+/// Applies `change` to every choice for the workers of an address.
 pub(super) fn change_all(
     books: &mut Draft<'_>,
     user: &mut User,

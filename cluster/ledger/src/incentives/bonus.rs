@@ -1,5 +1,5 @@
-//! The bonus of a period: who shares is found while the rebates are paid, and then the pot is shared in
-//! proportion to work.
+//! Periodic bonuses. Eligible miners are determined while rebates are paid, and the bonus pool is
+//! then distributed in proportion to work.
 
 use raftpool_proto::ledger::{Bonus, BonusPart, CreditHead, EntryKind};
 
@@ -17,7 +17,7 @@ use crate::stop::Stop;
 use crate::version::{has_corrections, is_finalized};
 use crate::{ACCESS_VERSION, key};
 
-/// Keeps a bonus that new settings announce from being paid for a period that is over already.
+/// Prevents a bonus announced by new settings from being paid for a period that has already ended.
 pub(crate) fn announce(books: &mut Draft<'_>, settings: &Settings) -> Result<(), Stop> {
     let period = |settings: &Settings| bonus_of(settings).map(|rules| rules.period);
     let before = books.get_or_default(&key::settings())?;
@@ -29,7 +29,7 @@ pub(crate) fn announce(books: &mut Draft<'_>, settings: &Settings) -> Result<(),
     Ok(())
 }
 
-/// Refuses to take from a pot that miners have been promised.
+/// Rejects a withdrawal from the bonus pool while a bonus is announced or being paid.
 pub(crate) fn check_free(books: &Draft<'_>, settings: &Settings) -> Result<(), Stop> {
     let run = books.get_or_default(&key::credit_head())?;
     if bonus_of(settings).is_some() || run.bonus.is_some() {
@@ -39,8 +39,8 @@ pub(crate) fn check_free(books: &Draft<'_>, settings: &Settings) -> Result<(), S
     Ok(())
 }
 
-/// Whether a period had ended without its bonus when the ledger was restored. The lost ledger may
-/// have paid that bonus.
+/// Returns whether a period had ended without its bonus when the ledger was restored. The lost
+/// ledger may have paid that bonus.
 pub(crate) fn was_due_at_restore(books: &Draft<'_>, settings: &Settings) -> Result<bool, Stop> {
     let (Some(rules), Some(restore)) = (bonus_of(settings), books.get(&key::beginning())?) else {
         return Ok(false);
@@ -49,13 +49,15 @@ pub(crate) fn was_due_at_restore(books: &Draft<'_>, settings: &Settings) -> Resu
     Ok(running.first_day > books.get_or_default(&key::credit_head())?.bonus_from_day)
 }
 
-/// Such a bonus waits until the operator has reconciled the pot and resumed payouts.
+/// A bonus that was due at a restore waits until the operator has reconciled the bonus pool and
+/// resumed payouts.
 pub(super) fn is_held(books: &Draft<'_>, settings: &Settings) -> Result<bool, Stop> {
     let is_paused = books.get(&key::pause())?.is_some();
     Ok(is_paused && has_corrections(books)? && was_due_at_restore(books, settings)?)
 }
 
-/// Has a run that begins pay the bonus of the newest period that is over, unless that has had one.
+/// Adds the bonus of the latest completed period to a starting run, unless that period already had
+/// one.
 pub(super) fn open(books: &Draft<'_>, run: &mut CreditHead) -> Result<(), Stop> {
     let Some(rules) = run.rules.as_ref().and_then(|rules| rules.bonus) else {
         return Ok(());
@@ -79,7 +81,7 @@ pub(super) fn open(books: &Draft<'_>, run: &mut CreditHead) -> Result<(), Stop> 
     Ok(())
 }
 
-/// Enters addresses that are counted together, if they have what the bonus asks for.
+/// Enters a party of addresses into the bonus if they jointly meet its requirements.
 pub(super) fn enter(
     books: &mut Draft<'_>,
     bonus: &mut Bonus,
@@ -87,7 +89,7 @@ pub(super) fn enter(
     settings: &Settings,
 ) -> Result<(), Stop> {
     let (period, pool_address) = (period_of(bonus), &settings.pool_address);
-    // By placing holds, one operator chooses who shares the bonus.
+    // By placing holds, a single operator can choose who shares the bonus.
     bonus.is_moved |= moved::requires_two_approvals(settings)
         && party.iter().any(|each| each.is_held() && each.days.work(period) > 0)
         && is_finalized(books, ACCESS_VERSION)?;
@@ -106,7 +108,8 @@ pub(super) fn enter(
     Ok(())
 }
 
-/// Pays so many parts; whether these were the last. Remainders stay in the pot.
+/// Pays up to `limit` parts and returns whether the bonus is complete. Remainders stay in the bonus
+/// pool.
 pub(super) fn pay_some(
     books: &mut Draft<'_>,
     run: &mut CreditHead,

@@ -23,21 +23,17 @@ use crate::{ACCESS_VERSION, Outcome, key, owners};
 /// A new payee that has no effect until a wallet signs for it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AwaitedPayee {
-    /// The coin of the commissions.
+    /// Coin of the commissions.
     pub coin: CoinId,
-    /// The address that would receive them.
+    /// Address that would receive the commissions.
     pub payee: String,
-    /// The address whose wallet must sign.
+    /// Address whose wallet must sign.
     pub signer: String,
-    /// The coin of that address.
     pub signer_coin: CoinId,
 }
 
 impl LedgerView<'_> {
-    /// A user's new payees that await consent, in all coins.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns a user's new payees that await consent, across all coins.
     pub fn awaited_payees(&self, user_id: u64) -> ViewResult<Vec<AwaitedPayee>> {
         let mut awaited = Vec::new();
         for coin in self.coins()? {
@@ -57,8 +53,8 @@ impl LedgerView<'_> {
         Ok(awaited)
     }
 
-    /// The latest payee in a coin. One code earns in every coin, so a coin that never had a payee uses
-    /// that of the first coin that had one.
+    /// Returns the latest payee in a coin. One code earns in every coin, so a coin that never had a
+    /// payee uses the payee of the first coin that had one.
     fn payee_signer(&self, user_id: u64, coin: CoinId) -> ViewResult<Option<(CoinId, String)>> {
         let all = self.coins()?.into_iter().map(|it| it.params.id);
         for coin in std::iter::once(coin).chain(all) {
@@ -73,7 +69,7 @@ impl LedgerView<'_> {
     }
 }
 
-/// Whether this payee, in the draft's coin, needs consent.
+/// Returns whether this payee needs consent in the draft's coin.
 pub(super) fn is_needed(ledger: &Draft<'_>, user_id: u64, payee: &str) -> Result<bool, Stop> {
     if !is_finalized(ledger, ACCESS_VERSION)? {
         return Ok(false);
@@ -95,7 +91,7 @@ pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignPayee) -> Result<Outcom
     Ok(Outcome::Done)
 }
 
-/// Records consent to an awaited payee, whose delay continues. Repeating it changes nothing.
+/// Records consent to an awaited payee. Its delay still applies. Idempotent.
 pub(crate) fn confirm(ledger: &mut Draft<'_>, user: &User, payee: &str) -> Result<(), Stop> {
     let coin = coin_of(ledger, user, payee);
     ledger.in_coin(coin, |draft| {
@@ -117,8 +113,8 @@ pub(crate) fn confirm(ledger: &mut Draft<'_>, user: &User, payee: &str) -> Resul
     })
 }
 
-/// Applies the rule to existing records when [`ACCESS_VERSION`] is finalized: a change that is still
-/// pending needs consent, and a payee that was removed earlier is known from its last commission.
+/// Migrates existing records when [`ACCESS_VERSION`] is finalized: a pending change now needs
+/// consent, and a previously removed payee is recovered from its last commission.
 pub(crate) fn upgrade(ledger: &mut Draft<'_>) -> Result<(), Stop> {
     let mut pending = Vec::new();
     ledger.in_each_coin(|draft| {

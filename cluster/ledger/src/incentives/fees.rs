@@ -1,5 +1,5 @@
-//! The fees of each miner until the daily run, and what is set aside of them. They are in the miner's
-//! record, which is written anyway whenever it pays one.
+//! Tracks each miner's fees, and the part set aside for incentives, until the daily run. Both are
+//! stored in the miner's record, which is written anyway whenever the miner pays a fee.
 
 use raftpool_proto::ledger as row;
 
@@ -10,16 +10,16 @@ use crate::draft::Draft;
 use crate::miners::OpenMiner;
 use crate::stop::{ApplyError, Stop};
 
-/// A fee that a miner has paid.
+/// A fee paid by a miner.
 pub(crate) struct Fee {
     pub(crate) amount_atomic: u64,
-    /// What the pool has not donated of it.
+    /// The fee minus the donation.
     pub(crate) kept_atomic: u64,
-    /// The account that gets what no incentive takes.
+    /// Account that receives the part not spent on incentives.
     pub(crate) account: Account,
 }
 
-/// Notes a fee, and says how much of it must be in the account of incentives from now on. That is
+/// Records a fee and returns the part that must be held in the incentives account. That part is
 /// rounded up, so that many small fees cover the rebate on their sum.
 pub(crate) fn note(
     books: &mut Draft<'_>,
@@ -45,13 +45,13 @@ pub(crate) fn note(
     Ok(set_aside_atomic)
 }
 
-/// Whether a miner has fees for the run of a day.
+/// Returns whether a miner has fees for the run of `day`.
 pub(super) fn are_due(miner: &row::Miner, day: u64) -> bool {
     let fees = miner.open_fees.as_deref();
     fees.is_some_and(|fees| fees.earlier.is_some() || fees.day <= day && fees.of_day.is_some())
 }
 
-/// Takes them out of its record.
+/// Removes the fees for the run of `day` from a miner's record and returns them.
 pub(super) fn take_due(miner: &mut row::Miner, day: u64) -> Result<Option<row::Fees>, ApplyError> {
     let Some(fees) = &mut miner.open_fees else {
         return Ok(None);
@@ -60,7 +60,7 @@ pub(super) fn take_due(miner: &mut row::Miner, day: u64) -> Result<Option<row::F
     Ok(fees.earlier.take())
 }
 
-/// All fees of a miner that wait for a run.
+/// Returns all of a miner's fees that await a run.
 pub(super) fn open_fees(miner: &row::Miner) -> impl Iterator<Item = &row::Fees> {
     let fees = miner.open_fees.iter();
     fees.flat_map(|fees| fees.of_day.iter().chain(&fees.earlier))
@@ -74,7 +74,8 @@ fn close_days_before(fees: &mut row::OpenFees, day: u64) -> Result<(), ApplyErro
 }
 
 fn merge(into: &mut row::Fees, from: row::Fees) -> Result<(), ApplyError> {
-    // Fees of paid work are only counted, and no supply bounds them; what is set aside is money.
+    // PPS and FPPS fees are notional and not bounded by the supply, so they saturate. The amounts
+    // set aside are real funds.
     into.fee_atomic = into.fee_atomic.saturating_add(from.fee_atomic);
     for (account, amount_atomic) in from.set_aside_atomic {
         let sum = into.set_aside_atomic.entry(account).or_default();

@@ -1,8 +1,8 @@
-//! What rules would have cost in the last 30 whole days.
+//! Estimates the cost that incentive rules would have had over the last 30 full days.
 //!
-//! Without incentives nobody's fee is noted, so this is an estimate: the journal says what blocks and
-//! paid work brought, and that is spread over the miners by their work, each day of which has the tier
-//! that it would have had. A miner counts under the scheme by which it was paid last.
+//! Per-miner fees are not recorded while incentives are off. The fees of blocks and paid work are
+//! therefore read from the journal and spread over the miners by work, using the tier that each
+//! would have had on each day. A miner is counted under the scheme by which it was last paid.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,51 +23,50 @@ use crate::shares::schemes::is_paid_at_once;
 const DAYS: u64 = 30;
 const ENTRIES_PER_STEP: usize = 5_000;
 const MINERS_PER_STEP: usize = 250;
-/// Lines of a statement among which a miner's newest pay is looked for.
+/// Number of statement lines searched for a miner's latest earnings.
 const LINES_LOOKED_AT: usize = 12;
 
-/// What rules would have cost.
+/// The estimated cost of incentive rules.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Cost {
-    /// In these days.
     pub period: Period,
-    /// The fees that miners paid.
+    /// Fees paid by miners.
     pub fees_atomic: u64,
-    /// What they would have got back.
     pub rebates_atomic: u64,
-    /// What the referrals that there are would have brought.
+    /// Commissions for the existing referrals.
     pub commissions_atomic: u64,
-    /// What would have gone into the pot.
+    /// Contributions to the bonus pool.
     pub pot_atomic: u64,
-    /// All three together if everybody had the best rebate and a referrer.
+    /// Total of all three if every miner had the highest rebate and a referrer.
     pub at_most_atomic: u64,
-    /// Addresses with work.
+    /// Number of addresses with work.
     pub miners: u64,
-    /// Those of them with a rebate on any day.
+    /// Number of addresses with a rebate on any day.
     pub miners_with_rebate: u64,
 }
 
-/// A [`Cost`] in the making. It reads every miner, so it goes in steps, each of which may have a newer
-/// view: days that are over do not change.
+/// Computes a [`Cost`] incrementally, because it reads every miner. Each step may use a newer view,
+/// since past days do not change.
 #[derive(Debug, Clone)]
 pub struct Forecast {
     rules: Incentives,
     set_aside_bps: u32,
     cost: Cost,
-    /// Where the journal is read on; none when it is read.
+    /// Position from which to continue reading the journal; `None` once that is complete.
     journal: Option<JournalQuery>,
     last_miner: u64,
-    /// Miners ahead of that one that were counted with their account.
+    /// Miners beyond `last_miner` that were already counted with their account.
     counted: BTreeSet<u64>,
-    /// The fees of blocks by scheme, and what PPS and FPPS paid.
+    /// Block fees by scheme. `paid_atomic` is the total paid by PPS and FPPS.
     block_fees_atomic: BTreeMap<Scheme, u64>,
     paid_atomic: u64,
-    /// The scheme of the newest block of each who found one.
+    /// Scheme of each finder's newest block.
     finders: BTreeMap<String, Scheme>,
     work: BTreeMap<Scheme, Weighed>,
 }
 
-/// Work in ten-thousandths: all, the part whose fee is given back, and the rest of what is referred.
+/// Work weighted in basis points: the total, the rebated part, and the non-rebated part of referred
+/// work.
 #[derive(Debug, Clone, Copy, Default)]
 struct Weighed {
     all: u128,
@@ -76,7 +75,8 @@ struct Weighed {
 }
 
 impl Forecast {
-    /// For the incentives of `settings`, over the days before that of `now_ms`.
+    /// Starts a forecast for the incentives in `settings`, covering the days before that of
+    /// `now_ms`.
     pub fn new(settings: &Settings, now_ms: u64) -> Self {
         let period = Period::ending(day_of(now_ms).saturating_sub(1), DAYS);
         Self {
@@ -102,10 +102,7 @@ impl Forecast {
         }
     }
 
-    /// Reads on for some tens of milliseconds; the cost once all is read.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Continues for some tens of milliseconds, and returns the cost once everything has been read.
     pub fn step(&mut self, view: &LedgerView<'_>) -> Result<Option<Cost>> {
         if let Some(query) = self.journal.take() {
             for entry in view.journal(query, ENTRIES_PER_STEP)? {
@@ -134,7 +131,7 @@ impl Forecast {
         Ok((self.last_miner >= miners).then(|| self.sum_up(&in_force)))
     }
 
-    /// How many miners it has read; they come after the journal.
+    /// Returns the number of miners read so far. Miners are read after the journal.
     pub fn miners_read(&self) -> u64 {
         self.last_miner
     }
@@ -221,8 +218,9 @@ impl Forecast {
     }
 }
 
-/// The scheme by which a miner was paid last. The journal does not tell PPS from FPPS: there, and
-/// where nothing was paid, its newest block, its preference and the pool's default decide.
+/// Returns the scheme by which a miner was last paid. The journal does not distinguish PPS from
+/// FPPS. In that case, and if nothing was paid, this falls back to the miner's newest block, its
+/// preference and the pool's default.
 fn scheme_of(
     view: &LedgerView<'_>,
     in_force: &Settings,

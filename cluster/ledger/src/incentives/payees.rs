@@ -1,5 +1,5 @@
-//! Where a user's commissions go. Another payee waits for the delay of `users::policy`, and for
-//! `consent`.
+//! The address that receives a user's commissions. A change of payee is subject to the delay in
+//! `users::policy` and to `consent`.
 
 use raftpool_proto::ledger::{Reference, Referrer, User};
 
@@ -15,7 +15,7 @@ use crate::users::policy::{self, Subject};
 use crate::version::{has_security, is_finalized};
 use crate::{ACCESS_VERSION, UserRejection, key};
 
-/// Gives a user a code unless it has one, and sets where its commissions in the draft's coin go.
+/// Sets a user's payee in the draft's coin, and assigns a referral code if the user has none.
 pub(crate) fn set(
     books: &mut Draft<'_>,
     user: &User,
@@ -47,7 +47,7 @@ pub(crate) fn set(
     }
     drop_next(&mut referrer);
     if referrer.payee != *payee {
-        // A wallet that can reset the password has waited already.
+        // A wallet that can reset the password has already passed the delay.
         let has_waited = owns(user, payee) && check_wallet(user, payee, books.time_ms).is_ok();
         let until_ms = Subject::Payee.effective_at_ms(books, user)?;
         let until_ms = until_ms.filter(|_| !has_waited);
@@ -76,8 +76,8 @@ pub(crate) fn set(
     Ok(())
 }
 
-/// Cancels the next payee unless one session has chosen it, and without such a session a provisional
-/// one too. Returns whether there was one.
+/// Cancels the pending payee unless `kept_session` chose it. Without a `kept_session`, also cancels
+/// a provisional payee. Returns whether anything changed.
 pub(crate) fn cancel(
     books: &mut Draft<'_>,
     user_id: u64,
@@ -100,7 +100,7 @@ pub(crate) fn cancel(
     Ok(referrer != before)
 }
 
-/// An address that the user has removed gets no more commissions.
+/// Stops commissions to an address that the user has removed.
 pub(crate) fn forget_address(books: &mut Draft<'_>, user: &User, miner: &str) -> Result<(), Stop> {
     let (true, Some(mut referrer)) = (has_security(books)?, load(books, user.id)?) else {
         return Ok(());
@@ -117,7 +117,7 @@ pub(crate) fn forget_address(books: &mut Draft<'_>, user: &User, miner: &str) ->
     Ok(())
 }
 
-/// A referrer with the payee that counts at a time.
+/// Returns the referrer with the payee that is in effect at `now_ms`.
 pub(super) fn as_of(mut referrer: Referrer, now_ms: u64) -> Referrer {
     let is_due = !referrer.awaits_consent && referrer.next_payee_from_ms <= now_ms;
     if !referrer.next_payee.is_empty() && is_due {

@@ -1,4 +1,5 @@
-//! What a day's fees of a miner come to: its rebate, the parts of referrer and pot, and the pool's rest.
+//! Splits a miner's daily fees into the rebate, the commission, the bonus pool's part and the
+//! pool's remainder.
 
 use raftpool_proto::ledger::{Credit, CreditHead, Fees, Party};
 
@@ -16,7 +17,7 @@ use crate::stop::Stop;
 use crate::version::is_finalized;
 use crate::version::known::ARCHIVE_VERSION;
 
-/// Credits a day to addresses that are counted together.
+/// Credits one day's incentives to a party of addresses.
 pub(super) fn pay(
     books: &mut Draft<'_>,
     rules: &Incentives,
@@ -42,7 +43,8 @@ pub(super) fn pay(
             let left_atomic = share_out(books, rules, &mut open, &mut credit)?;
             note_rest(run, &fees, left_atomic)?;
             books.put(key::credit(open.miner.number, day), &credit);
-            // Accounts change, so only this record tells later whose work the rebate rested on.
+            // Account ownership changes, so only this record can later show whose work the rebate
+            // was based on.
             if party.len() > 1 && is_finalized(books, ARCHIVE_VERSION)? {
                 let miners = party.iter().map(|member| member.miner.number).collect();
                 books.put(key::credit_party(open.miner.number, day), &Party { miners });
@@ -53,7 +55,7 @@ pub(super) fn pay(
     Ok(())
 }
 
-/// Gives each their part as far as what was set aside reaches, and returns what is left of that.
+/// Allocates each incentive up to the amount set aside, and returns the remainder.
 fn share_out(
     books: &mut Draft<'_>,
     rules: &Incentives,
@@ -77,7 +79,8 @@ fn share_out(
     Ok(left - credit.to_pot_atomic)
 }
 
-/// Notes a rest for the accounts that set it aside, in proportion; the last gets the remainder.
+/// Attributes a remainder proportionally to the fee accounts that set it aside. The last account
+/// absorbs the rounding.
 fn note_rest(run: &mut CreditHead, fees: &Fees, mut left_atomic: u64) -> Result<(), Stop> {
     let mut whole: u64 = fees.set_aside_atomic.values().sum();
     for (account, part) in &fees.set_aside_atomic {
@@ -90,7 +93,7 @@ fn note_rest(run: &mut CreditHead, fees: &Fees, mut left_atomic: u64) -> Result<
     Ok(())
 }
 
-/// Gives the pool what the run has left of all that was set aside.
+/// Returns the run's unspent funds to the pool's fee accounts.
 pub(super) fn return_rest(books: &mut Draft<'_>, run: &mut CreditHead) -> Result<(), Stop> {
     for (account, rest_atomic) in std::mem::take(&mut run.rest_atomic) {
         let account = Account::try_from(account).map_err(|_| damaged("fee account"))?;

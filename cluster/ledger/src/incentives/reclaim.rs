@@ -1,4 +1,4 @@
-//! Taking back the part of a bonus that came from a move which is being reversed.
+//! Claws back the part of a bonus that was funded by a transfer that is being reversed.
 
 use raftpool_proto::ledger::Bonus;
 
@@ -12,9 +12,9 @@ use crate::key;
 use crate::record::{damaged, wide};
 use crate::stop::Stop;
 
-/// Returns to the pot what miners received of the amount that entered it at `index`. A bonus shares
-/// the whole pot, so only the first one after the move has paid it. Each miner keeps exactly what the
-/// smaller pot would have given.
+/// Returns to the bonus pool the miners' parts of the amount that entered it at `index`. A bonus
+/// distributes the whole pool, so only the first bonus after the transfer is affected. Each miner
+/// keeps exactly the amount that the smaller pool would have paid.
 pub(crate) fn reclaim(
     books: &mut Draft<'_>,
     index: u64,
@@ -47,7 +47,7 @@ pub(crate) fn reclaim(
     for (number, work) in parts {
         let part = |pot_atomic| share_of(pot_atomic, work, shared_work);
         let open = books.open_miner_of_number(number)?;
-        // An operator may have debited the miner by hand already.
+        // An operator may already have debited the miner manually.
         let excess_atomic =
             (part(before_atomic) - part(after_atomic)).min(open.miner.earned_atomic);
         debit(books, open, Account::Bonus, excess_atomic)?;

@@ -1,9 +1,9 @@
-//! Referrals: a user's code, the addresses that are bound to it, and its commissions.
+//! Referral codes, referred addresses and commissions.
 //!
-//! A day's commissions are gathered and paid as one sum in an entry of their own, because the journal
-//! is public: beside the rebate of the miner they came from, they would name it.
+//! A day's commissions are summed and paid in a separate journal entry. The journal is public, and
+//! a commission next to the rebate of the miner it came from would identify that miner.
 //!
-//! A user has one code for all coins. Payee, referred addresses and commissions are per coin.
+//! A user has one code for all coins. The payee, referred addresses and commissions are per coin.
 
 use raftpool_proto::ledger::{Referral, Referrer, User};
 
@@ -22,16 +22,16 @@ use crate::users::check::require;
 use crate::version::is_finalized;
 use crate::{Rejection, key};
 
-/// Days after its first share in which an address can be bound.
+/// Number of days after its first share during which an address can be bound to a referrer.
 pub const BINDING_DAYS: u64 = 30;
-/// Days that bring a commission, from that of the binding on.
+/// Number of days that earn commissions, starting with the day of the binding.
 pub const REFERRAL_DAYS: u64 = 365;
 /// The command version from which a share can carry the referral code of its miner's login.
 pub const LOGIN_REFERRALS_VERSION: u32 = 8;
 
 const CODE: &str = "referral_code";
 
-/// Binds an address to the user of a code; its owner has asked for it. This replaces a code from a
+/// Binds an address to the user of a code, at its owner's request. This replaces a code from a
 /// login, which anyone could have sent.
 pub(crate) fn bind(
     books: &mut Draft<'_>,
@@ -74,10 +74,10 @@ pub(crate) fn bind(
     start(books, number, user_id, referrer, false)
 }
 
-/// Binds a miner whose record its first share has just created. A code that cannot be applied is
+/// Binds a miner whose record was just created by its first share. A code that cannot be applied is
 /// ignored, because the share must be credited regardless (P1).
 ///
-/// It cannot be a self-referral: an account can own or track only addresses that have a record.
+/// This cannot be a self-referral: an account can own or track only addresses that have a record.
 pub(crate) fn bind_from_login(books: &mut Draft<'_>, number: u64, code: &str) -> Result<(), Stop> {
     if !is_finalized(books, LOGIN_REFERRALS_VERSION)? {
         return Ok(());
@@ -110,7 +110,8 @@ fn start(
     Ok(())
 }
 
-/// Notes a commission for the referrer of a miner, and returns it; 0 when nobody gets one that day.
+/// Accrues a commission for a miner's referrer and returns it. Returns 0 if no commission is due
+/// for that day.
 pub(super) fn owe(
     books: &mut Draft<'_>,
     open: &OpenMiner,
@@ -133,7 +134,7 @@ pub(super) fn owe(
     })
 }
 
-/// Pays so many of the commissions that are due; whether these were the last.
+/// Pays up to `limit` due commissions and returns whether they were the last.
 pub(super) fn pay_some(books: &mut Draft<'_>, limit: usize) -> Result<bool, Stop> {
     let view = books.view();
     let dues = view.page(key::commissions_due(), limit, |key, due| {
@@ -161,7 +162,8 @@ pub(super) fn pay_some(books: &mut Draft<'_>, limit: usize) -> Result<bool, Stop
     Ok(dues.len() < limit)
 }
 
-/// Deletes the code of a user, and its history in the draft's coin. What is due to it already is still paid.
+/// Deletes a user's code and its history in the draft's coin. Commissions that are already due are
+/// still paid.
 pub(crate) fn forget_user(books: &mut Draft<'_>, user_id: u64) -> Result<(), Stop> {
     if let Some(referrer) = books.get(&key::referrer(user_id))? {
         books.delete(key::referral_code(&referrer.code));
@@ -183,18 +185,13 @@ fn is_own(user: &User, referrer: &Referrer, address: &str) -> bool {
 }
 
 impl LedgerView<'_> {
-    /// Whether a code can be applied: the pool offers referrals, and the code's account is active.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns whether a code can be applied: the pool offers referrals, and the code's account is
+    /// active.
     pub fn is_referral_code_valid(&self, code: &str) -> ViewResult<bool> {
         Ok(self.referrer_of_code(code)?.is_some())
     }
 
-    /// Before when an address can be bound to a referrer; none before its first share.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns the deadline for binding an address to a referrer, or `None` before its first share.
     pub fn bindable_until_ms(&self, address: &str) -> ViewResult<Option<u64>> {
         let mut firsts_ms = Vec::new();
         for address in self.party_addresses(address)? {
@@ -205,7 +202,7 @@ impl LedgerView<'_> {
         Ok(first_ms.map(|first_ms| first_ms.saturating_add(BINDING_DAYS * DAY_MS)))
     }
 
-    /// A miner's referral with the address that its commissions go to, if its referrer may have any.
+    /// Returns a miner's referral and its payee, if the referrer is eligible for commissions.
     pub(super) fn earning_referral(
         &self,
         address: &str,

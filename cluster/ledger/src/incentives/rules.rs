@@ -1,4 +1,4 @@
-//! The operator's rules: what they give whom, the most that they can give, and which are refused.
+//! Evaluates and validates the operator's incentive rules.
 
 use super::standing::{LOYALTY_DAYS, Standing};
 use crate::Rejection;
@@ -7,12 +7,12 @@ use crate::check::{check_short_address, invalid};
 use crate::command::{BonusPeriod, BonusRules, Incentives, Settings};
 use crate::users::check::require;
 
-/// Most tiers.
 pub const TIERS_MAX: usize = 16;
-/// Most addresses with a rebate by hand: every command reads the settings.
+/// Maximum number of addresses with a manual rebate. Kept small because every command reads the
+/// settings.
 pub const ADDRESS_REBATES_MAX: usize = 200;
 
-/// The part of its fee that an address of this standing gets back.
+/// Returns the rebate rate of an address with the given metrics.
 pub fn rebate_bps(rules: &Incentives, address: &str, standing: Standing) -> u32 {
     let reached = rules.tiers.iter().filter(|tier| standing.reaches(tier));
     let by_hand = rules.address_rebates_bps.get(address).copied();
@@ -20,8 +20,8 @@ pub fn rebate_bps(rules: &Incentives, address: &str, standing: Standing) -> u32 
     parts.max().unwrap_or(0)
 }
 
-/// The most that the settings can give of a fee, rounded up: the best rebate, and of what that leaves
-/// the parts of referrer and pot.
+/// Returns the maximum part of a fee that the settings can pay out, rounded up: the highest rebate,
+/// plus the commission and the bonus pool's part of the remainder.
 pub fn set_aside_bps(settings: &Settings) -> u32 {
     let Some(rules) = &settings.incentives else {
         return 0;
@@ -30,12 +30,12 @@ pub fn set_aside_bps(settings: &Settings) -> u32 {
     best + ((WHOLE_BPS - best) * passed_on_bps(rules).min(WHOLE_BPS)).div_ceil(WHOLE_BPS)
 }
 
-/// The part of the fees after rebates that fills the pot.
+/// Returns the part of the fees after rebates that goes to the bonus pool.
 pub(super) fn pot_bps(rules: &Incentives) -> u32 {
     rules.bonus.map_or(0, |bonus| bonus.fee_part_bps)
 }
 
-/// The bonus that is announced.
+/// Returns the rules of the announced bonus, if any.
 pub(crate) fn bonus_of(settings: &Settings) -> Option<BonusRules> {
     settings.incentives.as_ref()?.bonus
 }
@@ -49,7 +49,7 @@ fn rebates(rules: &Incentives) -> impl Iterator<Item = u32> {
     of_tiers.chain(rules.address_rebates_bps.values().copied())
 }
 
-/// Refuses rules that are out of bounds, or could give more than fees bring.
+/// Rejects rules that are out of range or could pay out more than the fees.
 pub(crate) fn check(settings: &Settings) -> Result<(), Rejection> {
     let Some(rules) = &settings.incentives else {
         return Ok(());

@@ -1,7 +1,8 @@
-//! The daily run: rebates, then commissions, then a bonus, in steps so small that no share waits.
+//! The daily run, which pays rebates, then commissions, then a bonus, in steps small enough not to
+//! delay shares.
 //!
-//! The books alone say which step is next, so a new leader goes on where the old one died, and a step
-//! that is proposed twice is two steps.
+//! Progress is stored in the ledger, so a new leader resumes where the previous one stopped, and a
+//! step that is proposed twice performs two steps.
 
 use raftpool_proto::ledger::{CreditHead, CreditPhase, EntryKind};
 
@@ -16,7 +17,8 @@ use crate::reader::{LedgerView, Result as ViewResult};
 use crate::stop::Stop;
 use crate::{Outcome, key};
 
-/// Miners after which a step ends; the addresses of an account are never parted.
+/// Number of miners after which a step ends. The addresses of one account are never split across
+/// steps.
 pub const MINERS_PER_STEP: usize = 32;
 
 pub(crate) fn step(
@@ -72,7 +74,8 @@ pub(crate) fn step(
     Ok(Outcome::Done)
 }
 
-/// Pays the rebates of the next miners and enters them for the bonus; whether these were the last.
+/// Pays the rebates of the next miners and enters them into the bonus. Returns whether they were
+/// the last.
 fn count_some(
     books: &mut Draft<'_>,
     settings: &Settings,
@@ -95,7 +98,7 @@ fn count_some(
         let period = Period::ending(day, LOYALTY_DAYS);
         let mut party = books.view().party(&address, period)?;
         seen += party.len();
-        // An address that moves to another account during the run lends its work to one of them only.
+        // An address that moves to another account during the run counts towards only one of them.
         party.retain(|member| member.miner.counted_day != day);
         rebates::pay(books, &rules, run, &party)?;
         if let Some(bonus) = &mut run.bonus {
@@ -106,10 +109,7 @@ fn count_some(
 }
 
 impl LedgerView<'_> {
-    /// Whether a `CreditMiners` that is proposed at this time has anything to do.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns whether a `CreditMiners` proposed at `now_ms` would have any effect.
     pub fn is_credit_due(&self, now_ms: u64) -> ViewResult<bool> {
         let run = self.load(key::credit_head())?.unwrap_or_default();
         if run.phase() != CreditPhase::Done {
@@ -118,7 +118,7 @@ impl LedgerView<'_> {
         if day_of(now_ms.max(self.time_ms()?)) <= run.day + 1 {
             return Ok(false);
         }
-        // What was set aside goes back also when incentives have been switched off.
+        // Funds that were set aside are released even if incentives have been disabled.
         let is_on = self.settings()?.is_some_and(|set| set.incentives.is_some());
         Ok(is_on || self.accounts()?.incentives_atomic > 0)
     }

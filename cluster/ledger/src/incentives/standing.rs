@@ -1,5 +1,7 @@
-//! Where miners stand by their work of the last days, which the series keep anyway: alone, or with the
-//! other addresses of their account.
+//! Metrics for fee tiers and bonuses, derived from the existing daily work series.
+//!
+//! An address is evaluated together with the other addresses that its account owns, which form its
+//! party.
 
 use std::collections::BTreeMap;
 
@@ -16,52 +18,52 @@ use crate::series::step::{Owner, Step};
 use crate::series::view::{SeriesQuery, Span};
 use crate::users::addresses::{addresses_in, follows_in};
 
-/// Days over which the hashrate of a tier is averaged.
+/// Number of days over which the hashrate for a tier is averaged.
 pub const HASHRATE_DAYS: u64 = 30;
-/// Days among which the loyal ones are counted.
+/// Number of days in which loyal days are counted.
 pub const LOYALTY_DAYS: u64 = 90;
 
-/// What tiers ask about, at the end of a day.
+/// The metrics that determine a fee tier, as of the end of a day.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Standing {
-    /// How many addresses are counted together.
+    /// Number of addresses in the party.
     pub addresses: u32,
-    /// Hashes per second, on average over [`HASHRATE_DAYS`].
+    /// Hashes per second, averaged over [`HASHRATE_DAYS`].
     pub hashrate: u64,
-    /// Days among [`LOYALTY_DAYS`] with work, and with at least half of that average.
+    /// Days within [`LOYALTY_DAYS`] that had work and reached at least half the average hashrate.
     pub loyal_days: u32,
 }
 
 impl Standing {
-    /// Whether it has all that a tier asks for.
+    /// Returns whether all requirements of a tier are met.
     pub fn reaches(self, tier: &FeeTier) -> bool {
         self.hashrate >= tier.hashrate_min && self.loyal_days >= tier.days_min
     }
 }
 
-/// What a bonus asks about.
+/// Progress towards the requirements of a bonus.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Progress {
-    /// The work of the period in expected hashes.
+    /// Work in the period, in expected hashes.
     pub work: u128,
-    /// Its days with work, and with at least half of its average.
+    /// Days that had work and reached at least half the period's average.
     pub days: u32,
 }
 
 impl Progress {
-    /// Whether it has all that a bonus asks for.
+    /// Returns whether all requirements of a bonus are met.
     pub fn reaches(self, rules: &BonusRules, pool_work: u128) -> bool {
         self.work > 0 && self.work >= mark(rules, pool_work) && self.days >= rules.days_min
     }
 }
 
-/// The least work that reaches the mark.
+/// Returns the minimum work that qualifies for a bonus.
 pub(super) fn mark(rules: &BonusRules, pool_work: u128) -> u128 {
     let scaled = U256::from(pool_work) * U256::from(rules.mark_bps);
     scaled.div_ceil(U256::from(WHOLE_BPS)).saturating_to()
 }
 
-/// Work by day, of the days that have any. All of it is a part of the pool's, so no sum overflows.
+/// Work by day, for days with work. It is a subset of the pool's work, so sums cannot overflow.
 #[derive(Default)]
 pub(super) struct Days(BTreeMap<u64, u128>);
 
@@ -83,8 +85,8 @@ impl Days {
         self.within(period).sum()
     }
 
-    /// The day itself is part of the average: else an address that is kept warm would be loyal on the
-    /// first day of any hashrate.
+    /// The average includes `day` itself. Otherwise an address kept barely active would count as
+    /// loyal on the first day of any hashrate.
     pub(super) fn standing(&self, day: u64, addresses: usize) -> Standing {
         let work = self.work(Period::ending(day, HASHRATE_DAYS));
         let seconds = HASHRATE_DAYS * DAY_MS / 1_000;
@@ -101,7 +103,7 @@ impl Days {
         Progress { work, days }
     }
 
-    /// The days of a period with at least half of the average of `work` over `days`.
+    /// Counts the days in `period` with at least half the average of `work` over `days`.
     fn full_days(&self, period: Period, work: u128, days: u64) -> u32 {
         let least = work.div_ceil(u128::from(2 * days));
         let counts = self.within(period).map(|work| u32::from(work >= least));
@@ -114,7 +116,7 @@ impl Days {
     }
 }
 
-/// One of the addresses that are counted together.
+/// One address of a party.
 pub(super) struct Member {
     pub(super) address: String,
     pub(super) miner: row::Miner,
@@ -122,7 +124,7 @@ pub(super) struct Member {
 }
 
 impl Member {
-    /// Whether its work counts for a bonus: not that of a held address, or of the pool's own.
+    /// Held addresses and the pool's own address are not eligible.
     pub(super) fn may_share(&self, pool_address: &str) -> bool {
         !self.is_held() && self.address != pool_address
     }
@@ -133,7 +135,7 @@ impl Member {
 }
 
 impl LedgerView<'_> {
-    /// An address and the others of its coin that its account owns.
+    /// Returns an address and the other addresses of the same coin that its account owns.
     pub(super) fn party_addresses(&self, address: &str) -> Result<Vec<String>> {
         let (coin, owner) = (self.coin_id(), self.owning_user(address)?);
         let Some(user) = owner.filter(|user| follows_in(user, coin, address)) else {
@@ -143,12 +145,13 @@ impl LedgerView<'_> {
         Ok(owned.map(|each| each.miner.clone()).collect())
     }
 
-    /// The same with their work in a period that is not archived, as commands need it.
+    /// Returns an address's party with its work in `period`. Does not read the archive, so commands
+    /// may use it.
     pub(super) fn party(&self, address: &str, period: Period) -> Result<Vec<Member>> {
         self.members(address, |owner, running| self.series(owner, running, daily(period)))
     }
 
-    /// The same for a period that can begin in the archive.
+    /// Like [`Self::party`], for a period that may start in the archive.
     pub(super) fn whole_party(&self, address: &str, period: Period) -> Result<Vec<Member>> {
         self.members(address, |owner, running| self.whole_series(owner, running, daily(period)))
     }

@@ -1,4 +1,5 @@
-//! What is set aside against its account, and credits and bonuses against their rules and the journal.
+//! Verifies set-aside funds against the incentives account, and credits and bonuses against their
+//! rules and the journal.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +14,7 @@ use crate::record::{count, wide};
 use crate::scan::Scan;
 use crate::{StateError, key};
 
-/// What miners got, by day and kind of entry.
+/// Amounts credited to miners, by day and entry kind.
 #[derive(Debug, Default, PartialEq)]
 struct Paid(BTreeMap<(u64, EntryKind), i128>);
 
@@ -26,7 +27,7 @@ impl Paid {
     }
 }
 
-/// Checks the days after those of `known`, and extends it with those before `end_day`.
+/// Checks the days that `known` does not cover, and extends `known` with those before `end_day`.
 pub(crate) fn check(
     scan: &mut Scan<'_>,
     accounts: &row::Accounts,
@@ -167,7 +168,7 @@ fn check_referrers(
     Ok(())
 }
 
-/// The global index of referral codes against the referrers of all coins.
+/// Checks the global index of referral codes against the referrers of all coins.
 pub(crate) fn check_codes(scan: &mut Scan<'_>) -> Result<(), StateError> {
     let (view, mut codes) = (LedgerView::new(scan.state), BTreeSet::new());
     for coin in view.coins()? {

@@ -1,4 +1,4 @@
-//! Standings, credits, referrals and bonuses, as miners and operators ask for them.
+//! Queries for tier metrics, credits, referrals and bonuses.
 
 use raftpool_proto::ledger::{self as row, Commission, Credit, CreditPhase, Referral, Referrer};
 
@@ -12,81 +12,76 @@ use crate::key;
 use crate::reader::{LedgerView, Result};
 use crate::record::{damaged, wide};
 
-/// Where the daily runs stand.
+/// Progress of the daily run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CreditRun {
-    /// The newest day whose run has begun; 0 before the first.
+    /// The latest day whose run has started; 0 before the first run.
     pub day: u64,
-    /// What that run does next.
     pub phase: CreditPhase,
-    /// The newest miner that this phase has looked at.
+    /// Number of the last miner processed in this phase.
     pub last_miner: u64,
 }
 
-/// The bonus that is announced.
+/// The announced bonus for the current period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NextBonus {
-    /// Who will share.
     pub rules: BonusRules,
-    /// The running week or month.
+    /// The current week or month.
     pub period: Period,
-    /// What the pot holds.
+    /// Current balance of the bonus pool.
     pub pot_atomic: u128,
     /// The pool's work in the period so far, in expected hashes.
     pub pool_work: u128,
-    /// The work that reaches the mark so far.
+    /// Minimum work to qualify, based on the pool's work so far.
     pub mark_work: u128,
 }
 
-/// The bonus of a period that is over.
+/// The bonus of a completed period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Bonus {
-    /// Who could share.
     pub rules: BonusRules,
-    /// The week or month; a bonus is known by its last day.
+    /// The week or month. Its last day identifies the bonus.
     pub period: Period,
-    /// The pool's work in it, in expected hashes.
+    /// The pool's work in the period, in expected hashes.
     pub pool_work: u128,
-    /// The work that reached the mark.
+    /// Minimum work to qualify.
     pub mark_work: u128,
-    /// The work of the addresses that share.
+    /// Total work of the qualifying addresses.
     pub shared_work: u128,
-    /// How many these are.
+    /// Number of qualifying addresses.
     pub addresses: u64,
-    /// What the pot held.
+    /// Balance of the bonus pool when payment started.
     pub pot_atomic: u64,
-    /// What was paid of it: nothing when it was below its minimum.
+    /// Amount paid; 0 if the bonus pool was below its minimum.
     pub paid_atomic: u64,
 }
 
-/// What one miner got of a bonus.
+/// One miner's part of a bonus.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BonusPart {
-    /// Number of the miner, in which order parts are listed.
+    /// Parts are ordered by this number.
     pub miner_number: u64,
-    /// The miner's address.
     pub miner: String,
-    /// Its work in the period.
+    /// The miner's work in the period.
     pub work: u128,
-    /// `floor(pot * work / shared work)`, once that is paid.
+    /// `floor(bonus pool * work / shared work)`, once paid.
     pub amount_atomic: u64,
 }
 
-/// Incentives. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// Where the daily runs stand.
     pub fn credit_run(&self) -> Result<CreditRun> {
         let run = self.load(key::credit_head())?.unwrap_or_default();
         Ok(CreditRun { day: run.day, phase: run.phase(), last_miner: run.last_miner })
     }
 
-    /// Where an address stands at the end of a day, with the others that its account owns now.
+    /// Returns the metrics of an address at the end of `day`, combined with the other addresses
+    /// that its account currently owns.
     pub fn standing(&self, address: &str, day: u64) -> Result<Standing> {
         let party = self.party(address, Period::ending(day, LOYALTY_DAYS))?;
         Ok(Days::of(&party).standing(day, party.len()))
     }
 
-    /// What the same addresses have of what a bonus asks for, over these days.
+    /// Returns the progress of an address's party towards a bonus over `period`.
     pub fn bonus_progress(&self, address: &str, period: Period) -> Result<Progress> {
         let pool_address = self.settings()?.unwrap_or_default().pool_address;
         let party = self.party(address, period)?;
@@ -94,14 +89,14 @@ impl LedgerView<'_> {
         Ok(Days::of(members).progress(period))
     }
 
-    /// The fees of a miner that wait for a daily run.
+    /// Returns a miner's fees that await a daily run.
     pub fn open_fees_atomic(&self, address: &str) -> Result<u64> {
         let miner = self.load(key::miner(address))?.unwrap_or_default();
         let fees = open_fees(&miner).map(|fees| fees.fee_atomic);
         Ok(fees.fold(0, u64::saturating_add))
     }
 
-    /// What came of a miner's days, newest first, before the day `before`.
+    /// Returns a miner's daily credits before day `before`, newest first.
     pub fn credits(&self, address: &str, before: Option<u64>, limit: usize) -> Result<Vec<Credit>> {
         let (miner, before) = (self.number_of(address)?, before.unwrap_or(u64::MAX));
         let end_day = self.boundary()?.end_day;
@@ -112,7 +107,7 @@ impl LedgerView<'_> {
         Ok(credits)
     }
 
-    /// What came of one day for the miner of a number.
+    /// Returns a miner's credit for one day.
     pub fn credit(&self, miner_number: u64, day: u64) -> Result<Option<Credit>> {
         if day >= self.boundary()?.end_day {
             return self.load(key::credit(miner_number, day));
@@ -121,8 +116,8 @@ impl LedgerView<'_> {
         Ok(old.map(|(credit, _)| credit))
     }
 
-    /// The addresses whose work was counted together for a miner's credit. Empty if it was counted alone,
-    /// or before version 10 of the commands.
+    /// Returns the addresses whose work was combined for a miner's credit. Empty if the miner was
+    /// counted alone, or before command version 10.
     pub fn credit_party(&self, address: &str, day: u64) -> Result<Vec<String>> {
         let miner = self.number_of(address)?;
         let party = if day >= self.boundary()?.end_day {
@@ -135,7 +130,7 @@ impl LedgerView<'_> {
         party.into_iter().map(|it| self.address_of(it)).collect()
     }
 
-    /// The code of a user, and what came of it in this view's coin.
+    /// Returns a user's referral code and its results in this view's coin.
     pub fn referrer(&self, user_id: u64) -> Result<Option<Referrer>> {
         if let Some(stored) = self.load(key::referrer(user_id))? {
             return Ok(Some(super::payees::as_of(stored, self.time_ms()?)));
@@ -149,7 +144,7 @@ impl LedgerView<'_> {
         Ok(None)
     }
 
-    /// A user's commissions, newest first, before the day `before`.
+    /// Returns a user's commissions before day `before`, newest first.
     pub fn commissions(
         &self,
         user_id: u64,
@@ -160,12 +155,12 @@ impl LedgerView<'_> {
         self.page_back(range, limit, |_, commission| Ok(commission))
     }
 
-    /// Who has brought an address.
+    /// Returns the referral that an address is bound to, if any.
     pub fn referral(&self, address: &str) -> Result<Option<Referral>> {
         self.load(key::referral(self.number_of(address)?))
     }
 
-    /// The bonus of the period that a moment is in, if one is announced.
+    /// Returns the bonus of the period that contains `now_ms`, if one is announced.
     pub fn next_bonus(&self, now_ms: u64) -> Result<Option<NextBonus>> {
         let Some(rules) = self.settings()?.as_ref().and_then(bonus_of) else {
             return Ok(None);
@@ -181,12 +176,12 @@ impl LedgerView<'_> {
         }))
     }
 
-    /// The bonuses that are done with, newest first, that ended before the day `before`.
+    /// Returns the completed bonuses whose period ended before day `before`, newest first.
     pub fn bonuses(&self, before: Option<u64>, limit: usize) -> Result<Vec<Bonus>> {
         self.page_back(key::bonuses_below(before), limit, |_, row| read(&row))
     }
 
-    /// The bonus whose period ended with this day, from its first payment on.
+    /// Returns the bonus whose period ended on `last_day`, once its payment has started.
     pub fn bonus(&self, last_day: u64) -> Result<Option<Bonus>> {
         let run = self.load(key::credit_head())?.unwrap_or_default();
         let is_this = |bonus: &row::Bonus| bonus.last_day == last_day && bonus.pot_atomic > 0;
@@ -195,7 +190,7 @@ impl LedgerView<'_> {
         bonus.as_ref().map(read).transpose()
     }
 
-    /// Its parts, in order of the miners' numbers, after the number `after`.
+    /// Returns the parts of a bonus, ordered by miner number and starting after `after`.
     pub fn bonus_parts(
         &self,
         last_day: u64,
@@ -209,7 +204,6 @@ impl LedgerView<'_> {
         })
     }
 
-    /// The part of one miner in it.
     pub fn bonus_part(&self, last_day: u64, address: &str) -> Result<Option<BonusPart>> {
         let number = self.number_of(address)?;
         let part = self.load(key::bonus_part(last_day, number))?;
@@ -225,7 +219,7 @@ impl LedgerView<'_> {
         })
     }
 
-    /// 0, which is nobody's, for an unknown address.
+    /// Returns 0, which no miner has, for an unknown address.
     fn number_of(&self, address: &str) -> Result<u64> {
         Ok(self.load(key::miner(address))?.unwrap_or_default().number)
     }

@@ -13,7 +13,7 @@ use crate::key;
 use crate::reader::{LedgerView, Result};
 use crate::record::damaged;
 
-/// What the pool earned and spent in a period.
+/// The pool's income and expenses in a period.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Income {
     /// Rewards of settled blocks, including the miners' part.
@@ -22,7 +22,7 @@ pub struct Income {
     pub pplns_fees_atomic: i128,
     /// Fees of solo blocks, before donations and incentives.
     pub solo_fees_atomic: i128,
-    /// Rewards of PPS and FPPS blocks, minus what PPS and FPPS shares were credited.
+    /// Rewards of PPS and FPPS blocks, minus the credits for PPS and FPPS shares.
     pub reserve_result_atomic: i128,
     /// Rebates, commissions and bonuses that were credited.
     pub incentives_atomic: i128,
@@ -33,7 +33,7 @@ pub struct Income {
 }
 
 impl Income {
-    /// Fees and the reserve's result, minus incentives, donations and network fees.
+    /// Returns fees plus the reserve's result, minus incentives, donations and network fees.
     pub fn net_atomic(&self) -> i128 {
         self.pplns_fees_atomic + self.solo_fees_atomic + self.reserve_result_atomic
             - self.incentives_atomic
@@ -42,21 +42,18 @@ impl Income {
     }
 }
 
-/// The income in a stretch of the journal. A day can continue on the next page.
+/// The income in one page of the journal. A day may continue on the next page.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct IncomePage {
-    /// By UTC day, counted from the Unix epoch; days without journal entries are missing.
+    /// Keyed by UTC day since the Unix epoch. Days without journal entries are omitted.
     pub days: BTreeMap<u64, Income>,
-    /// The log index at which the next page starts; none on the last page.
+    /// Log index at which the next page starts; `None` on the last page.
     pub next_index: Option<u64>,
 }
 
 impl LedgerView<'_> {
-    /// The income of the journal entries from a time and a log index on. Stops at the first command
-    /// after `entries_max` entries.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns the income of the journal entries from `since_ms` and `from_index` onwards. Stops at
+    /// the first command boundary after `entries_max` entries.
     pub fn income(&self, since_ms: u64, from_index: u64, entries_max: usize) -> Result<IncomePage> {
         let mut page = IncomePage::default();
         let Some(first) = self.first_entry_since(since_ms)? else {
@@ -93,7 +90,8 @@ impl LedgerView<'_> {
         Ok(())
     }
 
-    /// The entry does not name the scheme of a fee that was set aside for incentives; the block does.
+    /// Reads the block, because the entry does not show the scheme of a fee that was set aside for
+    /// incentives.
     fn add_block(&self, income: &mut Income, number: u64) -> Result<()> {
         let block = self.load(key::block(number))?.unwrap_or_default();
         let Some(End::Settled(settled)) = &block.end else {

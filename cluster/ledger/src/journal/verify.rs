@@ -1,6 +1,7 @@
-//! The journal against the accounts, against every miner, and against what finds its entries.
+//! Verifies the journal against the accounts, every miner's record and the journal's indexes.
 //!
-//! Nothing is kept of it but sums. They start from the summaries of what was pruned, or from a checkpoint.
+//! Only sums are held in memory. They start from the summaries of pruned entries, or from a
+//! checkpoint.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -18,7 +19,7 @@ use crate::{StateError, StateRead};
 
 type Amounts = BTreeMap<i32, i128>;
 
-/// Returns the sums of the entries that can no longer change, and how many entries it read.
+/// Returns the sums of the entries that can no longer change, and the number of entries read.
 pub(crate) fn check(
     scan: &mut Scan<'_>,
     accounts: &row::Accounts,
@@ -69,7 +70,7 @@ pub(crate) fn check(
     Ok((closed, count))
 }
 
-/// The log index of the oldest entry that can still grow, or that of the next command.
+/// Returns the log index of the oldest entry that can still grow, or of the next command.
 fn first_growing_index(scan: &Scan<'_>, head: &row::Head) -> Result<u64, StateError> {
     let hours = [scan.load(key::paid_hour())?, scan.load(key::debt_hour())?];
     let is_running = |it: &row::PaidHour| it.index > 0 && it.hour >= head.time_ms / PAID_HOUR_MS;
@@ -77,7 +78,7 @@ fn first_growing_index(scan: &Scan<'_>, head: &row::Head) -> Result<u64, StateEr
     Ok(growing.min().unwrap_or(head.index + 1))
 }
 
-/// The indexes of the journal, in the order of [`Index`].
+/// Names of the journal's indexes, in the order of [`Index`].
 const INDEXES: [&str; 4] = ["miner", "block", "payout", "time"];
 
 #[derive(Clone, Copy)]
@@ -88,7 +89,7 @@ enum Index {
     Time,
 }
 
-/// The keys by block and by payout outlive their entries, which precede `first_stored`.
+/// Ignores the block and payout index keys of pruned entries, which precede `first_stored`.
 fn all_marks(state: &dyn StateRead, first_stored: EntryPlace) -> Result<[Marks; 4], StateError> {
     let is_stored = |key: &[u8]| key::entry_at_end(key).is_none_or(|it| it >= first_stored);
     Ok([
@@ -99,17 +100,18 @@ fn all_marks(state: &dyn StateRead, first_stored: EntryPlace) -> Result<[Marks; 
     ])
 }
 
-/// What the entries add up to, and the keys that must find them.
+/// The sums of the scanned entries, and their expected index keys.
 #[derive(Default)]
 struct Found {
     sums: Amounts,
     of_miners: BTreeMap<u64, Amounts>,
-    /// The lines of the next entry that are pruned already.
+    /// Sums of the next entry's lines that are already pruned.
     pruned_lines: Amounts,
     marks: [Marks; 4],
-    /// After a checkpoint, keys are looked up instead of scanning whole indexes: those that exist.
+    /// The expected keys that exist. Set after a checkpoint, when keys are looked up individually
+    /// instead of scanning whole indexes.
     looked_up: Option<[Marks; 4]>,
-    /// The entries of one command have one time.
+    /// All entries of one command share one key in the time index.
     last_index: u64,
 }
 
@@ -159,13 +161,13 @@ impl Found {
     }
 }
 
-/// A sum that does not fit makes the checkpoint wrong, which costs a full verification.
+/// An overflowing sum makes the checkpoint incorrect, which only forces a full verification.
 fn narrowed(amounts: &Amounts) -> BTreeMap<i32, i64> {
     let narrow = |(account, sum): (&i32, &i128)| (*account, i64::try_from(*sum).unwrap_or(0));
     amounts.iter().map(narrow).collect()
 }
 
-/// Some keys, in whatever order: how many, and the sum of their hashes.
+/// An order-independent digest of keys: their count and the sum of their hashes.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Marks {
     count: u64,
@@ -226,7 +228,7 @@ fn check_entry(
     Ok(())
 }
 
-/// The lines of an entry add up to what it says about the accounts of miners.
+/// Checks that an entry's lines sum to its amounts for the miners' accounts.
 fn check_lines(
     scan: &mut Scan<'_>,
     entry: &row::JournalEntry,

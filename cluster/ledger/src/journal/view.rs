@@ -1,4 +1,4 @@
-//! The journal.
+//! Queries for the journal.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -12,18 +12,17 @@ use crate::record::{damaged, keys, wide};
 
 pub use row::EntryKind;
 
-/// Most entries that one question about an account looks at.
+/// Maximum number of entries that one account query scans.
 pub const ENTRIES_LOOKED_AT: usize = 10_000;
 
-/// Which entry: its log index and its kind, in which order the journal is.
+/// The log index and kind of an entry, which also define the journal's order.
 pub type EntryPlace = (u64, EntryKind);
 
-/// A balanced change of accounts.
+/// A balanced set of account changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct JournalEntry {
-    /// Log index of the command; of the first one, where an hour's paid work is gathered.
+    /// Log index of the command; for an hourly entry, of the first command.
     pub index: u64,
-    /// What it is about.
     pub kind: EntryKind,
     /// Ledger time.
     pub time_ms: u64,
@@ -31,15 +30,13 @@ pub struct JournalEntry {
     pub last_index: u64,
     /// Ledger time of the last command.
     pub last_time_ms: u64,
-    /// Whose command; empty for an hour's paid work.
+    /// Author of the command; empty for an hourly entry.
     pub author: String,
-    /// Why, where the command says so.
+    /// Reason from the command, if it has one.
     pub reason: String,
-    /// The block it is about.
     pub block_number: Option<u64>,
-    /// The payout it is about.
     pub payout_id: Option<u64>,
-    /// The day that it credits, or the last one of the period of its bonus.
+    /// The credited day, or the last day of a bonus period.
     pub day: Option<u64>,
     /// Changes by account, in atomic units; their sum is zero.
     pub amounts: BTreeMap<Account, i64>,
@@ -48,37 +45,34 @@ pub struct JournalEntry {
 /// One miner's part of an entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct JournalLine {
-    /// The miner's number, in which order lines are listed.
+    /// Lines are ordered by this number.
     pub miner_number: u64,
-    /// The miner's address.
     pub miner: String,
     /// Changes by account, in atomic units.
     pub amounts: BTreeMap<Account, i64>,
-    /// Shares that were paid at once.
+    /// Number of PPS and FPPS shares paid.
     pub shares: u64,
-    /// Their score, in 2^-64 of the expected work of a block.
+    /// Score of those shares, in units of 2^-64 of a block's expected work.
     pub score: u128,
-    /// The fee that the miner paid here; 0 unless something was set aside for incentives then.
+    /// Fee paid by the miner; 0 unless part of it was set aside for incentives.
     pub fee_atomic: u64,
 }
 
-/// Which entries of the journal are asked for.
+/// Selects journal entries, which are returned oldest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum JournalQuery {
-    /// All, oldest first, behind the entry of that index and kind.
+    /// All entries after the given one.
     After(Option<EntryPlace>),
-    /// Those that began at that ledger time or later, oldest first.
+    /// Entries that began at or after this ledger time.
     Since(u64),
-    /// Those about a block, oldest first.
+    /// Entries about a block.
     Block(u64),
-    /// Those about a payout, oldest first.
+    /// Entries about a payout.
     Payout(u64),
 }
 
-/// The journal, including its archived part. Every method fails only when the state or the archive cannot
-/// be read.
+/// These queries include archived entries, so they also fail if the archive cannot be read.
 impl LedgerView<'_> {
-    /// Entries of the journal.
     pub fn journal(&self, query: JournalQuery, limit: usize) -> Result<Vec<JournalEntry>> {
         match query {
             JournalQuery::After(None) => self.entries(0, None, limit),
@@ -92,11 +86,11 @@ impl LedgerView<'_> {
         }
     }
 
-    /// Entries that change an account, oldest first, behind the entry `after`; and behind which entry
-    /// to go on, unless that was all.
+    /// Returns the entries after `after` that change an account, oldest first, and a cursor if more
+    /// entries remain.
     ///
-    /// Looks at [`ENTRIES_LOOKED_AT`] entries at most, so that an account that hardly ever changes
-    /// costs no more than another one: there may be more although few or none are returned.
+    /// Scans at most [`ENTRIES_SCANNED_MAX`] entries, so that a rarely used account costs no more
+    /// than any other. There may be more even if few or none are returned.
     pub fn journal_of_account(
         &self,
         account: Account,
@@ -120,7 +114,7 @@ impl LedgerView<'_> {
         Ok((entries, last.filter(|_| has_more)))
     }
 
-    /// The part of one miner in an entry.
+    /// Returns one miner's line in an entry.
     pub fn journal_line(&self, entry: &JournalEntry, address: &str) -> Result<Option<JournalLine>> {
         let Some(miner) = self.load(key::miner(address))? else {
             return Ok(None);
@@ -132,8 +126,8 @@ impl LedgerView<'_> {
             .transpose()
     }
 
-    /// Entries with a part of one miner, newest first, below the log index `before`; each with
-    /// that part.
+    /// Returns a miner's entries below log index `before`, newest first, each with the miner's
+    /// line.
     pub fn statement(
         &self,
         address: &str,
@@ -153,7 +147,7 @@ impl LedgerView<'_> {
         Ok(statement)
     }
 
-    /// The parts of miners in an entry, in order of their numbers, behind the number `after`.
+    /// Returns the lines of an entry, ordered by miner number and starting after `after`.
     pub fn journal_lines(
         &self,
         entry: &JournalEntry,
@@ -186,7 +180,7 @@ impl LedgerView<'_> {
         Ok(entries)
     }
 
-    /// The entries that keys of a range find.
+    /// Returns the entries that a range of index keys refers to.
     fn entries_of(&self, index: Range<Mark>, limit: usize) -> Result<Vec<JournalEntry>> {
         let marks = keys(self.state, index, limit)?;
         let places = marks.iter().take(limit);
@@ -239,7 +233,7 @@ fn read_amounts(amounts: BTreeMap<i32, i64>) -> Result<BTreeMap<Account, i64>> {
     amounts.into_iter().map(read).collect()
 }
 
-/// Name of a kind of entry as it appears in the API and in exports.
+/// Returns the name of an entry kind in the API and in exports.
 pub fn entry_kind_name(kind: EntryKind) -> &'static str {
     match kind {
         EntryKind::EntryUnspecified => "unspecified",

@@ -1,5 +1,5 @@
-//! Ranges of the keys of the archive, and of what it takes over. Each excludes its end, and one that
-//! begins after 0 is complete.
+//! Key ranges of the archive and of the records that it replaces. Each range excludes its end, and
+//! a range that starts after 0 covers all records.
 
 use raftpool_proto::ledger as row;
 
@@ -62,7 +62,7 @@ pub(crate) fn journal_times_below(time_ms: u64) -> Range<row::Reference> {
     JOURNAL_TIME.all().below(Some(JOURNAL_TIME.prefix(time_ms)))
 }
 
-/// Entries with a line of the miner, by log index.
+/// Index keys of the entries with a line for the miner, by log index.
 pub(crate) fn statements_between(miner: u64, first: u64, end: u64) -> Range<Mark> {
     let at = |index: u64| STATEMENT.prefix((miner, index));
     Range::between(at(first), at(end.max(first)))

@@ -1,4 +1,4 @@
-//! Ranges of the keys of credits, referrals and bonuses.
+//! Key ranges of credits, referrals and bonuses.
 
 use raftpool_proto::ledger as row;
 

@@ -1,4 +1,4 @@
-//! What a key says of its record.
+//! Extracts the parts of a key.
 
 use raftpool_proto::ledger::{self as row, EntryKind};
 
@@ -10,49 +10,48 @@ fn number_at(key: &[u8], position: usize) -> Option<u64> {
     Some(u64::from_be_bytes(bytes))
 }
 
-/// Text right behind the kind: a miner's address.
+/// Returns the text directly after the kind, such as a miner's address.
 pub(crate) fn text_after_kind(key: &[u8]) -> &[u8] {
     key.get(PREFIX..).unwrap_or_default()
 }
 
-/// Number right behind the kind.
+/// Returns the number directly after the kind.
 pub(crate) fn number_after_kind(key: &[u8]) -> Option<u64> {
     number_at(key, PREFIX)
 }
 
-/// Text behind a number: a balance's miner.
+/// Returns the text after a number, such as the address in a balance key.
 pub(crate) fn text_after_number(key: &[u8]) -> &[u8] {
     key.get(PREFIX + 8..).unwrap_or_default()
 }
 
-/// The name in a worker's key.
+/// Returns the name in a worker key.
 pub(crate) fn worker_name<'k>(key: &'k [u8], address: &str) -> &'k [u8] {
     key.get(PREFIX + 2 + address.len()..).unwrap_or_default()
 }
 
-/// Miner's address in the key of a token.
+/// Returns the miner's address in a token key.
 pub(crate) fn token_owner(key: &[u8]) -> Option<&[u8]> {
     let length: [u8; 2] = key.get(PREFIX..PREFIX + 2)?.try_into().ok()?;
     key.get(PREFIX + 2..PREFIX + 2 + usize::from(u16::from_be_bytes(length)))
 }
 
-/// The key of the ban that an index key of its end stands for.
+/// Returns the key of the ban that an expiry index key refers to.
 pub(crate) fn ban_of_end(end: &Key<Mark>) -> Key<row::Ban> {
     let worker = end.as_bytes().get(PREFIX + 1 + 8..);
     BAN.prefix(worker.unwrap_or_default())
 }
 
-/// The number that a key ends with.
 pub(crate) fn number_at_end(key: &[u8]) -> Option<u64> {
     number_at(key, key.len().checked_sub(8)?)
 }
 
-/// The miner's number in the key of a line of the journal.
+/// Returns the miner number in a journal line key.
 pub(crate) fn miner_of_line(key: &[u8]) -> Option<u64> {
     number_at(key, PREFIX + 9)
 }
 
-/// The log index and kind at the end of a key that finds an entry by something else.
+/// Returns the log index and kind at the end of a journal index key.
 pub(crate) fn entry_at_end(key: &[u8]) -> Option<(u64, EntryKind)> {
     let (entry, rest) = key.split_last()?;
     let index = number_at(rest, rest.len().checked_sub(8)?)?;

@@ -1,4 +1,4 @@
-//! Ranges of records that are read together.
+//! Key ranges of records that are read together.
 
 use raftpool_proto::ledger::{self as row, EntryKind};
 
@@ -6,17 +6,16 @@ use super::table::*;
 use super::typed::{Mark, Range};
 use crate::series::step::{Owner, Step};
 
-/// Changes by hand below a log index.
+/// Audit entries below a log index.
 pub(crate) fn audits_below(index: u64) -> Range<row::Audit> {
     AUDIT.all().below(Some(audit(index)))
 }
 
-/// Entries of the window from number `first` on.
 pub(crate) fn window_entries_from(first: u64) -> Range<row::WindowEntry> {
     WINDOW_ENTRY.all().starting_at(window_entry(first))
 }
 
-/// Sums of miners of numbers above this one, or all.
+/// Window sums of the miners numbered above `miner`, or of all miners.
 pub(crate) fn window_sums_after(miner: Option<u64>) -> Range<row::Score> {
     WINDOW_SUM.all().after(miner.map(window_sum))
 }
@@ -47,12 +46,12 @@ pub(crate) fn own_balances_from(threshold_atomic: u64) -> Range<Mark> {
     OWN_BALANCE.all().starting_at(first)
 }
 
-/// Spans of everybody.
+/// Spans of all owners.
 pub(crate) fn spans() -> Range<row::Span> {
     SPAN.all()
 }
 
-/// Spans of an owner from the first number up to, but without, the second.
+/// Spans of an owner numbered `first..end`.
 pub(crate) fn spans_between(
     owner: Owner<'_>,
     step: Step,
@@ -74,13 +73,13 @@ pub(crate) fn blocks_undistributed() -> Range<row::Reference> {
     BLOCK_UNDISTRIBUTED.all()
 }
 
-/// All weights of a block in records that begin at the miner's number `first` or later.
+/// A block's weight records that start at or after miner number `first`.
 pub(crate) fn block_weights_from(number: u64, first: u64) -> Range<row::Weights> {
     let weights = BLOCK_WEIGHTS.under(number);
     weights.starting_at(block_weights(number, first))
 }
 
-/// The weights of a block in records that begin at the miner's number `last` or before.
+/// A block's weight records that start at or before miner number `last`.
 pub(crate) fn block_weights_up_to(number: u64, last: u64) -> Range<row::Weights> {
     Range::between(block_weights(number, 0), block_weights(number, last).next())
 }
@@ -110,7 +109,6 @@ pub(crate) fn all_preferences() -> Range<row::MinerPreferences> {
     PREFERENCES.all()
 }
 
-/// Holds behind that of an address, or all.
 pub(crate) fn holds_after(address: Option<&str>) -> Range<row::Hold> {
     HOLD.all().after(address.map(hold))
 }
@@ -119,7 +117,6 @@ pub(crate) fn all_abandoned() -> Range<row::Reference> {
     ABANDONED.all()
 }
 
-/// Bans behind that of a worker, or all.
 pub(crate) fn bans_after(worker: Option<(&str, &str)>) -> Range<row::Ban> {
     BAN.all().after(worker.map(|(address, name)| ban(address, name)))
 }
@@ -132,22 +129,20 @@ pub(crate) fn ban_ends() -> Range<Mark> {
     BAN_END.all()
 }
 
-/// The index of bans that are over at this time.
+/// Expiry index keys of the bans that have expired by `time_ms`.
 pub(crate) fn ban_ends_until(time_ms: u64) -> Range<Mark> {
     ban_ends().below(Some(BAN_END.prefix(time_ms.saturating_add(1))))
 }
 
-/// The index of bans that are not over at this time.
+/// Expiry index keys of the bans that are still active at `time_ms`.
 pub(crate) fn ban_ends_after(time_ms: u64) -> Range<Mark> {
     ban_ends().starting_at(BAN_END.prefix(time_ms.saturating_add(1)))
 }
 
-/// Tokens of one address.
 pub(crate) fn tokens_of(address: &str) -> Range<row::Token> {
     TOKEN.under(address)
 }
 
-/// Tokens of all addresses.
 pub(crate) fn tokens() -> Range<row::Token> {
     TOKEN.all()
 }
@@ -156,7 +151,6 @@ pub(crate) fn token_rules_after(address: Option<&str>) -> Range<row::TokenRule> 
     TOKEN_RULE.all().after(address.map(token_rule))
 }
 
-/// What all owners did.
 pub(crate) fn owners() -> Range<row::Owner> {
     OWNER.all()
 }
@@ -165,17 +159,15 @@ pub(crate) fn labels_of(address: &str) -> Range<row::OwnLabel> {
     LABEL.under(address)
 }
 
-/// Entries of the journal from a log index on.
 pub(crate) fn journal_entries_from(index: u64) -> Range<row::JournalEntry> {
     JOURNAL_ENTRY.all().starting_at(JOURNAL_ENTRY.prefix(index))
 }
 
-/// Entries behind this one.
 pub(crate) fn journal_entries_after(index: u64, entry: EntryKind) -> Range<row::JournalEntry> {
     JOURNAL_ENTRY.all().after(Some(journal_entry(index, entry)))
 }
 
-/// Lines of one entry, behind that of the miner of number `after`.
+/// Lines of one entry, after miner number `after`.
 pub(crate) fn journal_lines(index: u64, entry: EntryKind, after: u64) -> Range<row::JournalLine> {
     let lines = JOURNAL_LINE.under((index, entry));
     lines.after(Some(journal_line(index, entry, after)))
@@ -189,7 +181,7 @@ pub(crate) fn journals_of_block(block: u64) -> Range<Mark> {
     JOURNAL_OF_BLOCK.under(block)
 }
 
-/// What finds entries by blocks.
+/// The index of journal entries by block.
 pub(crate) fn journals_of_blocks() -> Range<Mark> {
     JOURNAL_OF_BLOCK.all()
 }
@@ -198,7 +190,7 @@ pub(crate) fn journals_of_payout(payout: u64) -> Range<Mark> {
     JOURNAL_OF_PAYOUT.under(payout)
 }
 
-/// What finds entries by payouts.
+/// The index of journal entries by payout.
 pub(crate) fn journals_of_payouts() -> Range<Mark> {
     JOURNAL_OF_PAYOUT.all()
 }

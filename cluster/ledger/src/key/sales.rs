@@ -1,4 +1,4 @@
-//! Ranges of the keys of sales.
+//! Key ranges of sales.
 
 use raftpool_proto::ledger::{self as row, Reference};
 
@@ -15,7 +15,7 @@ pub(crate) fn destination_users(coin: CoinId) -> Range<Reference> {
     DESTINATION_USER.under(u64::from(coin.field()))
 }
 
-/// The destinations of all coins that follow one.
+/// Destinations of all coins after the given one.
 pub(crate) fn destination_users_after(coin: u64, address: &str) -> Range<Reference> {
     let last = destination_user(coin, address);
     DESTINATION_USER.all().after(Some(last))

@@ -1,5 +1,4 @@
-//! The one table of records: the number each kind has in its keys, its scope, what follows the number,
-//! and the type of the record.
+//! The record table: each record kind's tag, scope, key parts and type.
 
 use raftpool_proto::ledger::{self as row, EntryKind};
 
@@ -30,11 +29,11 @@ macro_rules! records {
             key
         }
     )*
-        /// The number of each kind of record, and whether such a record is given: no other says what is
-        /// in it, so that no scan finds out that it is missing.
+        /// The tag of each record kind, and whether it is marked `given`. The content of such a
+        /// record cannot be derived from other records, so no scan can detect that it is missing.
         pub const RECORD_KINDS: &[(u8, bool)] = &[$(($tag[0], records!(@given $($given)?)),)*];
 
-        /// The scope of each kind of record, by its number. Kinds that share a number share their scope.
+        /// The scope of each record kind, indexed by tag. Kinds that share a tag share a scope.
         pub(super) const SCOPES: [Option<Scope>; 256] = {
             let mut scopes = [None; 256];
             $(
@@ -46,7 +45,7 @@ macro_rules! records {
     };
 }
 
-// A number is given once and for ever; 0x11 and 0x33 are not to be used again.
+// Tags are permanent. 0x11 and 0x33 are retired and must not be reused.
 records! {
     HEAD [0x01] Global head() -> row::Head, given;
     SETTINGS [0x02] PerCoin settings() -> Settings, given;
@@ -69,7 +68,7 @@ records! {
 
     MINER [0x20] PerCoin miner(address: &str) -> row::Miner;
     WORKER [0x21] PerCoin worker(address: &str, name: &str) -> row::Worker;
-    /// Index of positive balances, to find the largest ones first.
+    /// Index of positive balances, for finding the largest first.
     BALANCE [0x22] PerCoin balance(balance_atomic: u64, address: &str) -> Mark;
     MINER_NUMBER [0x23] PerCoin miner_number(number: u64) -> row::MinerNumber;
     SPAN [0x24] PerCoin span(owner: Owner<'_>, step: Step, number: u64) -> row::Span;
@@ -88,14 +87,14 @@ records! {
     VARIANT_OWNER [0x42] PerCoin variant_owner(tx_hash: &[u8]) -> row::Reference;
     MINER_PAYOUT [0x43] PerCoin miner_payout(address: &str, id: u64) -> row::Reference;
     PREFERENCES [0x44] PerCoin preferences(address: &str) -> row::MinerPreferences;
-    /// Why an address is not paid.
+    /// A hold on payouts to an address, with its reason.
     HOLD [0x45] PerCoin hold(address: &str) -> row::Hold;
-    /// Index of the balances that reach a threshold of the miner's own.
+    /// Index of the balances that reach the miner's own threshold.
     OWN_BALANCE [0x46] PerCoin own_balance(balance_atomic: u64, address: &str) -> Mark;
-    /// Index of the payouts that were abandoned.
+    /// Index of abandoned payouts.
     ABANDONED [0x47] PerCoin abandoned(id: u64) -> row::Reference;
     RECOVERY [0x48] PerCoin recovery() -> row::Recovery, given;
-    /// The log index at which the move of this index was reversed.
+    /// The log index at which the transfer at `index` was reversed.
     REVERSAL [0x49] PerCoin reversal(index: u64) -> row::Reference, given;
     APPROVAL_WATCH [0x4a] PerCoin approval_watch() -> row::ApprovalWatch, given;
     MOVED_FUNDS [0x59] PerCoin moved_funds() -> row::MovedFunds, given;
@@ -115,9 +114,8 @@ records! {
     GATEWAY [0xa5] PerCoin gateway(provider: u64) -> row::Gateway, given;
 
     BANS_HEAD [0x50, 0] PerCoin bans_head() -> row::Bans;
-    /// The ban of a worker.
     BAN [0x50, 1] PerCoin ban(address: &str, worker: &str) -> row::Ban;
-    /// Index of bans by when they are over.
+    /// Index of bans by expiry time.
     BAN_END [0x50, 2] PerCoin ban_end(until_ms: u64, address: &str, worker: &str) -> Mark;
     /// The ban of a network or of an address; the other part is empty.
     BROAD_BAN [0x50, 3] PerCoin broad_ban(network: &str, address: &str) -> row::Ban;
@@ -126,23 +124,23 @@ records! {
     TOKENS_HEAD [0x53] PerCoin tokens_head() -> row::TokensHead;
     OWNER [0x54] PerCoin owner(address: &str) -> row::Owner, given;
     LABEL [0x55] PerCoin label(address: &str, worker: &str) -> row::OwnLabel, given;
-    /// When the books began anew.
+    /// The latest restore of the ledger.
     BEGINNING [0x56] PerCoin beginning() -> row::Beginning, given;
-    /// The time to which the ledger was last set back.
+    /// The time to which the ledger was last rewound.
     REWOUND [0x57] Global rewound() -> row::Reference, given;
 
     JOURNAL_ENTRY [0x60] PerCoin journal_entry(index: u64, entry: EntryKind) -> row::JournalEntry;
     JOURNAL_LINE [0x61] PerCoin journal_line(index: u64, entry: EntryKind, miner: u64) -> row::JournalLine;
-    /// That a miner has a line in an entry.
+    /// Index of the entries in which a miner has a line.
     STATEMENT [0x62] PerCoin statement(miner: u64, index: u64, entry: EntryKind) -> Mark;
     JOURNAL_OF_BLOCK [0x63] PerCoin journal_of_block(block: u64, index: u64, entry: EntryKind) -> Mark;
     JOURNAL_OF_PAYOUT [0x64] PerCoin journal_of_payout(payout: u64, index: u64, entry: EntryKind) -> Mark;
-    /// When an entry began.
+    /// Index of entries by start time.
     JOURNAL_TIME [0x65] PerCoin journal_time(time_ms: u64, index: u64) -> row::Reference;
-    /// Weights of a block, of miners from the number `first` on.
+    /// A block's weights, starting at miner number `first`.
     BLOCK_WEIGHTS [0x66] PerCoin block_weights(number: u64, first: u64) -> row::Weights;
     WINDOW_SUM [0x67] PerCoin window_sum(miner: u64) -> row::Score;
-    /// Blocks whose amount is not handed out to all miners yet.
+    /// Index of the blocks that are not fully distributed.
     BLOCK_UNDISTRIBUTED [0x68] PerCoin block_undistributed(number: u64) -> row::Reference;
     PAID_HOUR [0x69] PerCoin paid_hour() -> row::PaidHour, given;
     DEBT_HOUR [0x6c] PerCoin debt_hour() -> row::PaidHour, given;
@@ -157,7 +155,7 @@ records! {
     OWNING_USER [0x72, 3] Global owning_user(address: &str) -> row::Reference;
     OPERATOR [0x72, 4] Global operator(name: &str) -> row::Reference;
     PENDING_USER [0x72, 5] Global pending_user(name: &str) -> row::Reference;
-    /// Index of users by when it is looked at whether they are idle.
+    /// Index of users by the time of their next inactivity check.
     USER_REVIEW [0x72, 6] Global user_review(time_ms: u64, user: u64) -> row::Reference;
     COUNT [0x73] Global count(day: u64, quota: u64, who: &[u8]) -> row::Count, given;
     GROUPS [0x74] Global groups(user: u64) -> row::Groups, given;
@@ -171,7 +169,7 @@ records! {
     REPORT_END [0x79, 3] Global report_end(time_ms: u64, user: u64, subject: &[u8]) -> row::Reference;
     /// Index of confirmed mailboxes, for logins.
     MAILBOX [0x79, 4] Global mailbox(fingerprint: &[u8], user: u64) -> row::Reference;
-    /// What happened to an address whose followers are still to be told.
+    /// An event of an address whose followers have not been notified yet.
     EVENT [0x7a] Global event(id: u64) -> Fact;
     REPORT [0x7b] Global report(user: u64, subject: &[u8]) -> row::Report;
     INVITATIONS [0x7c] Global invitations() -> row::Invitations, given;
@@ -181,7 +179,7 @@ records! {
     REFERRER [0x82] PerCoin referrer(user: u64) -> row::Referrer;
     REFERRAL_CODE [0x83] Global referral_code(code: &str) -> row::Reference;
     REFERRAL [0x84] PerCoin referral(miner: u64) -> row::Referral, given;
-    /// What the running day's run has gathered for a referrer, until it pays it.
+    /// The commission that the current daily run has accrued for a referrer but not yet paid.
     COMMISSION_DUE [0x85] PerCoin commission_due(user: u64) -> row::Commission;
     COMMISSION [0x86] PerCoin commission(user: u64, day: u64) -> row::Commission;
     BONUS [0x87] PerCoin bonus(last_day: u64) -> row::Bonus, given;
@@ -193,6 +191,6 @@ records! {
     CREDIT_SUMMARY [0x93] PerCoin credit_summary(day: u64) -> row::CreditSummary;
     /// The sum of the pruned days of a miner or worker.
     PRUNED_WORK [0x94] PerCoin pruned_work(owner: Owner<'_>) -> row::Span;
-    /// Only for a credit that counted several addresses.
+    /// Exists only for a credit that combined several addresses.
     CREDIT_PARTY [0x95] PerCoin credit_party(miner: u64, day: u64) -> row::Party, given;
 }

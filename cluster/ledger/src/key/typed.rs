@@ -1,4 +1,4 @@
-//! Keys that know which record lies under them, so that reading another one does not compile.
+//! Keys typed by their record, so that reading a record as the wrong type does not compile.
 
 use std::marker::PhantomData;
 
@@ -10,20 +10,20 @@ use crate::series::step::{Owner, Step};
 
 const COIN_BYTES: usize = 4;
 
-/// Length of coin and kind.
+/// Length of the coin and kind prefix.
 pub(super) const PREFIX: usize = COIN_BYTES + 1;
 
-/// What lies under a key that says everything by itself.
+/// The record type of a key that has no value.
 pub struct Mark;
 
-/// Whether a kind of record exists once, or once for each coin.
+/// Whether a record kind is global or exists once per coin.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Scope {
     Global,
     PerCoin,
 }
 
-/// A kind of record: its number in keys, and its type.
+/// A record kind: its tag in keys, and its type.
 pub(super) struct Kind<R> {
     tag: &'static [u8],
     record: PhantomData<fn() -> R>,
@@ -35,7 +35,7 @@ impl<R> Kind<R> {
         Self { tag, record }
     }
 
-    /// The key of the only record, or what the keys of all records begin with.
+    /// Returns the key of a singleton record, or the common prefix of all records of this kind.
     pub(super) fn key(&self) -> Key<R> {
         let mut bytes = Vec::with_capacity(PREFIX + 72);
         bytes.extend_from_slice(&CoinId::DEFAULT.number().to_be_bytes());
@@ -43,30 +43,30 @@ impl<R> Kind<R> {
         Key::of(bytes)
     }
 
-    /// What keys with this first part begin with.
+    /// Returns the prefix of the keys with this first part.
     pub(super) fn prefix(&self, part: impl Part) -> Key<R> {
         let mut key = self.key();
         part.push(&mut key.bytes);
         key
     }
 
-    /// Every record of this kind.
+    /// Returns the range of all records of this kind.
     pub(super) fn all(&self) -> Range<R> {
         Range::under(self.key())
     }
 
-    /// Every record of this kind with this first part.
+    /// Returns the range of the records with this first part.
     pub(super) fn under(&self, part: impl Part) -> Range<R> {
         Range::under(self.prefix(part))
     }
 }
 
-/// A part of a key.
+/// A component of a key.
 pub(super) trait Part: Sized {
-    /// Writes it in front of another part.
+    /// Appends a part that is followed by another part.
     fn push(self, key: &mut Vec<u8>);
 
-    /// Writes it at the end.
+    /// Appends the last part of a key.
     fn push_last(self, key: &mut Vec<u8>) {
         self.push(key);
     }
@@ -78,7 +78,7 @@ impl Part for u64 {
     }
 }
 
-/// Hashes and ids, which are all of one length.
+/// For hashes and IDs, which have a fixed length.
 impl Part for &[u8] {
     fn push(self, key: &mut Vec<u8>) {
         key.extend_from_slice(self);
@@ -87,7 +87,7 @@ impl Part for &[u8] {
 
 impl Part for &str {
     fn push(self, key: &mut Vec<u8>) {
-        // Names are bounded far below this when they enter; a longer one only ever is asked for.
+        // Stored names are limited to far less than this. A longer name can only occur in a lookup.
         let length = u16::try_from(self.len()).unwrap_or(u16::MAX);
         key.extend_from_slice(&length.to_be_bytes());
         self.push_last(key);
@@ -100,7 +100,7 @@ impl Part for &str {
 
 impl Part for EntryKind {
     fn push(self, key: &mut Vec<u8>) {
-        // There are a dozen kinds.
+        // There are far fewer than 256 kinds.
         key.push(u8::try_from(i32::from(self)).unwrap_or(u8::MAX));
     }
 }
@@ -138,23 +138,23 @@ impl<A: Part, B: Part> Part for (A, B) {
     }
 }
 
-/// Whether each coin has a record of its own under this key.
+/// Returns whether the key belongs to a per-coin record.
 pub(crate) fn is_per_coin(key: &[u8]) -> bool {
     let scope = |kind: &u8| SCOPES[usize::from(*kind)];
     key.get(COIN_BYTES).and_then(scope) == Some(Scope::PerCoin)
 }
 
-/// The coin that a key begins with.
+/// Returns the coin in a key's prefix.
 pub(crate) fn coin_of(key: &[u8]) -> CoinId {
     CoinId::new(key.first_chunk().copied().map_or(0, u32::from_be_bytes))
 }
 
-/// Puts another coin's number into a key.
+/// Replaces the coin in a key's prefix.
 pub(crate) fn set_coin(key: &mut [u8], coin: CoinId) {
     key[..COIN_BYTES].copy_from_slice(&coin.number().to_be_bytes());
 }
 
-/// Where a record of the type `R` is kept.
+/// The key of a record of type `R`.
 ///
 /// ```
 /// use raftpool_ledger::example::{ban, hold, load};
@@ -163,7 +163,7 @@ pub(crate) fn set_coin(key: &mut [u8], coin: CoinId) {
 /// # Ok::<_, raftpool_ledger::StateError>(())
 /// ```
 ///
-/// With the key of another record this does not compile:
+/// Using the key of another record type does not compile:
 ///
 /// ```compile_fail
 /// use raftpool_ledger::example::{ban, hold, load};
@@ -177,7 +177,7 @@ pub struct Key<R> {
 }
 
 impl<R> Key<R> {
-    /// A key as a scan of records of this type has found it.
+    /// Wraps a raw key from a scan of records of this type.
     pub(crate) fn of(bytes: Vec<u8>) -> Self {
         let record = PhantomData;
         Self { bytes, record }
@@ -191,7 +191,7 @@ impl<R> Key<R> {
         self.bytes
     }
 
-    /// The key right behind this one.
+    /// Returns the immediate successor of this key.
     pub(super) fn next(mut self) -> Self {
         self.bytes.push(0);
         self
@@ -199,14 +199,14 @@ impl<R> Key<R> {
 }
 
 impl Key<Span> {
-    /// The step and the number that the key ends with.
+    /// Returns the step and span number at the end of the key.
     pub(crate) fn place(&self) -> Option<(Step, u64)> {
         let (rest, number) = self.bytes.split_last_chunk()?;
         let step = Step::ALL.get(usize::from(*rest.last()?))?;
         Some((*step, u64::from_be_bytes(*number)))
     }
 
-    /// The key of the same owner and step with another number.
+    /// Returns the key with the same owner and step but another span number.
     pub(crate) fn with_number(&self, number: u64) -> Self {
         let mut bytes = self.bytes.clone();
         bytes.truncate(bytes.len().saturating_sub(size_of::<u64>()));
@@ -221,7 +221,7 @@ impl<R> PartialEq for Key<R> {
     }
 }
 
-/// Keys of records of one type: from the first up to, but without, the second.
+/// A half-open range of keys of one record type.
 pub(crate) struct Range<R> {
     start: Key<R>,
     end: Key<R>,
@@ -232,10 +232,11 @@ impl<R> Range<R> {
         Self { start, end }
     }
 
-    /// Every key that begins with this one.
+    /// Returns the range of all keys with this prefix.
     fn under(start: Key<R>) -> Self {
         let mut end = start.bytes.clone();
-        // The first byte is the coin's and never 0xff, so that this always finds a byte to raise.
+        // The first byte belongs to the coin and is never 0xff, so some byte can always be
+        // incremented.
         while let Some(last) = end.pop() {
             if let Some(raised) = last.checked_add(1) {
                 end.push(raised);
@@ -245,12 +246,12 @@ impl<R> Range<R> {
         Self::between(start, Key::of(end))
     }
 
-    /// Without what comes before a key.
+    /// Excludes the keys before `start`.
     pub(super) fn starting_at(self, start: Key<R>) -> Self {
         Self { start, ..self }
     }
 
-    /// Without a key and what comes before it.
+    /// Excludes `key` and all keys before it.
     pub(super) fn after(self, key: Option<Key<R>>) -> Self {
         match key {
             Some(key) => self.starting_at(key.next()),
@@ -258,7 +259,7 @@ impl<R> Range<R> {
         }
     }
 
-    /// Without a key and what comes behind it.
+    /// Excludes `key` and all keys after it.
     pub(super) fn below(self, key: Option<Key<R>>) -> Self {
         match key {
             Some(end) => Self { end, ..self },
@@ -266,7 +267,7 @@ impl<R> Range<R> {
         }
     }
 
-    /// The first key, and the one behind the last.
+    /// Returns the inclusive start and the exclusive end.
     pub(crate) fn bounds(&self) -> (&[u8], &[u8]) {
         (&self.start.bytes, &self.end.bytes)
     }

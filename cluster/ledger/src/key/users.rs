@@ -1,4 +1,4 @@
-//! Ranges and parts of the keys of users, their groups and their notices.
+//! Key ranges and key parts of users, groups and notifications.
 
 use raftpool_proto::ledger::{self as row, Reference};
 
@@ -24,7 +24,7 @@ pub(crate) fn user_indexes() -> [Range<Reference>; 8] {
     .map(|index| index.all())
 }
 
-/// Names that begin with a prefix, behind a name.
+/// User names that start with `prefix`, after the name `after`.
 pub(crate) fn user_names(prefix: &str, after: Option<&str>) -> Range<Reference> {
     let after = after.filter(|after| *after >= prefix);
     USER_NAME.under(prefix.as_bytes()).after(after.map(user_name))
@@ -62,12 +62,12 @@ pub(crate) fn all_worker_choices() -> Range<row::WorkerChoice> {
     WORKER_CHOICE.all()
 }
 
-/// What a user has chosen for the workers of an address.
+/// A user's choices for the workers of an address.
 pub(crate) fn worker_choices(user: u64, address: &str) -> Range<row::WorkerChoice> {
     WORKER_CHOICE.under((user, address))
 }
 
-/// The same from one name to another, both included.
+/// A user's choices for the workers named `first..=last`.
 pub(crate) fn worker_choices_between(
     user: u64,
     address: &str,
@@ -78,7 +78,7 @@ pub(crate) fn worker_choices_between(
     Range::between(key(first), key(last).next())
 }
 
-/// The worker's name in the key of a choice.
+/// Returns the worker name in the key of a choice.
 pub(crate) fn chosen_worker<'k>(key: &'k [u8], address: &str) -> &'k [u8] {
     key.get(PREFIX + 8 + 2 + address.len()..).unwrap_or_default()
 }
@@ -127,7 +127,8 @@ pub(crate) fn report_ends_until(time_ms: u64) -> Range<Reference> {
     until(&REPORT_END, time_ms)
 }
 
-/// The subject under which a coin's report is stored. Findings have UTF-8 keys, which never contain 0xff.
+/// Returns the subject under which a coin's report is stored. The 0xff prefix is unambiguous,
+/// because findings have UTF-8 keys.
 pub(crate) fn report_subject(coin: u32, key: &[u8]) -> Vec<u8> {
     match coin {
         0 => key.to_vec(),
@@ -135,12 +136,12 @@ pub(crate) fn report_subject(coin: u32, key: &[u8]) -> Vec<u8> {
     }
 }
 
-/// The report's subject in the index key of its end.
+/// Returns the subject in a report's expiry index key.
 pub(crate) fn subject_of_report_end(key: &[u8]) -> &[u8] {
     key.get(PREFIX + 1 + 16..).unwrap_or_default()
 }
 
-/// An index by time, up to and with this one.
+/// Returns the range of a time index up to and including `time_ms`.
 fn until(index: &Kind<Reference>, time_ms: u64) -> Range<Reference> {
     index.all().below(time_ms.checked_add(1).map(|end_ms| index.prefix(end_ms)))
 }

@@ -1,4 +1,4 @@
-//! Miners against the accounts, workers against miners.
+//! Verifies miners against the accounts, and workers against their miners.
 
 use std::collections::BTreeSet;
 

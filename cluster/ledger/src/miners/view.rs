@@ -1,4 +1,4 @@
-//! Miners and their workers.
+//! Queries for miners and their workers.
 
 use std::collections::BTreeMap;
 
@@ -9,75 +9,75 @@ use crate::reader::{LedgerView, Result};
 use crate::record::{text, wide};
 use crate::shares::meter;
 
-/// One miner's money and counts.
+/// A miner's balances and counters.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Miner {
     /// Canonical address text.
     pub address: String,
     /// Spendable: settled and not yet reserved for a payout.
     pub balance_atomic: u64,
-    /// Part of a reserved or sent payout that is not final.
+    /// Amount in payouts that are reserved or sent, but not final.
     pub in_flight_atomic: u64,
-    /// Transferred to the address, ever.
+    /// Total transferred to the address.
     pub paid_atomic: u64,
-    /// Network fees borne on payouts, ever.
+    /// Total network fees paid on payouts.
     pub network_fees_atomic: u64,
-    /// Part of a sale that is not closed.
+    /// Amount in open sales.
     pub selling_atomic: u64,
-    /// Sold to the pool for fiat, ever.
+    /// Total sold to the pool for fiat.
     pub sold_atomic: u64,
-    /// Credited from settled blocks, ever.
+    /// Total earnings credited.
     pub earned_atomic: u64,
-    /// Received beyond its earnings, and withheld from the next ones.
+    /// Overpayment, which is withheld from future earnings.
     pub debt_atomic: u64,
-    /// Paid for a period that a restore lost; credits for that period are offset against it.
+    /// Amount paid for a period that a restore lost. Credits for that period are offset against it.
     pub prepaid_atomic: u64,
-    /// Score inside the PPLNS window, in 2^-64 of the expected work of a block.
+    /// Score in the PPLNS window, in units of 2^-64 of a block's expected work.
     pub window_score: u128,
-    /// Accepted shares, ever.
+    /// Total accepted shares.
     pub shares: u64,
-    /// Accepted work, ever, in expected hashes.
+    /// Total accepted work, in expected hashes.
     pub work: u128,
     /// Ledger time of the newest accepted share.
     pub last_share_ms: u64,
 }
 
-/// One worker's standing, the same on every node.
+/// A worker's statistics, which are the same on every node.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Worker {
-    /// Name within the miner.
+    /// Unique per miner.
     pub name: String,
-    /// Difficulty to start its next session with; 0 when none was reported yet.
+    /// Starting difficulty for the next session; 0 if none has been reported.
     pub difficulty: u64,
-    /// Accepted shares, ever.
+    /// Total accepted shares.
     pub shares: u64,
-    /// Accepted work, ever, in expected hashes.
+    /// Total accepted work, in expected hashes.
     pub work: u128,
-    /// Refused shares by reason, ever.
+    /// Total rejected shares, by reason.
     pub rejects: BTreeMap<i32, u64>,
     /// Ledger time of the newest accepted share.
     pub last_share_ms: u64,
     /// Estimated hashes per second over about the last ten minutes.
     pub hashrate: u64,
-    /// Ledger time of its first share, or of the first after its latest pause of over ten minutes.
+    /// Ledger time of the first share, or of the first share after the latest pause of over ten
+    /// minutes.
     pub run_since_ms: u64,
 }
 
-/// Miners and workers. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// One miner; none when it has never had a share accepted.
+    /// Returns a miner, or `None` if the address has no record.
     pub fn miner(&self, address: &str) -> Result<Option<Miner>> {
         let miner = self.load(key::miner(address))?;
         miner.map(|miner| self.read_miner(address.to_owned(), miner)).transpose()
     }
 
-    /// The number a miner has; none before its first accepted share.
+    /// Returns a miner's number, or `None` if the address has no record.
     pub fn miner_number(&self, address: &str) -> Result<Option<u64>> {
         let miner = self.load(key::miner(address))?;
         Ok(miner.map(|miner| miner.number))
     }
 
-    /// Miners in order of address, after `after`.
+    /// Returns miners ordered by address, starting after `after`.
     pub fn miners(&self, after: Option<&str>, limit: usize) -> Result<Vec<Miner>> {
         let range = key::miners_after(after);
         self.page(range, limit, |key, miner| {
@@ -85,14 +85,13 @@ impl LedgerView<'_> {
         })
     }
 
-    /// One worker of a miner.
     pub fn worker(&self, address: &str, worker: &str) -> Result<Option<Worker>> {
         let now_ms = self.time_ms()?;
         let known = self.load(key::worker(address, worker))?;
         known.map(|known| read_worker(worker.to_owned(), known, now_ms)).transpose()
     }
 
-    /// Workers of a miner in order of name, after `after`.
+    /// Returns a miner's workers ordered by name, starting after `after`.
     pub fn workers(&self, address: &str, after: Option<&str>, limit: usize) -> Result<Vec<Worker>> {
         let now_ms = self.time_ms()?;
         let range = key::workers_after(address, after);

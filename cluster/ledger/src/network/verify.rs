@@ -1,4 +1,4 @@
-//! Samples of the network's blocks against their average.
+//! Verifies the network samples against their stored summary.
 
 use crate::scan::Scan;
 use crate::{StateError, key, network};

@@ -1,4 +1,4 @@
-//! The network's fees, as they are read.
+//! Queries for the network's transaction fees.
 
 use std::collections::BTreeSet;
 
@@ -7,47 +7,44 @@ use raftpool_proto::ledger as row;
 use crate::reader::{LedgerView, Result};
 use crate::{key, network};
 
-/// What is known of the network's fees.
+/// A summary of the stored network samples.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NetworkFees {
-    /// The published average of a block, rounded down.
+    /// Published average per block, rounded down.
     pub average_fees_atomic: u64,
-    /// Samples that are kept.
+    /// Number of stored samples.
     pub samples: u64,
-    /// Blocks they cover.
+    /// Number of blocks that the samples cover.
     pub blocks: u64,
-    /// The first of these blocks in the chain's order.
+    /// First covered block.
     pub first_topoheight: u64,
-    /// The last of them, up to which the chain was scanned.
+    /// Last covered block, up to which the chain has been scanned.
     pub last_topoheight: u64,
 }
 
-/// Sums over a stretch of the network's stable blocks.
+/// Sums over a range of the network's stable blocks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NetworkSample {
-    /// The first block of the stretch.
     pub first_topoheight: u64,
-    /// Its last block.
+    /// Inclusive.
     pub last_topoheight: u64,
-    /// How many blocks it has.
     pub blocks: u64,
-    /// Transaction fees their miners got.
+    /// Transaction fees paid to the blocks' miners.
     pub fees_atomic: u64,
-    /// What their miners got besides.
+    /// Rewards paid to the blocks' miners, excluding fees.
     pub rewards_atomic: u64,
-    /// The largest fees of one block.
+    /// Highest fees of any single block.
     pub fees_max_atomic: u64,
-    /// Blocks before it that no daemon could show.
+    /// Number of blocks directly before the range that no daemon could provide.
     pub unreadable_blocks: u64,
-    /// Ledger time it was published at.
+    /// Ledger time of publication.
     pub published_at_ms: u64,
-    /// Whether it is part of the average; the others are the highest and the lowest tenth.
+    /// Whether the sample is included in the average. The highest and lowest tenth are not.
     pub is_counted: bool,
 }
 
-/// The network's fees. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// The network's fees; none before the first sample.
+    /// Returns the summary, or `None` before the first sample.
     pub fn network_fees(&self) -> Result<Option<NetworkFees>> {
         let average_fees_atomic = network::average_fees_atomic(self.state)?;
         let fees = self.load(key::network_fees())?;
@@ -60,7 +57,7 @@ impl LedgerView<'_> {
         }))
     }
 
-    /// Every sample that is kept, newest first; [`network::NETWORK_SAMPLES_KEPT`] at most.
+    /// Returns all stored samples, newest first; at most [`network::NETWORK_SAMPLES_KEPT`].
     pub fn network_samples(&self) -> Result<Vec<NetworkSample>> {
         let samples = network::all(self.state)?;
         let counted: BTreeSet<u64> =

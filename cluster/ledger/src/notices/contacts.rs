@@ -1,4 +1,4 @@
-//! Where notices go. Nothing but a few requests to confirm reaches a contact that has not asked for it.
+//! Notification contacts. An unconfirmed contact receives nothing but a few confirmation requests.
 
 use raftpool_proto::ledger::{Contact, ContactState, NoticeSettings, Pending, User};
 
@@ -18,15 +18,15 @@ use crate::users::{pending_until_ms, secrets, store};
 use crate::version::{has_security, is_finalized};
 use crate::{ACCESS_VERSION, Outcome, UserRejection};
 
-/// Most contacts of a user.
+/// Maximum number of contacts per user.
 pub const CONTACTS_MAX: usize = 5;
-/// How long a contact waits for its code.
+/// Time allowed for confirming a contact.
 pub const CONFIRM_WITHIN_MS: u64 = DAY_MS;
-/// After so many wrong codes the right one does not count either.
+/// Number of wrong codes after which even the correct code is rejected.
 pub const WRONG_CODES_MAX: u32 = 5;
 
 const FORMER_CONTACTS_MAX: usize = 2 * CONTACTS_MAX;
-/// Shorter than the life of a link that resets a password.
+/// Shorter than the lifetime of a password reset link.
 const RESET_PERIOD_MS: u64 = 20 * 60_000;
 
 pub(crate) fn add(
@@ -62,7 +62,7 @@ pub(crate) fn add(
         });
         Ok(check_count("contacts", contacts.len(), CONTACTS_MAX)?)
     })?;
-    // Each account gets its first code, so that no other can use up those of a mailbox.
+    // Every account gets its first code, so that other accounts cannot exhaust a mailbox's quota.
     let own = [&new.fingerprint[..], &user_id.to_be_bytes()].concat();
     if has_security(books)? && quota::CONFIRMATIONS.used(books, &own)? == 0 {
         quota::CONFIRMATIONS.take(books, &own)?;
@@ -93,7 +93,7 @@ pub(crate) fn confirm(books: &mut Draft<'_>, command: &ConfirmContact) -> Result
     if !is_right {
         return Ok(Outcome::Done);
     }
-    // Before it is on, because this is for those that were there.
+    // Notify before enabling the contact, because this notification is for the existing contacts.
     let effective_at_ms = Subject::Contacts.effective_at_ms(books, &user)?;
     let mut fact = policy::fact(SecurityEvent::ContactAdded);
     if has_security(books)? {
@@ -162,7 +162,7 @@ pub(crate) fn remove(books: &mut Draft<'_>, user: &User, id: u64) -> Result<(), 
             }
             let former = &mut settings.former_contacts;
             former.push(Contact { kept_until_ms, ..removed });
-            // The oldest stay, so that an intruder cannot push them out.
+            // Keep the oldest, so that an intruder cannot push them out.
             former.sort_by_key(|contact| contact.confirmed_at_ms);
             former.truncate(FORMER_CONTACTS_MAX);
         }
@@ -179,7 +179,8 @@ fn report(books: &mut Draft<'_>, user: &User, event: SecurityEvent, id: u64) -> 
     policy::report(books, user, fact)
 }
 
-/// Drops the contacts whose pending addition is cancelled; whether a confirmed one was among them.
+/// Removes the contacts whose pending addition is cancelled. Returns whether any of them was
+/// confirmed.
 pub(crate) fn cancel(
     books: &mut Draft<'_>,
     user_id: u64,
@@ -225,7 +226,8 @@ pub(crate) fn unsubscribe(books: &mut Draft<'_>, command: &Unsubscribe) -> Resul
     })
 }
 
-/// Strangers can ask for resets, so these use up nothing that the user needs for anything else.
+/// Anyone can request a password reset, so resets use none of the quotas that the user needs for
+/// other messages.
 pub(crate) fn count_message(
     books: &mut Draft<'_>,
     command: &CountMessage,
@@ -249,8 +251,8 @@ pub(crate) fn count_message(
     Ok(Outcome::Done)
 }
 
-/// Beyond the day's few, one is sent in each period. A link outlasts its period, so whoever is denied a
-/// new one has a good one already.
+/// Beyond the daily quota, one reset message is allowed per period. A link outlasts its period, so
+/// a user who is denied a new link already has a valid one.
 fn count_reset(books: &mut Draft<'_>, fingerprint: &[u8], user_id: u64) -> Result<(), Stop> {
     if !has_security(books)? {
         return quota::RESETS.take(books, fingerprint);
@@ -278,7 +280,7 @@ fn count_own_message(
     quota::MESSAGES_OF_POOL.take(books, quota::POOL)
 }
 
-/// Refuses a contact by which no password may be reset.
+/// Rejects a contact that cannot be used for a password reset.
 pub(crate) fn check_mailbox(
     settings: &NoticeSettings,
     id: u64,
@@ -293,7 +295,7 @@ pub(crate) fn check_mailbox(
     }
 }
 
-/// The contacts of a user, and those that were removed lately.
+/// Returns a user's current and recently removed contacts.
 pub fn all_contacts(settings: &NoticeSettings) -> impl Iterator<Item = &Contact> {
     settings.contacts.iter().chain(&settings.former_contacts)
 }
@@ -310,7 +312,7 @@ pub(super) fn is_mailbox(contact: &Contact) -> bool {
     contact.channel() == Channel::Email && is_confirmed(contact)
 }
 
-/// Whether it gets security notifications, which no switch stops.
+/// Returns whether the contact receives security notifications, which cannot be turned off.
 pub(super) fn is_reachable(contact: &Contact) -> bool {
     matches!(contact.state(), ContactState::On | ContactState::Off)
 }

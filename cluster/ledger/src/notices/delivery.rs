@@ -1,7 +1,8 @@
-//! Sending, as the books see it: a claim before, a result after.
+//! Records deliveries: the leader claims a notification before sending it and reports the result
+//! afterwards.
 //!
-//! A leader may die between the two. A claimed SMS has left the outbox, so it goes out at most once;
-//! anything else is due again, with the same id and the same facts, so it goes out at least once.
+//! A leader may crash in between. A claimed SMS leaves the outbox, so it is sent at most once. Any
+//! other notification becomes due again with the same ID and events, so it is sent at least once.
 
 use raftpool_proto::ledger::{Contact, ContactState, Notice, NoticeState};
 
@@ -18,10 +19,10 @@ use crate::stop::Stop;
 use crate::users::check::{check_count, check_id, require};
 use crate::version::has_security;
 
-/// Most notices of one claim, and most results of one note.
+/// Maximum number of notifications per claim, and of results per command.
 pub const BATCH_MAX: usize = 100;
 
-/// So many refusals in a row switch a contact off.
+/// Number of consecutive rejected deliveries that disable a contact.
 const REFUSALS_MAX: u32 = 3;
 const DETAIL_BYTES_MAX: usize = 300;
 
@@ -67,7 +68,7 @@ pub(crate) fn claim(books: &mut Draft<'_>, command: &ClaimNotices) -> Result<Out
     Ok(Outcome::Done)
 }
 
-/// Why a notice must not go out any more.
+/// Returns the reason why a notification must no longer be sent, if any.
 fn hindrance(
     books: &Draft<'_>,
     notice: &Notice,
@@ -122,7 +123,8 @@ pub(crate) fn note(books: &mut Draft<'_>, command: &NoteNotices) -> Result<Outco
     Ok(Outcome::Done)
 }
 
-/// Whether a result is news. A late or repeated one must never bring an SMS back that may have gone out.
+/// Returns whether a result should be applied. A late or repeated result must never requeue an SMS
+/// that may have been sent.
 fn counts(notice: &Notice, result: &NoticeResult) -> bool {
     match result.delivery() {
         Delivery::Sent => notice.tries > 0 && notice.state() != NoticeState::Sent,

@@ -1,5 +1,5 @@
-//! What happens to addresses. A payout or a block leaves one small record for each followed address and
-//! is never refused for it; the followers are told later, in steps.
+//! Address events. A payout or block queues one small record per followed address and is never
+//! rejected because of it. Followers are notified later, in steps.
 
 use raftpool_proto::ledger as row;
 use row::payout::End;
@@ -15,9 +15,9 @@ use crate::stop::Stop;
 use crate::users::addresses::{follows_in, owns};
 use crate::version::has_security;
 
-/// Most events that wait; further ones are dropped.
+/// Maximum number of queued events. Further events are dropped.
 const EVENTS_MAX: u64 = 100_000;
-/// A step ends with the event that brings it to so many users.
+/// A step ends after the event that brings it to this many users.
 const TOLD_PER_STEP: usize = 64;
 
 pub(crate) fn about(kind: NoticeKind, miner: &str, amount_atomic: u64) -> Fact {
@@ -62,7 +62,8 @@ pub(crate) fn block_found(books: &mut Draft<'_>, block: &row::Block) -> Result<(
     announce(books, fact)
 }
 
-/// Changes nothing for an address without followers, and hence nothing before version 3.
+/// Queues an event. Does nothing for an address without followers, and therefore nothing before
+/// version 3.
 pub(crate) fn announce(books: &mut Draft<'_>, mut fact: Fact) -> Result<(), Stop> {
     if keys(books.state(), key::followers(&fact.miner), 1)?.is_empty() {
         return Ok(());
@@ -81,7 +82,7 @@ pub(crate) fn announce(books: &mut Draft<'_>, mut fact: Fact) -> Result<(), Stop
     Ok(())
 }
 
-/// Makes notices of the oldest events.
+/// Turns the oldest events into notifications.
 pub(crate) fn tell_followers(books: &mut Draft<'_>) -> Result<(), Stop> {
     let read = |key: &[u8], fact: Fact| Ok((Key::<Fact>::of(key.to_vec()), fact));
     let mut told = 0;
@@ -97,10 +98,10 @@ pub(crate) fn tell_followers(books: &mut Draft<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Notifies the followers of an address of the draft's coin, and returns their number.
+/// Notifies the followers of an address in the draft's coin, and returns their number.
 fn tell_of(books: &mut Draft<'_>, fact: &Fact) -> Result<usize, Stop> {
     let (coin, miner) = (books.coin.id, &fact.miner);
-    // Which blocks a hidden address has found is not public.
+    // The blocks found by a hidden address are not public.
     let is_private = fact.kind() == NoticeKind::BlockFound && books.view().is_hidden(miner)?;
     let followers = books.view().users_in(key::followers(miner), usize::MAX)?;
     let may_know =

@@ -1,9 +1,9 @@
-//! Kinds of notices and their channels.
+//! Notification kinds and channels.
 
 use crate::command::Channel;
 use crate::command::NoticeKind::{self, *};
 
-/// Every kind that has a switch.
+/// All kinds that a user can configure.
 pub const KINDS: [NoticeKind; 13] = [
     PayoutSent,
     PayoutHeld,
@@ -20,7 +20,6 @@ pub const KINDS: [NoticeKind; 13] = [
     Alarm,
 ];
 
-/// Every channel.
 pub const CHANNELS: [Channel; 6] = [
     Channel::Email,
     Channel::Sms,
@@ -30,17 +29,17 @@ pub const CHANNELS: [Channel; 6] = [
     Channel::Ntfy,
 ];
 
-/// Whether a user who has set nothing is told.
+/// Returns whether a kind is enabled for a user without rules.
 pub fn is_on_by_default(kind: NoticeKind) -> bool {
     is_mandatory(kind) || matches!(kind, PayoutSent | PayoutFailed | WorkerSilent | Alarm)
 }
 
-/// Whether the first contact that is on is told whatever the switches say.
+/// Returns whether the first enabled contact is notified regardless of the rules.
 pub fn is_mandatory(kind: NoticeKind) -> bool {
     matches!(kind, PayoutHeld | ThresholdChanged | NewLogIn | Security)
 }
 
-/// Name of a kind in the API, in webhooks and in metrics.
+/// Returns the name of a kind in the API, webhooks and metrics.
 pub fn kind_name(kind: NoticeKind) -> &'static str {
     match kind {
         Unspecified => "unspecified",
@@ -61,7 +60,7 @@ pub fn kind_name(kind: NoticeKind) -> &'static str {
     }
 }
 
-/// Name of a channel in the API and in metrics.
+/// Returns the name of a channel in the API and metrics.
 pub fn channel_name(channel: Channel) -> &'static str {
     match channel {
         Channel::Unspecified => "unspecified",

@@ -1,7 +1,7 @@
-//! From a fact to notices: one for each contact that wants it, merged and bounded.
+//! Turns an event into one notification per subscribed contact, with merging and limits.
 //!
-//! A notification about a payment destination is guaranteed: it is never merged, no quota applies to it,
-//! and it reaches a suspended account. The changes that cause one are limited instead.
+//! A notification about a payment destination is guaranteed: it is never merged, no quota applies
+//! to it, and it reaches a suspended account. The changes that cause one are limited instead.
 
 use raftpool_proto::ledger::{
     Contact, Notice, NoticeSettings, NoticeState, Outbox, Reference, User,
@@ -20,24 +20,24 @@ use crate::users::store::recounted;
 use crate::version::known::ACCESS_VERSION;
 use crate::version::{has_security, is_finalized};
 
-/// Most notices that are kept; then the oldest that is over makes room.
+/// Maximum number of stored notifications. Beyond it, the oldest finished one is evicted.
 pub const NOTICES_MAX: u64 = 200_000;
-/// Further places that only guaranteed notifications may take.
+/// Additional capacity reserved for guaranteed notifications.
 const RESERVED_MAX: u64 = 50_000;
-/// How long a notice is kept, whatever became of it.
+/// Time for which a notification is kept, regardless of its state.
 pub const KEPT_MS: u64 = 7 * DAY_MS;
-/// Most facts that a notice names; further ones are counted.
+/// Maximum number of events listed in a notification. Further events are only counted.
 pub const FACTS_MAX: usize = 10;
 
-/// Most SMS of each sort for a user on a day.
+/// Maximum number of SMS per user, category and day.
 const SMS_PER_DAY_MAX: u64 = 5;
 
-/// Tells a user of a change of its security.
+/// Notifies a user of a security event.
 pub(crate) fn warn(books: &mut Draft<'_>, user: &User, event: SecurityEvent) -> Result<(), Stop> {
     tell(books, user, policy::fact(event))
 }
 
-/// Writes a last message to each contact of a user that is deleted.
+/// Queues a final message to each contact of a deleted user.
 pub(crate) fn report_deletion(
     books: &mut Draft<'_>,
     user: &User,
@@ -58,7 +58,7 @@ pub(crate) fn report_deletion(
     Ok(())
 }
 
-/// Tells a user of a fact, as far as it wants to know. Never refuses.
+/// Notifies a user of an event, subject to the user's rules. Never rejects the command.
 pub(crate) fn tell(books: &mut Draft<'_>, user: &User, mut fact: Fact) -> Result<(), Stop> {
     let kind = fact.kind();
     let is_guaranteed = is_guaranteed(books, &fact)?;
@@ -91,8 +91,8 @@ pub(crate) fn tell(books: &mut Draft<'_>, user: &User, mut fact: Fact) -> Result
     })
 }
 
-/// Rejects a change that must be reported while the outbox is full, which leaves the reserved places to
-/// the changes that cannot be rejected.
+/// Rejects a change that must be reported while the outbox is full. This leaves the reserved
+/// capacity for changes that cannot be rejected.
 pub(crate) fn check_room(ledger: &Draft<'_>) -> Result<(), Stop> {
     if ledger.view().outbox()?.waiting < NOTICES_MAX {
         return Ok(());
@@ -118,7 +118,8 @@ pub(super) fn is_guaranteed(ledger: &Draft<'_>, fact: &Fact) -> Result<bool, Sto
         && is_finalized(ledger, ACCESS_VERSION)?)
 }
 
-/// Queues a notification that the contact does not list as its newest, so nothing is merged into it.
+/// Queues a notification without recording it as the contact's newest, so that nothing is merged
+/// into it.
 fn post_alone(
     ledger: &mut Draft<'_>,
     user_id: u64,
@@ -136,7 +137,8 @@ pub(super) fn may_hear(user: &User, kind: NoticeKind) -> bool {
     user.state() == UserState::Active && (kind != NoticeKind::Alarm || user.role() != Role::None)
 }
 
-/// Adds a fact to the contact's notice of a kind and coin that nobody has begun to send, or to a new one.
+/// Merges an event into the contact's unsent notification of the same kind and coin, or queues a
+/// new one.
 fn post(
     books: &mut Draft<'_>,
     user_id: u64,
@@ -168,7 +170,7 @@ fn post(
     merge(books, notice, fact)
 }
 
-/// A notice without facts, which is due now.
+/// Creates a notification that has no events and is due now.
 fn blank(books: &Draft<'_>, id: u64, user_id: u64, contact: &Contact, kind: NoticeKind) -> Notice {
     Notice {
         id,
@@ -206,7 +208,8 @@ fn quota_of(kind: NoticeKind, channel: Channel) -> Quota {
     }
 }
 
-/// The id of a new notice; none when that many places are taken by notices that wait.
+/// Returns the ID for a new notification, evicting a finished one if needed. Returns `None` if
+/// waiting notifications fill the capacity.
 fn make_room(books: &mut Draft<'_>, places: u64) -> Result<Option<u64>, Stop> {
     let outbox = books.view().outbox()?;
     if outbox.notices >= NOTICES_MAX {
@@ -220,7 +223,7 @@ fn make_room(books: &mut Draft<'_>, places: u64) -> Result<Option<u64>, Stop> {
     Ok(outbox.last_id.checked_add(1))
 }
 
-/// The one place that writes or deletes a notice, with its indexes and the totals.
+/// The only function that writes or deletes a notification. Also updates the indexes and totals.
 pub(crate) fn replace(books: &mut Draft<'_>, id: u64, after: Option<&Notice>) -> Result<(), Stop> {
     let before = books.get(&key::notice(id))?;
     let before = before.as_ref();
@@ -264,7 +267,7 @@ pub(super) fn count_dropped(books: &mut Draft<'_>) -> Result<(), Stop> {
     change_totals(books, |outbox| outbox.dropped = outbox.dropped.saturating_add(1))
 }
 
-/// Ends a notice without sending it.
+/// Ends a notification without sending it.
 pub(super) fn give_up(books: &mut Draft<'_>, mut notice: Notice, why: &str) -> Result<(), Stop> {
     notice.set_state(NoticeState::Dropped);
     notice.is_claimed = false;
@@ -281,7 +284,8 @@ pub(crate) fn forget_old(books: &mut Draft<'_>, limit: usize) -> Result<(), Stop
     Ok(())
 }
 
-/// Drops all that waits. It is done once, before the cluster serves anybody.
+/// Drops all waiting notifications and events. Runs once, before the restored cluster serves
+/// requests.
 pub(crate) fn begin_anew(books: &mut Draft<'_>) -> Result<(), Stop> {
     for notice in books.view().due_notices(u64::MAX, usize::MAX)? {
         give_up(books, notice, "the pool was restored from a backup")?;

@@ -1,4 +1,5 @@
-//! What leaders have reported, so that the next one neither repeats it nor forgets to say that it is over.
+//! Conditions that a leader has reported, stored so that the next leader neither repeats a report
+//! nor omits its resolution.
 
 use raftpool_proto::ledger::{Reference, Report, User};
 
@@ -16,12 +17,12 @@ use crate::users::check::{check_bytes, check_count, require};
 use crate::users::store::recounted;
 use crate::{Outcome, Rejection, key};
 
-/// Most findings of one command.
+/// Maximum number of findings per command.
 pub const FINDINGS_MAX: usize = 500;
-/// Most reports of one user; further findings are dropped.
+/// Maximum number of reports per user. Further findings are dropped.
 pub const REPORTS_PER_USER_MAX: u64 = 20_000;
 
-/// The same for all users together.
+/// Maximum number of reports across all users.
 pub const REPORTS_MAX: u64 = 1_000_000;
 
 const KEEP_MAX_MS: u64 = 90 * DAY_MS;
@@ -70,7 +71,7 @@ fn tidied(fact: &Fact, coin: u32) -> Result<Fact, Rejection> {
     })
 }
 
-/// Keeps a report; whether it is a new one.
+/// Stores a report and returns whether it is new.
 fn begin(books: &mut Draft<'_>, finding: &Finding, fact: Option<Fact>) -> Result<bool, Stop> {
     let (user_id, now_ms) = (finding.user_id, books.time_ms);
     let coin = books.coin.id.field();
@@ -100,7 +101,7 @@ fn begin(books: &mut Draft<'_>, finding: &Finding, fact: Option<Fact>) -> Result
     Ok(true)
 }
 
-/// Ends a report; whether there was one.
+/// Ends a report and returns whether it existed.
 fn end(books: &mut Draft<'_>, user_id: u64, subject: &[u8]) -> Result<bool, Stop> {
     let Some(report) = books.get(&key::report(user_id, subject))? else {
         return Ok(false);

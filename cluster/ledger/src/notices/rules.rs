@@ -1,4 +1,4 @@
-//! Switches: which kinds a user wants for which address, group or worker, and when not.
+//! Notification rules, which enable kinds per address, group or worker, and quiet hours.
 
 use raftpool_proto::ledger::{NoticeSettings, User};
 
@@ -13,22 +13,21 @@ use crate::users::addresses::check_followed;
 use crate::users::check::{check_count, require};
 use crate::version::{has_security, is_finalized};
 
-/// Most switches of a user.
+/// Maximum number of rules per user.
 pub const RULES_MAX: usize = 200;
 
 /// The command version from which a new account starts with a rule.
 const INITIAL_RULES_VERSION: u32 = 8;
 
-/// What holds for one kind and one subject.
+/// The effective setting for one kind and subject.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Switch {
-    /// Whether the user wants to be told.
     pub is_on: bool,
-    /// The limit of low work or refusals; 0 for other kinds.
+    /// Threshold for low work or rejected shares; 0 for other kinds.
     pub percent: u32,
 }
 
-/// What the narrowest rule says: that of the worker, its group, its address, the user, or the default.
+/// Resolves the most specific rule, in the order worker, group, address, user, default.
 pub fn switch(
     settings: &NoticeSettings,
     kind: NoticeKind,
@@ -60,7 +59,8 @@ pub fn switch(
     }
 }
 
-/// Enables "back online" for a new account. A changed default would also affect existing accounts.
+/// Enables "back online" for a new account. Changing the default would also affect existing
+/// accounts.
 pub(crate) fn set_initial(books: &mut Draft<'_>, user_id: u64) -> Result<(), Stop> {
     if !is_finalized(books, INITIAL_RULES_VERSION)? {
         return Ok(());
@@ -114,7 +114,7 @@ pub(crate) fn set_quiet_hours(
     if !has_security(books)? {
         return Ok(());
     }
-    // What the sender has postponed is judged again, by the new hours.
+    // Make postponed notifications due, so that the sender re-evaluates them against the new hours.
     for mut notice in books.view().user_notices(user_id, None, usize::MAX)? {
         let is_postponed = is_waiting(&notice) && notice.tries == 0 && !notice.detail.is_empty();
         if is_postponed && notice.due_at_ms > books.time_ms {
@@ -125,7 +125,7 @@ pub(crate) fn set_quiet_hours(
     Ok(())
 }
 
-/// Drops the switches of what is gone.
+/// Removes the rules that refer to a deleted subject.
 pub(crate) fn forget(
     books: &mut Draft<'_>,
     user_id: u64,

@@ -1,4 +1,4 @@
-//! Indexes and totals of notices, recomputed, and that nothing has outlived its user.
+//! Verifies notification indexes and totals, and that no record has outlived its user.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
         ..kept
     };
     let mut wanted = Vec::new();
-    // By user, for everybody who has anything here: reports as counted, and as found.
+    // The stored and the actual report count of every user with notification data.
     let mut users: BTreeMap<u64, (u64, u64)> = BTreeMap::new();
     let user_of = |key: &[u8]| key::number_after_kind(key).unwrap_or_default();
     scan.each(key::notice_settings_after(None), |key, settings| {

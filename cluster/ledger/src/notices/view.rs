@@ -1,4 +1,4 @@
-//! Contacts and switches, the outbox, and its history.
+//! Queries for contacts, notification rules, the outbox and its history.
 
 use std::ops::ControlFlow;
 
@@ -12,16 +12,15 @@ use crate::reader::{LedgerView, Result};
 use crate::record::{damaged, each};
 use crate::state::Direction;
 
-/// Notices. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// Contacts, switches and quiet hours of a user.
+    /// Returns a user's contacts, rules and quiet hours.
     pub fn notice_settings(&self, user_id: u64) -> Result<NoticeSettings> {
         let mut settings = self.load(key::notice_settings(user_id))?.unwrap_or_default();
         drop_expired(&mut settings, self.time_ms()?);
         Ok(settings)
     }
 
-    /// Active users with a contact that is on, in order of id, after `after`.
+    /// Returns the active users with an enabled contact, ordered by ID and starting after `after`.
     pub fn subscribers(
         &self,
         after: Option<u64>,
@@ -43,22 +42,21 @@ impl LedgerView<'_> {
         Ok(found)
     }
 
-    /// All notices together.
+    /// Returns the outbox totals.
     pub fn outbox(&self) -> Result<Outbox> {
         Ok(self.load(key::outbox())?.unwrap_or_default())
     }
 
-    /// One notice.
     pub fn notice(&self, id: u64) -> Result<Option<Notice>> {
         self.load(key::notice(id))
     }
 
-    /// Notices that wait and are due, the longest due first.
+    /// Returns the waiting notifications that are due, most overdue first.
     pub fn due_notices(&self, now_ms: u64, limit: usize) -> Result<Vec<Notice>> {
         self.page(key::notices_due_until(now_ms), limit, |_, id| self.notice_at(id))
     }
 
-    /// Notices of a user, newest first, below the id `before`.
+    /// Returns a user's notifications with IDs below `before`, newest first.
     pub fn user_notices(
         &self,
         user_id: u64,
@@ -69,7 +67,7 @@ impl LedgerView<'_> {
         self.page_back(range, limit, |_, id| self.notice_at(id))
     }
 
-    /// What leaders have reported to a user under this view's coin and not ended, in order of key.
+    /// Returns a user's unresolved reports for this view's coin, in key order.
     pub fn reports(&self, user_id: u64) -> Result<Vec<Report>> {
         let mut reports = self.reports_of_all_coins(user_id)?;
         reports.retain(|report| report.coin == self.coin_id().field());
@@ -80,7 +78,7 @@ impl LedgerView<'_> {
         self.page(key::reports(user_id), usize::MAX, |_, report| Ok(report))
     }
 
-    /// Ids of notices that need not be kept any more.
+    /// Returns the IDs of notifications that are past their retention period.
     pub(crate) fn old_notices(&self, now_ms: u64, limit: usize) -> Result<Vec<u64>> {
         let mut ids = Vec::new();
         each(self.state, key::notices(), Direction::Ascending, |_, notice| {

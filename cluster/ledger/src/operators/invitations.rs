@@ -1,7 +1,8 @@
 //! Invitations: single-use links with which new operators create their accounts.
 //!
-//! An invitation acts on its inviter's authority. It is open only while the inviter is an active owner
-//! with unchanged secrets, so recovering a compromised account, or restoring a backup, closes it.
+//! An invitation carries its inviter's authority. It is valid only while the inviter is an active
+//! owner with unchanged secrets, so recovering a compromised account or restoring a backup
+//! invalidates it.
 
 use raftpool_proto::ledger::{self as row, Invitation, Invitations, UserAction};
 
@@ -19,7 +20,7 @@ use crate::{Outcome, UserRejection, key};
 
 /// How long an invitation is valid.
 pub const INVITATION_TIME_MS: u64 = 48 * HOUR_MS;
-/// Most open invitations.
+/// Maximum number of open invitations.
 pub const INVITATIONS_MAX: usize = 20;
 
 const UNKNOWN: UserRejection = UserRejection::Unknown("invitation");
@@ -68,10 +69,7 @@ pub(crate) fn accept(ledger: &mut Draft<'_>, command: &AcceptInvitation) -> Resu
 }
 
 impl LedgerView<'_> {
-    /// The invitations that are open at a time, oldest first.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns the invitations that are open at `now_ms`, oldest first.
     pub fn invitations(&self, now_ms: u64) -> ViewResult<Vec<Invitation>> {
         let stored = self.load(key::invitations())?.unwrap_or_default();
         let mut open = Vec::new();
@@ -92,7 +90,7 @@ impl LedgerView<'_> {
 fn new(ledger: &Draft<'_>, command: &ChangeInvitation) -> Result<Invitation, Stop> {
     check_name(&command.name)?;
     check_hash("hash", &command.hash)?;
-    // An unknown role is read as none.
+    // An unknown role decodes as `Role::None`.
     if command.role() == Role::None {
         return Err(invalid("role", "must be viewer, support, cashier or owner").into());
     }

@@ -1,4 +1,4 @@
-//! What one operator account cannot do on its own (promise P13).
+//! Limits on the actions of a single operator account (guarantee P13).
 
 use raftpool_proto::ledger::User;
 
@@ -18,13 +18,13 @@ use crate::version::is_finalized;
 use crate::version::known::SECURITY_VERSION;
 use crate::{ACCESS_VERSION, Rejection, UserRejection};
 
-/// How long after its creation an operator's account can add a first 2FA method without a delay.
+/// Time after its creation during which an operator account can add its first 2FA method without a
+/// delay.
 const ENROLMENT_MS: u64 = HOUR_MS;
 
-/// Restrictions of the admin panel. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// Why a command needs the admin socket under this coin's `present` settings, although the panel
-    /// offers its kind; none if it does not.
+    /// Returns a rejection if a command that the panel normally offers requires the admin socket
+    /// under this coin's `current` settings.
     pub fn panel_restriction(
         &self,
         present: &Settings,
@@ -49,10 +49,10 @@ impl LedgerView<'_> {
         })
     }
 
-    /// Whether an owner can set this coin's price in the panel. With a low price, one owner could buy
-    /// miners' balances for nothing, and with a high one, empty the provider's account.
+    /// Returns whether an owner can set this coin's price in the panel. With a low price, one owner
+    /// could buy miners' balances for nothing, and with a high one, empty the provider's account.
     pub fn is_price_set_in_panel(&self) -> ViewResult<bool> {
-        // Sales need two approvals even while no payout needs any.
+        // Sales need two approvals even when payouts need none.
         let do_sales_need_two = self.settings()?.is_some_and(|it| it.payout_two_approvals);
         Ok(self.finalized_version()?.version >= ACCESS_VERSION
             && !do_sales_need_two
@@ -78,8 +78,8 @@ fn weakens_two_approvals(present: &Settings, body: &Body) -> bool {
     after.is_none_or(|after| after > before)
 }
 
-/// Daily credits can stay below the approval limit indefinitely, so one owner must not choose who
-/// receives them. Removing all recipients sends nothing anywhere.
+/// Daily credits can stay below the approval limit indefinitely, so a single owner must not choose
+/// who receives them. Removing all recipients is allowed, because it redirects nothing.
 fn redirects_fees_past_two_approvals(present: &Settings, body: &Body) -> bool {
     let Body::ChangeSettings(change) = body else {
         return false;
@@ -89,7 +89,7 @@ fn redirects_fees_past_two_approvals(present: &Settings, body: &Body) -> bool {
         && wanted.is_some_and(|it| !it.is_empty() && *it != present.fee_recipients_bps)
 }
 
-/// Rejects a change of settings from the panel that relaxes a limit, or gives miners' income to others.
+/// Rejects a settings change from the panel that relaxes a limit or redirects miners' income.
 fn settings_restriction(
     view: &LedgerView<'_>,
     present: &Settings,
@@ -112,8 +112,9 @@ fn settings_restriction(
     }))
 }
 
-/// The first restricted setting that changes, and how. Fees and incentives are credited daily without
-/// an operator's command, to addresses that may be the owner's.
+/// Returns the first restricted setting that changes, and a description of the change. Fees and
+/// incentives are credited daily without an operator's command, to addresses that may be the
+/// owner's.
 fn restricted_change(
     present: &Settings,
     wanted: &Settings,
@@ -132,7 +133,7 @@ fn restricted_change(
         ("pps_fee_bps", "raised", rises(|it| it.pps_fee_bps)),
         ("fpps_fee_bps", "raised", rises(|it| it.fpps_fee_bps)),
         ("donation_bps", "lowered", wanted.donation_bps < present.donation_bps),
-        // It decides whose accepted work the next blocks pay.
+        // The window determines whose accepted work the next blocks pay.
         ("pplns_window_milli", "changed", wanted.pplns_window_milli != present.pplns_window_milli),
         ("incentives", "changed", wanted.incentives != present.incentives),
         ("gateway.max_minor", "raised", after.max_minor > before.max_minor),
@@ -143,7 +144,7 @@ fn restricted_change(
     found.map(|(field, verb, _)| (field, verb))
 }
 
-/// Roles and the 2FA rule hold for all coins.
+/// Roles and the 2FA rule apply to all coins.
 pub(super) fn any_coin_requires_two_approvals(view: &LedgerView<'_>) -> ViewResult<bool> {
     for coin in view.coins()? {
         let settings = view.in_coin(coin.params.id, |view| view.settings())?;
@@ -154,8 +155,8 @@ pub(super) fn any_coin_requires_two_approvals(view: &LedgerView<'_>) -> ViewResu
     Ok(false)
 }
 
-/// The password alone adds a first 2FA method, so the other operators get time to react before it
-/// unlocks the panel. The caller saves the user.
+/// A password is enough to add a first 2FA method, so the other operators get time to react before
+/// that method unlocks the panel. The caller must save the user.
 pub(crate) fn delay_first_factor(
     ledger: &mut Draft<'_>,
     user: &mut User,

@@ -1,4 +1,4 @@
-//! What operators do to users.
+//! User management by operators.
 
 use raftpool_proto::ledger::{self as row, User, UserAction};
 
@@ -23,10 +23,10 @@ use crate::users::{DELAY_MS, life, locks, policy, secrets, securing, store};
 use crate::version::{has_security, is_finalized};
 use crate::{ACCESS_VERSION, Outcome, key};
 
-/// Most users with a role.
+/// Maximum number of users with a role.
 pub const OPERATORS_MAX: u64 = 100;
 
-/// Name of what was done to a user, in the API.
+/// Returns the name of a user action in the API.
 pub fn action_name(action: UserAction) -> &'static str {
     match action {
         UserAction::Created => "created",
@@ -70,7 +70,7 @@ pub(crate) fn manage(books: &mut Draft<'_>, command: &ManageUser) -> Result<Outc
         }
         Some(Action::Activate(_)) => {
             user.set_state(UserState::Active);
-            // It could not log in so far, which is not being idle.
+            // The user could not log in until now, so that time does not count as inactivity.
             user.active_at_ms = books.time_ms;
             UserAction::Activated
         }
@@ -138,14 +138,14 @@ pub(super) fn set_role(
     } else if user.role() == Role::None {
         check_total("operators", count(books.state(), key::operators())? + 1, OPERATORS_MAX)?;
     }
-    // Who can open the admin socket controls the node anyway.
+    // Anyone with access to the admin socket controls the node anyway.
     if !is_from_panel {
         (user.approves_from_ms, user.factor_counts_from_ms) = (0, 0);
         user.is_unconfirmed_approver = false;
     }
     if user.role() < Role::Cashier && role >= Role::Cashier && has_security(books)? {
         if is_from_panel {
-            // No delay would keep an owner from being both approvers.
+            // No delay could prevent an owner from acting as both approvers.
             user.is_unconfirmed_approver = is_finalized(books, ACCESS_VERSION)?
                 && any_coin_requires_two_approvals(&books.view())?;
             user.approves_from_ms = match user.is_unconfirmed_approver {
@@ -166,7 +166,7 @@ pub(super) fn set_role(
     Ok(())
 }
 
-/// Writes what was done to a user into the default coin's audit log.
+/// Records a user action in the default coin's audit log.
 pub(crate) fn keep(
     books: &mut Draft<'_>,
     user: &User,

@@ -13,7 +13,7 @@ struct World {
 }
 
 impl World {
-    /// A pool for which "a" has worked.
+    /// Creates a pool in which miner "a" has an accepted share.
     fn new() -> Self {
         let mut world = Self { base: MemoryState::default(), index: 0, now_ms: 1_000 };
         world.run(change_settings(sample_settings()));
@@ -48,7 +48,7 @@ impl World {
         }))
     }
 
-    /// What every cluster comes to once all its programs are new.
+    /// Finalizes a command version, as a cluster does once all nodes are upgraded.
     fn finalize(&mut self, version: u32) {
         let finalize = FinalizeVersion { version, reason: "test".into(), term: 1 };
         let outcome = self.run(Body::FinalizeVersion(finalize));
@@ -235,7 +235,7 @@ fn whoever_has_got_hold_of_a_session_cannot_keep_its_owner_from_undoing_and_endi
     let mut world = World::new();
     world.finalize(3);
     let show = || ChangeByOwner { is_hidden: Some(false), ..ChangeByOwner::default() };
-    // All that can be open at a time are stolen, and used up.
+    // The maximum number of open sessions is stolen and exhausted.
     for stolen in 1..=8 {
         assert_eq!(world.open(stolen, stolen), Outcome::Done);
         for _ in 0..CHANGES_PER_SESSION_MAX {

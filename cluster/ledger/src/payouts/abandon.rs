@@ -1,12 +1,12 @@
-//! Ending a payout whose nonce another transaction used up.
+//! Ends a payout whose nonce was consumed by another transaction.
 //!
-//! The books cannot see the chain: that none of the variants can execute any more is the word of
-//! the operator, who has it from the leader. Hence only while payouts are paused, and the variants
-//! stay in the ledger: should one be executed after all, it is found by its hash and charged to
-//! its payees (`late.rs`).
+//! The ledger cannot see the chain, so it trusts the operator, who relies on the leader, that no
+//! variant can still execute. Abandoning is therefore allowed only while payouts are paused, and
+//! the variants stay in the ledger. If one executes after all, it is found by its hash and charged
+//! to its payees (`late.rs`).
 //!
-//! An operator may answer for it without the leader. Then the nonce may still be free, and the
-//! next payout takes it again: of its transactions and of those given up at most one executes.
+//! An operator may also force this without the leader's confirmation. The nonce may then still be
+//! unused, so the next payout reuses it, and at most one transaction of the two payouts executes.
 
 use raftpool_proto::ledger as row;
 use row::payout::End;
@@ -21,7 +21,7 @@ use crate::payouts::open::{find, give_back, open};
 use crate::stop::Stop;
 use crate::{Outcome, Rejection, key};
 
-/// Gives the amounts of a signed payout back; its nonce to nobody, unless it may be free.
+/// Refunds the amounts of a signed payout. Its nonce is retired unless it may still be unused.
 pub(crate) fn abandon(books: &mut Draft<'_>, command: &AbandonPayout) -> Result<Outcome, Stop> {
     let id = command.payout_id;
     check_reason(&command.reason)?;
@@ -61,7 +61,8 @@ pub(crate) fn abandon(books: &mut Draft<'_>, command: &AbandonPayout) -> Result<
     Ok(Outcome::Done)
 }
 
-/// Notes an executed transaction of an abandoned payout, which payouts are stopped for.
+/// Records that a transaction of an abandoned payout has executed, which is a reason to pause
+/// payouts.
 pub(super) fn note_executed(books: &mut Draft<'_>, tx_hash: &[u8]) -> Result<(), Stop> {
     check_hash("executed_tx_hash", tx_hash)?;
     let unknown = || Rejection::UnknownVariant(hex(tx_hash));

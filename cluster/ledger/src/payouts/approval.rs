@@ -1,7 +1,7 @@
-//! An operator's word on a payout that waits for it.
+//! Operator approval of payouts.
 //!
-//! Whether a payout waits is decided when it is reserved, by the settings of that moment, and is
-//! part of its row: later settings change nothing about it.
+//! Whether a payout needs approval is decided by the settings at its reservation and stored in its
+//! record. Later settings do not affect it.
 
 use raftpool_proto::ledger as row;
 use row::payout::End;
@@ -21,8 +21,8 @@ use crate::stop::Stop;
 use crate::version::has_security;
 use crate::{Outcome, Rejection, UserRejection, key, sales};
 
-/// Starts or prolongs the day in which payouts count together, when a command changes who is paid.
-/// Otherwise one operator could split a large payout into several that need no approval.
+/// Starts or extends a 24-hour period in which payouts count cumulatively, if a command changes who
+/// is paid. Otherwise one operator could split a large payout into several that need no approval.
 pub(crate) fn watch(books: &mut Draft<'_>, settings: &Settings, body: &Body) -> Result<(), Stop> {
     let selects_payees = match body {
         Body::HoldAddress(_) | Body::SetMinerPreferences(_) | Body::WithdrawFees(_) => true,
@@ -45,7 +45,8 @@ pub(crate) fn watch(books: &mut Draft<'_>, settings: &Settings, body: &Body) -> 
     Ok(())
 }
 
-/// Whether a new payout or sale of these debits needs approval. Counts it if not.
+/// Returns whether a new payout or sale of `debits` needs approval. If not, counts it towards the
+/// limits.
 pub(crate) fn decide(
     books: &mut Draft<'_>,
     settings: &Settings,
@@ -65,10 +66,7 @@ pub(crate) fn decide(
 }
 
 impl LedgerView<'_> {
-    /// Whether the next payout needs approval if it has these payees.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns whether the next payout would need approval with these payees.
     pub fn payout_needs_approval(
         &self,
         settings: &Settings,
@@ -100,7 +98,7 @@ impl LedgerView<'_> {
     }
 }
 
-/// Takes an operator's approval off the open payouts that are not signed, and off unsent sales.
+/// Removes an operator's approval from unsigned open payouts and unsent sales.
 pub(crate) fn withdraw(books: &mut Draft<'_>, name: &str) -> Result<(), Stop> {
     for mut payout in all_open(books)?.into_iter().filter(|it| it.variants == 0) {
         take_off((&mut payout.first_approval, &mut payout.approval), name);
@@ -109,7 +107,7 @@ pub(crate) fn withdraw(books: &mut Draft<'_>, name: &str) -> Result<(), Stop> {
     sales::reservation::withdraw_approvals(books, name)
 }
 
-/// The first of two approvals, and the one that lets a payout or sale proceed.
+/// The first of two approvals, and the final approval that lets a payout or sale proceed.
 pub(crate) type Places<'a> = (&'a mut Option<row::Approval>, &'a mut Option<row::Approval>);
 
 pub(crate) fn take_off((first, last): Places<'_>, name: &str) {
@@ -119,7 +117,7 @@ pub(crate) fn take_off((first, last): Places<'_>, name: &str) {
     }
 }
 
-/// Adds the author's approval; false if that changes nothing.
+/// Adds the author's approval and returns whether anything changed.
 pub(crate) fn give(
     books: &Draft<'_>,
     needs_two: bool,
@@ -156,7 +154,7 @@ pub(crate) fn give(
     Ok(true)
 }
 
-/// Refuses to sign what nobody has approved.
+/// Rejects signing a payout that lacks a required approval.
 pub(super) fn check(payout: &row::Payout) -> Result<(), Rejection> {
     match payout.needs_approval && payout.approval.is_none() {
         true => Err(Rejection::NotApproved(payout.id)),
@@ -164,13 +162,13 @@ pub(super) fn check(payout: &row::Payout) -> Result<(), Rejection> {
     }
 }
 
-/// Operators are told apart by their names.
+/// Operators are identified by name.
 fn is_by(approval: &row::Approval, author: &str) -> bool {
     approval.author.trim().eq_ignore_ascii_case(author.trim())
 }
 
-/// Lets a payout be signed, or is the first of two approvals. Approved again, it stays approved by
-/// whoever was first.
+/// Approves a payout for signing, or records the first of two approvals. Approving an approved
+/// payout keeps the original approver.
 pub(crate) fn approve(books: &mut Draft<'_>, command: &ApprovePayout) -> Result<Outcome, Stop> {
     let id = command.payout_id;
     check_reason(&command.reason)?;
@@ -195,8 +193,8 @@ pub(crate) fn approve(books: &mut Draft<'_>, command: &ApprovePayout) -> Result<
     Ok(Outcome::Done)
 }
 
-/// Gives a payout's amounts back and pauses payouts: the same balances are the next ones to be
-/// reserved, and who rejects a payout does not want to see it again at once.
+/// Refunds a payout's amounts and pauses payouts. Otherwise the same balances would immediately be
+/// reserved again.
 pub(crate) fn reject(books: &mut Draft<'_>, command: &RejectPayout) -> Result<Outcome, Stop> {
     let id = command.payout_id;
     check_reason(&command.reason)?;

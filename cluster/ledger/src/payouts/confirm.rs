@@ -1,4 +1,4 @@
-//! Booking what the chain executed for good.
+//! Records payouts that the chain has executed irreversibly.
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;
@@ -18,11 +18,12 @@ use crate::stop::Stop;
 use crate::version::has_corrections;
 use crate::{Outcome, Rejection, key};
 
-/// Ends a payout with the variant that was executed.
+/// Ends a payout with the variant that executed.
 ///
-/// It carries no term: the chain has decided, whoever says so. Transfers are paid, the variant's
-/// fee is paid to the network: from the pool's budget first, if it has one, then from the payees'.
-/// What is left of the pool's budget goes back to its fees, what is left of the payees' to them.
+/// The command carries no term, because the chain has decided regardless of who reports it. The
+/// transfers are recorded as paid. The variant's network fee comes from the pool's budget first, if
+/// there is one, and then from the payees' budget. The unused part of each budget is refunded to
+/// its source.
 pub(crate) fn confirm(books: &mut Draft<'_>, command: &ConfirmPayout) -> Result<Outcome, Stop> {
     check_hash("tx_hash", &command.tx_hash)?;
     check_hash("block_hash", &command.block_hash)?;
@@ -92,7 +93,7 @@ fn book(books: &mut Draft<'_>, payout: &row::Payout, fee_atomic: u64) -> Result<
     fee_budget::close(books, payout, split_fee(payout, fee_atomic).0)
 }
 
-/// Each payee's part of the fee, in their order.
+/// Returns each payee's part of the fee, in payee order.
 pub(super) fn fees_of_payees(payout: &row::Payout, fee_atomic: u64) -> Result<Vec<u64>, Stop> {
     let budget = sums(payout).payees_fee_budget;
     let (_, of_payees) = split_fee(payout, fee_atomic);
@@ -105,9 +106,9 @@ pub(super) fn fees_of_payees(payout: &row::Payout, fee_atomic: u64) -> Result<Ve
     payout.payees.iter().zip(back).map(borne).collect()
 }
 
-/// What each payee gets back of an unused fee budget: in proportion to its part, rounded down;
-/// the units that this leaves over go one by one to the payees in their order, so that nothing is
-/// left. There are fewer of them than payees that bear a part, and none gets more than it bore.
+/// Splits an unused fee budget in proportion to the payees' contributions, rounding down. Leftover
+/// units go one each to the payees in order, so that nothing remains. There are fewer such units
+/// than contributing payees, and no payee gets back more than it contributed.
 fn give_back(payees: &[Payee], budget: u64, unused: u64) -> Vec<u64> {
     let parts = payees.iter().map(|p| p.debit_atomic - p.transfer_atomic);
     let mut back: Vec<u64> =

@@ -1,8 +1,8 @@
-//! How much the payouts of one day take: by the ledger's time and the days of UTC.
+//! The daily payout limit, by UTC day of ledger time.
 //!
-//! A reservation counts on the day it is made, with all it takes from balances. What is released
-//! on the same day is given back to it; an abandoned payout is not, because money has left the
-//! wallet that nobody meant to leave it.
+//! All debits of a reservation count on the day it is created. A payout that is released on the
+//! same day is refunded to the limit. An abandoned payout is not, because funds have left the
+//! wallet unintentionally.
 
 use raftpool_proto::ledger as row;
 
@@ -14,12 +14,12 @@ use crate::stop::Stop;
 
 const DAY_MS: u64 = 86_400_000;
 
-/// Days since the Unix epoch.
+/// Returns the number of days since the Unix epoch.
 pub(crate) fn day_of(time_ms: u64) -> u64 {
     time_ms / DAY_MS
 }
 
-/// What the payouts of a day took; nothing when the newest reservation is of another day.
+/// Returns the total debited on `day`, or 0 if the newest reservation is from another day.
 pub(crate) fn taken_on(head: &row::PayoutHead, day: u64) -> u64 {
     match head.day == day {
         true => head.day_debit_atomic,
@@ -27,7 +27,7 @@ pub(crate) fn taken_on(head: &row::PayoutHead, day: u64) -> u64 {
     }
 }
 
-/// Takes a reservation's debits from what the day has left.
+/// Counts a reservation's debits against the daily limit.
 pub(super) fn take(
     head: &mut row::PayoutHead,
     settings: &Settings,
@@ -52,7 +52,7 @@ pub(super) fn take(
     Ok(())
 }
 
-/// Gives a released payout's debits back to its day, if no newer day has begun.
+/// Refunds a released payout's debits to the limit, unless a later day has started.
 pub(super) fn give_back(head: &mut row::PayoutHead, payout: &row::Payout, debits: u64) {
     if head.day == day_of(payout.reserved_at_ms) {
         head.day_debit_atomic = head.day_debit_atomic.saturating_sub(debits);

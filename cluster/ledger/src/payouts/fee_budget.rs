@@ -1,7 +1,7 @@
-//! What the pool sets aside of its fees for the network's fee of a payout.
+//! The part of the pool's fees that is reserved for a payout's network fee.
 //!
-//! It is taken from the fees of the schemes in a fixed order, and what is not needed goes back to
-//! where it came from.
+//! It is drawn from the schemes' fee accounts in a fixed order, and any unused part returns to its
+//! source.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use crate::stop::Stop;
 pub(crate) const SOURCES: [Account; 4] =
     [Account::FeesPplns, Account::FeesSolo, Account::FeesPps, Account::FeesFpps];
 
-/// The pool's fees of all schemes.
+/// Returns the pool fees of all schemes.
 pub(super) fn available_atomic(books: &mut Draft<'_>) -> Result<u64, Stop> {
     let mut sum = 0_u64;
     for source in SOURCES {
@@ -24,7 +24,7 @@ pub(super) fn available_atomic(books: &mut Draft<'_>) -> Result<u64, Stop> {
     Ok(sum)
 }
 
-/// Sets an amount aside that is there; returns how much of it came from which account.
+/// Reserves an amount, which must be available, and returns the part taken from each account.
 pub(super) fn set_aside(
     books: &mut Draft<'_>,
     amount_atomic: u64,
@@ -43,7 +43,7 @@ pub(super) fn set_aside(
     Ok(sources)
 }
 
-/// Spends `spent_atomic` of what was set aside for the payout, and gives the rest back.
+/// Spends `spent_atomic` of a payout's fee budget and refunds the remainder.
 pub(super) fn close(
     books: &mut Draft<'_>,
     payout: &row::Payout,

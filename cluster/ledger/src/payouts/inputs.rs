@@ -1,11 +1,11 @@
-//! Payouts on a chain without nonces, which are bound to wallet outputs (promise P3).
+//! Payouts on a chain without nonces, which are bound to wallet outputs (guarantee P3).
 //!
-//! The chain spends an output once, and every variant of a payout spends its first input, the anchor.
-//! Open payouts share no input, so they do not affect each other, and a miner may be in several.
+//! The chain spends an output only once, and every variant of a payout spends its first input, the
+//! anchor. Open payouts share no input, so they are independent, and a miner may be in several.
 //!
-//! A payout that was abandoned by force can execute while its anchor is unspent. Until the leader has seen
-//! the anchor spent, its payees and inputs are therefore available only to a payout with the same anchor:
-//! at most one of the two executes.
+//! A forcibly abandoned payout can execute while its anchor is unspent. Until the leader has seen
+//! the anchor spent, its payees and inputs are therefore available only to a payout with the same
+//! anchor, so that at most one of the two executes.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ use crate::draft::Draft;
 use crate::payouts::open::{all_open, find, withdraw};
 use crate::stop::Stop;
 
-/// Most inputs of one transaction.
+/// Maximum number of inputs per transaction.
 const INPUTS_MAX: usize = 256;
 
 pub(crate) fn needs_version_9(command: &ReservePayout) -> bool {
@@ -32,7 +32,7 @@ pub(crate) fn is_of_version_9(spend: &ExecutedSpend) -> bool {
     !spend.inputs.is_empty() || spend.amount_atomic > 0 || spend.is_written_off
 }
 
-/// Whether at most one of two payouts can execute.
+/// Returns whether two payouts share a nonce or anchor, so that at most one can execute.
 pub(super) fn share_slot(one: &row::Payout, other: &row::Payout) -> bool {
     match (one.inputs.first(), other.inputs.first()) {
         (None, None) => one.nonce == other.nonce,
@@ -40,7 +40,8 @@ pub(super) fn share_slot(one: &row::Payout, other: &row::Payout) -> bool {
     }
 }
 
-/// Checks the inputs of a reservation, and forgets the abandoned payouts that it declares defunct.
+/// Checks the inputs of a reservation, and stops tracking the abandoned payouts that it declares
+/// defunct.
 pub(super) fn bind(
     draft: &Draft<'_>,
     head: &mut row::PayoutHead,
@@ -99,7 +100,7 @@ fn check_disjoint(command: &ReservePayout, other: &row::Payout) -> Result<(), Re
     }
 }
 
-/// Checks what a transaction with inputs says about its payees.
+/// Checks the inputs and payee amounts of an executed transaction.
 pub(super) fn check_spend(draft: &Draft<'_>, spend: &ExecutedSpend) -> Result<(), Rejection> {
     if spend.inputs.is_empty() {
         return Err(invalid("inputs", "must not be empty"));
@@ -117,8 +118,8 @@ pub(super) fn check_spend(draft: &Draft<'_>, spend: &ExecutedSpend) -> Result<()
     Ok(())
 }
 
-/// Prepares for recording a transaction that is not in the ledger: ends the open payout whose anchor it
-/// spent, so that its payees are charged from the amounts that were in flight.
+/// Ends the open payout whose anchor was spent by a transaction that is not in the ledger, so that
+/// the transaction's payees are charged from the amounts that were in flight.
 pub(super) fn make_room(draft: &mut Draft<'_>, spend: &ExecutedSpend) -> Result<(), Stop> {
     let is_spent = |it: &row::Payout| it.inputs.first().is_some_and(|it| spend.inputs.contains(it));
     let (mut spent, others): (Vec<_>, Vec<_>) = all_open(draft)?.into_iter().partition(is_spent);
@@ -134,7 +135,8 @@ pub(super) fn make_room(draft: &mut Draft<'_>, spend: &ExecutedSpend) -> Result<
         let reason = format!("transaction {} has spent its anchor", hex(&spend.tx_hash));
         withdraw(draft, payout, &reason)?;
     }
-    // An unsigned payout may have been cancelled in the lost history, and its amounts paid by this one.
+    // An unsigned payout may have been cancelled in the lost history, and its amounts paid by this
+    // transaction.
     for paid in &spend.payees {
         let miner = draft.get_or_default(&crate::key::miner(&paid.address))?;
         let holds_amount = |payout: &&row::Payout| {

@@ -1,7 +1,7 @@
-//! Recording a transaction of an abandoned payout that executed after all (promise P3).
+//! Records a transaction of an abandoned payout that executed after all (guarantee P3).
 //!
-//! The payees got their balances back when the payout was abandoned, so they are charged now. One who
-//! has been paid that balance again in the meantime owes the difference.
+//! The payees were refunded when the payout was abandoned, so they are charged now. A payee who has
+//! since been paid that balance again owes the difference.
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;
@@ -36,7 +36,7 @@ pub(super) fn charge(
         books.close_miner(open)?;
     }
     let (of_pool, _) = split_fee(payout, fee_atomic);
-    // The pool may have spent the fees that it got back.
+    // The pool may have spent the fees that were refunded to it.
     let covered = of_pool.min(fee_budget::available_atomic(books)?);
     payout.pool_fee_budget_from = fee_budget::set_aside(books, covered)?;
     fee_budget::close(books, payout, covered)?;
@@ -47,7 +47,7 @@ pub(super) fn charge(
 
 /// Ends the open payout, which may hold the same balances, unless it can still execute.
 fn withdraw_successor(books: &mut Draft<'_>, executed: &row::Payout) -> Result<(), Stop> {
-    // With inputs, only a payout with the same anchor can have been given the same balances.
+    // With inputs, only a payout with the same anchor can hold the same balances.
     let is_successor = |open: &row::Payout| {
         share_slot(open, executed) || (open.variants == 0 && open.inputs.is_empty())
     };

@@ -1,11 +1,11 @@
-//! Funds that one operator has moved while two approvals are required (promise P13).
+//! Tracks funds that a single operator has moved while two approvals are required (guarantee P13).
 //!
-//! What a command from the panel credits to a balance is marked, and stays marked until it is paid.
-//! The same holds for the fee accounts and the bonus pool, whose daily credits inherit the mark. The
-//! reserve needs no mark, because it pays only for work and never more than that is worth.
+//! Funds that a panel command credits to a balance are marked, and stay marked until paid. The same
+//! applies to the fee accounts and the bonus pool, whose daily credits inherit the mark. The
+//! reserve needs no mark, because it pays only for work and never more than the work is worth.
 //!
-//! Payouts and sales take marked funds first. Without approval, they take at most the approval limit of
-//! them in any 24 hours; unmarked funds do not count.
+//! Payouts and sales spend marked funds first. Without approval, they may spend marked funds up to
+//! the approval limit in any 24 hours; unmarked funds do not count.
 
 use raftpool_proto::ledger::payout::End;
 use raftpool_proto::ledger::{EntryKind, Miner, MovedFunds, UnapprovedPayment};
@@ -20,15 +20,15 @@ use crate::reader::{LedgerView, Result as ViewResult};
 use crate::stop::Stop;
 use crate::{key, sales};
 
-/// Further payments of marked funds need approval while so many count against the limit.
+/// Once this many payments count against the limit, further payments of marked funds need approval.
 const UNAPPROVED_MAX: usize = 1_024;
 
-/// Whether two operators must approve what exceeds a limit.
+/// Returns whether payments above the approval limit need two operators.
 pub(crate) fn requires_two_approvals(settings: &Settings) -> bool {
     settings.payout_two_approvals && settings.payout_approval_above_atomic.is_some()
 }
 
-/// Whether a command only returns the funds of a payment that cannot have been sent.
+/// Returns whether a command only refunds a payment that cannot have been sent.
 pub(crate) fn is_cancellation(body: &Body) -> bool {
     match body {
         Body::RejectPayout(_) | Body::ReleasePayout(_) => true,
@@ -67,7 +67,7 @@ pub(crate) fn track_miner(
         }
         _ => {}
     }
-    // Of several open payments, those that end last are taken to hold the marked funds.
+    // With several open payments, those that end last are assumed to hold the marked funds.
     let open_atomic = miner.in_flight_atomic.saturating_add(miner.selling_atomic);
     miner.moved_reserved_atomic = miner.moved_reserved_atomic.min(open_atomic);
 }
@@ -88,8 +88,10 @@ pub(crate) fn track_pool(
     })
 }
 
-/// Takes the marked part of a credit off a fee account or the bonus pool, and returns it.
-/// `undistributed_atomic` includes this credit. The part is rounded up, so that no mark is left over.
+/// Removes the marked part of a credit from a fee account or the bonus pool, and returns it.
+///
+/// `undistributed_atomic` includes this credit. The part is rounded up, so that no mark is left
+/// over.
 pub(crate) fn take_share(
     ledger: &mut Draft<'_>,
     from: Account,
@@ -126,7 +128,7 @@ fn marked_in(funds: &mut MovedFunds, account: Account) -> Option<&mut u64> {
     }
 }
 
-/// Writes only a change, so that a ledger without marks has no record.
+/// Writes the record only if it changed, so that a ledger without marks has no record.
 fn change<T>(ledger: &mut Draft<'_>, edit: impl FnOnce(&mut MovedFunds) -> T) -> Result<T, Stop> {
     let before = ledger.get_or_default(&key::moved_funds())?;
     let mut funds = before.clone();
@@ -138,20 +140,20 @@ fn change<T>(ledger: &mut Draft<'_>, edit: impl FnOnce(&mut MovedFunds) -> T) ->
 }
 
 impl LedgerView<'_> {
-    /// How much of a payment from this balance would be marked funds.
+    /// Returns the marked part of a payment from a miner's balance.
     pub(crate) fn moved_part(&self, miner: &str, amount_atomic: u64) -> ViewResult<u64> {
         let record = self.load(key::miner(miner))?.unwrap_or_default();
         Ok(amount_atomic.min(record.moved_atomic))
     }
 
-    /// The same for all payees of a payout.
+    /// Returns the total marked part for all payees of a payout.
     pub(super) fn moved_part_of_payees(&self, payees: &[Payee]) -> ViewResult<u64> {
         payees.iter().try_fold(0_u64, |sum, payee| {
             Ok(sum.saturating_add(self.moved_part(&payee.address, payee.debit_atomic)?))
         })
     }
 
-    /// Whether a payment of so much of marked funds needs approval.
+    /// Returns whether a payment with `moved_atomic` of marked funds needs approval.
     pub(super) fn exceeds_moved_limit(
         &self,
         settings: &Settings,
@@ -179,7 +181,8 @@ impl LedgerView<'_> {
         Ok(counted)
     }
 
-    /// A payment counts for a day from its end, because an operator can delay it after its reservation.
+    /// A payment counts for a day after it ends, because an operator can delay it after its
+    /// reservation.
     fn counts_until_ms(&self, payment: &UnapprovedPayment) -> ViewResult<u64> {
         let ended_at_ms = match payment.sale_id {
             0 => self.load(key::payout(payment.payout_id))?.and_then(|payout| match payout.end {

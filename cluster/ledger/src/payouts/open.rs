@@ -1,4 +1,4 @@
-//! The open payouts: what is common to everything that may happen to one.
+//! Shared helpers for open payouts.
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;
@@ -11,7 +11,7 @@ use crate::payouts::{day, fee_budget};
 use crate::stop::Stop;
 use crate::{Rejection, key};
 
-/// Ends a payout and gives all it set aside back: balances, and the pool's part of the fee.
+/// Ends a payout and refunds the payees' balances and the pool's fee budget.
 pub(super) fn give_back(
     books: &mut Draft<'_>,
     mut payout: row::Payout,
@@ -49,8 +49,8 @@ pub(super) fn give_back(
     })
 }
 
-/// Ends the open payout when none of its transactions can execute: it is unsigned, or another
-/// transaction has used its nonce.
+/// Ends an open payout that cannot execute, because it is unsigned or another transaction has used
+/// its nonce.
 pub(super) fn withdraw(
     books: &mut Draft<'_>,
     payout: row::Payout,
@@ -76,7 +76,7 @@ pub(super) fn withdraw(
     give_back(books, payout, end, reason)
 }
 
-/// Refuses what a deposed leader proposed.
+/// Rejects a command proposed by a deposed leader.
 pub(crate) fn check_term(books: &Draft<'_>, proposed: u64) -> Result<(), Rejection> {
     let written = books.entry.term;
     if proposed == written { Ok(()) } else { Err(Rejection::Fenced { proposed, written }) }
@@ -86,7 +86,7 @@ pub(super) fn find(books: &Draft<'_>, id: u64) -> Result<row::Payout, Stop> {
     books.get(&key::payout(id))?.ok_or_else(|| Rejection::PayoutNotOpen(id).into())
 }
 
-/// The IDs of the open payouts, oldest first.
+/// Returns the IDs of the open payouts, oldest first.
 pub(super) fn open_ids(head: &row::PayoutHead) -> Vec<u64> {
     let oldest = (head.open_id > 0).then_some(head.open_id);
     oldest.into_iter().chain(head.later_open_ids.clone()).collect()
@@ -98,13 +98,13 @@ pub(super) fn set_open_ids(head: &mut row::PayoutHead, ids: Vec<u64>) {
     head.later_open_ids = ids.collect();
 }
 
-/// The open payouts, oldest first.
+/// Returns the open payouts, oldest first.
 pub(super) fn all_open(books: &Draft<'_>) -> Result<Vec<row::Payout>, Stop> {
     let head = books.get_or_default(&key::payout_head())?;
     open_ids(&head).into_iter().map(|id| find(books, id)).collect()
 }
 
-/// The payout, if it is open.
+/// Returns a payout, or rejects the command if the payout is not open.
 pub(super) fn open(books: &Draft<'_>, id: u64) -> Result<row::Payout, Stop> {
     let head = books.get_or_default(&key::payout_head())?;
     if !open_ids(&head).contains(&id) {
@@ -128,12 +128,12 @@ pub(super) fn close(books: &mut Draft<'_>, payout: &row::Payout) -> Result<(), S
     })
 }
 
-/// Sums of a payout. A reservation has checked that they fit.
+/// The totals of a payout. The reservation has checked that they do not overflow.
 pub(super) struct Sums {
     pub(super) debits: u64,
-    /// What the payees bear of the network fee at most.
+    /// Maximum network fee paid by the payees.
     pub(super) payees_fee_budget: u64,
-    /// What its transaction may cost, whoever bears it.
+    /// Maximum network fee paid by the payees and the pool together.
     pub(super) fee_budget: u64,
 }
 
@@ -149,7 +149,7 @@ pub(super) fn sums(payout: &row::Payout) -> Sums {
     }
 }
 
-/// The pool's part of a fee, and the payees'. The pool's budget is used first.
+/// Splits a fee into the pool's part and the payees' part. The pool's budget is used first.
 pub(crate) fn split_fee(payout: &row::Payout, fee_atomic: u64) -> (u64, u64) {
     let of_pool = fee_atomic.min(payout.pool_fee_budget_atomic);
     (of_pool, fee_atomic - of_pool)

@@ -1,4 +1,4 @@
-//! Pausing payouts, and letting them run again.
+//! Pauses and resumes payouts.
 
 use raftpool_proto::ledger as row;
 
@@ -9,8 +9,8 @@ use crate::payouts::abandon;
 use crate::stop::Stop;
 use crate::{Outcome, Rejection, key, sales};
 
-/// Pauses or resumes payouts. What the leader stops them for is kept when they run again: whoever
-/// resumes them has accepted it.
+/// Pauses or resumes payouts. An incident that the leader paused them for stays recorded
+/// afterwards, because resuming means that the operator has accepted it.
 pub(crate) fn pause(books: &mut Draft<'_>, command: &PausePayouts) -> Result<Outcome, Stop> {
     if !command.executed_tx_hash.is_empty() {
         abandon::note_executed(books, &command.executed_tx_hash)?;
@@ -34,7 +34,7 @@ pub(crate) fn pause(books: &mut Draft<'_>, command: &PausePayouts) -> Result<Out
     Ok(Outcome::Done)
 }
 
-/// Pauses payouts. A reconciliation that is wanted stays wanted.
+/// Pauses payouts. A pending requirement to reconcile is preserved.
 pub(crate) fn pause_for(
     books: &mut Draft<'_>,
     reason: String,

@@ -1,15 +1,16 @@
-//! Booking what the chain executed and these books have lost: after they were restored from a
-//! backup, or went on from a node that lacked the newest entries.
+//! Records on-chain transactions that the ledger has lost, after a restore from a backup or from a
+//! node that lacked the newest entries.
 //!
-//! The transaction is the word of the operator, who has it from the chain and the wallet. It becomes
-//! a payout like any other, that is confirmed as soon as it is known: its nonce is used, and what
-//! it paid is taken from the balances of its payees, with its fee. What a balance does not cover was
-//! earned by work that is lost as well, and comes from an account of its own (`reconciled`), so that
-//! it is neither forgotten nor paid again (`recovery.rs`).
+//! The ledger trusts the operator, who takes the transaction from the chain and the wallet. It
+//! becomes an ordinary payout that is confirmed immediately: its nonce is used, and its transfers
+//! and fee are debited from the payees' balances. Any shortfall was earned by work that was also
+//! lost. It is taken from a separate account (`reconciled`), so that it is neither forgotten nor
+//! paid again (`recovery.rs`).
 //!
-//! Surprising: the order matters. A block that was recorded before the books were restored and
-//! settled afterwards must be settled again first, or its miners' money would be taken for lost work
-//! and then paid twice; hence nothing is reconciled while a stable block waits.
+//! The order matters. A block that is recorded in the restored ledger, but was settled in the lost
+//! history, must be settled again first. Otherwise its miners' rewards would be mistaken for lost
+//! work and then paid twice. Reconciliation is therefore rejected while a stable block is
+//! unsettled.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -38,7 +39,7 @@ use crate::stop::Stop;
 use crate::version::has_corrections;
 use crate::{Outcome, Rejection, key};
 
-/// Books one transaction, ends the reconciliation, or both.
+/// Records one transaction, completes the reconciliation, or both.
 pub(crate) fn reconcile(
     books: &mut Draft<'_>,
     settings: &Settings,
@@ -77,7 +78,7 @@ pub(crate) fn reconcile(
     Ok(Outcome::Done)
 }
 
-/// Refuses while a block that the chain has decided about is not handed out to all of its miners.
+/// Rejects the command while a stable block is unsettled or not fully distributed.
 fn check_blocks(books: &Draft<'_>, stable_height: u64) -> Result<(), Stop> {
     let mut waiting = Vec::new();
     for range in [key::blocks_maturing(), key::blocks_undistributed()] {
@@ -101,7 +102,7 @@ fn check_blocks(books: &Draft<'_>, stable_height: u64) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Whether the transaction is a confirmed payout's already.
+/// Returns whether the transaction already belongs to a confirmed payout.
 fn is_booked(books: &Draft<'_>, spend: &ExecutedSpend) -> Result<bool, Stop> {
     let owner = books.get(&key::variant_owner(&spend.tx_hash))?;
     let Some(owner) = owner else {
@@ -145,8 +146,8 @@ fn check_spend(books: &Draft<'_>, settings: &Settings, spend: &ExecutedSpend) ->
     Ok(())
 }
 
-/// The confirmation of the open or abandoned payout whose variant the transaction is. An open payout
-/// whose nonce another transaction has used can never execute: its amounts are given back.
+/// Returns the confirmation of the open or abandoned payout that has this transaction as a variant.
+/// An open payout whose nonce was used by another transaction can never execute, so it is refunded.
 fn matching_payout(
     books: &mut Draft<'_>,
     spend: &ExecutedSpend,
@@ -187,7 +188,7 @@ fn matching_payout(
     Ok(None)
 }
 
-/// Makes a confirmed payout of a transaction that no payout of these books explains.
+/// Creates a confirmed payout for a transaction that matches no payout in the ledger.
 fn book(
     books: &mut Draft<'_>,
     settings: &Settings,
@@ -254,7 +255,7 @@ fn book(
     Ok(())
 }
 
-/// Without nonces the payout's ID takes their place, and a write-off charges no fee either.
+/// On a chain without nonces, the payout ID serves as the nonce. A write-off charges no fee.
 fn as_recorded(spend: &ExecutedSpend, id: u64) -> ExecutedSpend {
     let mut spend = spend.clone();
     if !spend.inputs.is_empty() {
@@ -268,7 +269,7 @@ fn as_recorded(spend: &ExecutedSpend, id: u64) -> ExecutedSpend {
 
 fn store(books: &mut Draft<'_>, payout: &row::Payout, spend: &ExecutedSpend) -> Result<(), Stop> {
     let id = payout.id;
-    // Its bytes are not known, and not needed any more.
+    // The transaction's bytes are unknown and no longer needed.
     let variant = row::Variant {
         tx_hash: spend.tx_hash.clone(),
         tx: Vec::new(),
@@ -286,8 +287,8 @@ fn store(books: &mut Draft<'_>, payout: &row::Payout, spend: &ExecutedSpend) -> 
     })
 }
 
-/// The payees with their parts of the fee: the same for each, rounded down, and the units that this
-/// leaves over one by one for the first ones.
+/// Returns the payees with the fee split equally among them. Leftover units go one each to the
+/// first payees.
 fn payees_of(spend: &ExecutedSpend, fee_atomic: u64) -> Result<Vec<Payee>, Stop> {
     let count = spend.payees.len().max(1) as u64;
     let (part, left) = (fee_atomic / count, fee_atomic % count);
@@ -302,7 +303,7 @@ fn payees_of(spend: &ExecutedSpend, fee_atomic: u64) -> Result<Vec<Payee>, Stop>
     spend.payees.iter().zip(0..).map(payee).collect()
 }
 
-/// Takes what was paid from a balance; what it does not cover was earned by lost work.
+/// Debits a payment from a balance. Any shortfall is attributed to lost work.
 fn charge(books: &mut Draft<'_>, payee: &Payee, is_restored: bool) -> Result<(), Stop> {
     let mut open = books.open_miner(&payee.address)?;
     let lost = payee.debit_atomic.saturating_sub(open.miner.balance_atomic);

@@ -1,12 +1,15 @@
-//! Keeping a restored ledger from crediting twice, and its accounts within the wallet.
+//! Prevents a restored ledger from crediting twice, and keeps its accounts within the wallet's
+//! funds.
 //!
-//! A payout that the backup lacks may have paid more than the restored balances. The excess comes from
-//! the account `reconciled` and is noted as the miner's prepaid amount. Some of it was paid for credits
-//! that the restored ledger repeats: rebates, commissions, a bonus, the pool's fees, bought coins, or a
-//! block that is adopted. Those credits are offset against it, so that the miner ends up with the larger
-//! of what was paid and what the ledger can establish.
+//! A payout that is missing from the backup may have paid more than the restored balances. The
+//! excess is drawn from the `reconciled` account and recorded as the miner's prepaid amount. Part
+//! of it paid for credits that the restored ledger will repeat: rebates, commissions, a bonus, pool
+//! fees, bought coins or an adopted block. Those credits are offset against the prepaid amount, so
+//! the miner ends up with the larger of the amount paid and the amount that the ledger can
+//! establish.
 //!
-//! The excess has left the wallet, so the pool's own accounts cover it at once. Each offset refunds them.
+//! The excess has already left the wallet, so the pool's own accounts cover it immediately. Each
+//! offset refunds them.
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;
@@ -22,9 +25,10 @@ use crate::stop::Stop;
 use crate::version::is_finalized;
 use crate::version::known::WALLET_VERSION;
 
-/// Covers `reconciled` from the pool's accounts as far as they reach. After a restore the bonus and the
-/// reserve come first, because lost credits were paid from them; otherwise the fees do. Bought coins
-/// follow the fees.
+/// Covers `reconciled` from the pool's accounts, up to their balances.
+///
+/// After a restore, the bonus pool and the reserve are used first, because they funded the lost
+/// credits. Otherwise the fees are used first. Bought coins follow the fees.
 pub(super) fn cover(
     books: &mut Draft<'_>,
     settings: &Settings,
@@ -57,12 +61,12 @@ pub(super) fn cover(
     })
 }
 
-/// Ledger time of the newest restore; 0 when there was none.
+/// Returns the ledger time of the latest restore, or 0 if there was none.
 pub(crate) fn restored_at_ms(books: &Draft<'_>) -> Result<u64, Stop> {
     Ok(books.get_or_default(&key::beginning())?.time_ms)
 }
 
-/// Has the daily run offset its credits for fees that are recorded up to today.
+/// Makes the daily run offset the credits for all fees recorded up to and including today.
 pub(crate) fn offset_through_today(books: &mut Draft<'_>, settings: &Settings) -> Result<(), Stop> {
     if settings.incentives.is_none() && books.account(Account::Incentives)? == 0 {
         return Ok(());
@@ -74,7 +78,7 @@ pub(crate) fn offset_through_today(books: &mut Draft<'_>, settings: &Settings) -
     })
 }
 
-/// A run that follows skipped days credits their fees too, and takes over their offsets.
+/// Carries the offsets of skipped days over to this run, which also credits their fees.
 pub(crate) fn begin_run(books: &mut Draft<'_>, previous_day: u64, day: u64) -> Result<(), Stop> {
     let mut recovery = books.get_or_default(&key::recovery())?;
     if (previous_day + 1..day).contains(&recovery.until_day) {
@@ -84,7 +88,7 @@ pub(crate) fn begin_run(books: &mut Draft<'_>, previous_day: u64, day: u64) -> R
     Ok(())
 }
 
-/// Offsets a rebate or commission if the run of that day may repeat a lost one.
+/// Offsets a rebate or commission if the run for `day` may repeat a lost run.
 pub(crate) fn offset_daily(
     books: &mut Draft<'_>,
     open: &mut OpenMiner,
@@ -97,7 +101,7 @@ pub(crate) fn offset_daily(
     offset(books, open, credit_atomic)
 }
 
-/// Takes back as much of a credit just made as the miner was paid before the restore.
+/// Offsets a new credit against the amount that was prepaid to the miner before the restore.
 pub(crate) fn offset(
     books: &mut Draft<'_>,
     open: &mut OpenMiner,
@@ -120,7 +124,7 @@ pub(crate) fn offset(
     for cover in recovery.covers.iter_mut().rev() {
         refund(cover.account(), &mut cover.amount_atomic)?;
     }
-    // The rest was covered by hand.
+    // The remainder was covered manually.
     refund(Account::FeesPplns, &mut { u64::MAX })?;
     recovery.covers.retain(|cover| cover.amount_atomic > 0);
     books.put(key::recovery(), &recovery);

@@ -1,4 +1,4 @@
-//! Undoing a payout of which nothing was signed.
+//! Cancellation of unsigned payouts.
 
 use raftpool_proto::ledger as row;
 use row::payout::End;
@@ -10,7 +10,7 @@ use crate::payouts::open::{check_term, find, give_back, open};
 use crate::stop::Stop;
 use crate::{Outcome, Rejection};
 
-/// Gives the amounts of a payout back, of which nothing can have been sent.
+/// Returns the amounts of an unsigned payout to the balances. Such a payout cannot have been sent.
 pub(crate) fn release(books: &mut Draft<'_>, command: &ReleasePayout) -> Result<Outcome, Stop> {
     check_term(books, command.term)?;
     let id = command.payout_id;

@@ -1,4 +1,4 @@
-//! Reserving a payout: balances move to in flight.
+//! Payout reservation, which moves balances to the in-flight account.
 
 use std::collections::BTreeSet;
 
@@ -20,8 +20,7 @@ use crate::{Outcome, Rejection, key};
 
 /// Opens a payout.
 ///
-/// Proposing an open payout again is answered like the first time, so that a proposer whose
-/// answer was lost may simply repeat itself.
+/// Idempotent while the payout is open, so the proposer can retry after a lost response.
 pub(crate) fn make_reservation(
     books: &mut Draft<'_>,
     settings: &Settings,
@@ -137,8 +136,9 @@ fn check_payees(settings: &Settings, payees: &[Payee]) -> Result<u64, Rejection>
     Ok(debits)
 }
 
-/// Who bears the network fee is the settings' business alone: a budget of the pool where payees
-/// shall bear it, or a part of a payee where the pool shall, is refused.
+/// Checks the fee budget against the settings, which alone determine who pays the network fee.
+///
+/// Rejects a pool budget if the payees pay the fee, and a payee contribution if the pool pays it.
 fn check_fee_budget(
     books: &mut Draft<'_>,
     settings: &Settings,

@@ -1,4 +1,4 @@
-//! Storing a signed transaction, before anyone may send it.
+//! Stores a signed transaction before it may be broadcast.
 
 use raftpool_proto::ledger as row;
 
@@ -13,17 +13,17 @@ use crate::stop::Stop;
 use crate::terms::check_not_held;
 use crate::{Outcome, key};
 
-/// Largest transaction the chain takes.
+/// Maximum transaction size that the chain accepts.
 pub const TX_BYTES_MAX: usize = 1_048_576;
 
-/// Room for the key images of the most inputs, and for transaction keys.
+/// Large enough for the key images of the maximum number of inputs, plus transaction keys.
 const COIN_DATA_BYTES_MAX: usize = 32_768;
 
-/// Most variants of a payout. Each takes a permanent refusal by the chain to come about, so that
-/// reaching this means that something is wrong which no further variant will cure.
+/// Maximum number of variants per payout. A new variant is only created after a permanent rejection
+/// by the chain, so reaching this limit indicates a fault that further variants will not fix.
 pub const VARIANTS_MAX: u32 = 64;
 
-/// Appends a variant; one that is stored already is answered like the first time.
+/// Appends a variant. Idempotent for a variant that is already stored.
 pub(crate) fn sign(books: &mut Draft<'_>, command: &SignPayout) -> Result<Outcome, Stop> {
     check_term(books, command.term)?;
     let mut payout = open(books, command.payout_id)?;
@@ -47,7 +47,8 @@ pub(crate) fn sign(books: &mut Draft<'_>, command: &SignPayout) -> Result<Outcom
     }
     check_not_paused(books)?;
     approval::check(&payout)?;
-    // Once something is signed it may have been sent: then the payout must come to its end.
+    // A signed payout may already have been sent and must complete, so holds only apply to the
+    // first variant.
     if payout.variants == 0 {
         for payee in &payout.payees {
             check_not_held(books, &payee.address)?;
@@ -71,7 +72,7 @@ pub(crate) fn sign(books: &mut Draft<'_>, command: &SignPayout) -> Result<Outcom
     Ok(Outcome::Done)
 }
 
-/// L6: a hash names one transaction of one payout.
+/// Enforces invariant L6: a hash identifies exactly one transaction of one payout.
 fn check_repeated(
     books: &Draft<'_>,
     payout: &row::Payout,
@@ -88,7 +89,7 @@ fn check_repeated(
     }
 }
 
-/// The payout's variant of that hash.
+/// Returns the payout's variant with the given hash.
 pub(super) fn find_variant(
     books: &Draft<'_>,
     payout: &row::Payout,

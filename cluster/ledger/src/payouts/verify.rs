@@ -1,4 +1,4 @@
-//! Payouts against the accounts, and each in itself.
+//! Verifies each payout's internal consistency, and the payout totals against the accounts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,9 +18,9 @@ struct Sums {
     paid: u128,
     network_fees: u128,
     network_fees_pool: u128,
-    /// What the open payout took from the pool's fees.
+    /// Amount that open payouts have set aside from the pool's fees.
     fee_budget: u64,
-    /// Debits by day of reservation; of released payouts the day is known and nothing else.
+    /// Debits by day of reservation. A released payout creates its day's entry but adds no amount.
     days: BTreeMap<u64, u64>,
     abandoned_ids: Vec<u64>,
     in_flight: BTreeMap<String, u64>,
@@ -28,7 +28,7 @@ struct Sums {
     confirmed: u64,
     last_id: u64,
     nonce_floor: u64,
-    /// Earlier payouts have the nonces of a former wallet.
+    /// First payout ID of the current wallet. Earlier payouts used the nonces of a previous wallet.
     first_id_of_wallet: u64,
 }
 
@@ -55,7 +55,8 @@ impl Sums {
         }
     }
 
-    /// A sum that does not fit makes the checkpoint wrong, which costs a full verification.
+    /// Converts the sums to a checkpoint. An overflowing sum yields an invalid checkpoint, which
+    /// forces a full verification.
     fn checkpoint(&self, day: u64) -> row::PayoutSums {
         row::PayoutSums {
             last_id: self.last_id,
@@ -71,7 +72,7 @@ impl Sums {
     }
 }
 
-/// Checks the payouts after those of `known`, and extends it with those below `end_id`.
+/// Verifies the payouts after the checkpoint `known`, and advances it over those below `end_id`.
 pub(crate) fn check(
     scan: &mut Scan<'_>,
     accounts: &row::Accounts,
@@ -119,7 +120,8 @@ pub(crate) fn check(
     Ok(())
 }
 
-/// Open payouts share no input, and only abandoned payouts are listed as still executable.
+/// Checks that open payouts share no input, and that only abandoned payouts are listed as still
+/// executable.
 fn check_inputs(
     scan: &mut Scan<'_>,
     head: &row::PayoutHead,
@@ -139,7 +141,8 @@ fn check_inputs(
     }
 }
 
-/// The pool's part of fees, the daily limit and the abandoned ones.
+/// Checks the pool's share of network fees, the daily debit total and the index of abandoned
+/// payouts.
 fn check_rules(
     scan: &mut Scan<'_>,
     accounts: &row::Accounts,
@@ -156,7 +159,7 @@ fn check_rules(
         head.open_fee_budget_atomic,
         sums.fee_budget,
     );
-    // The newest day with a reservation, also when that was released since.
+    // `head.day` is the latest day with a reservation, even if that reservation was later released.
     let debits = sums.days.get(&head.day).copied().unwrap_or(0);
     let what = || format!("debits of day {}", head.day);
     scan.check_equal("L10", what, head.day_debit_atomic, debits);

@@ -1,4 +1,4 @@
-//! Payouts.
+//! Payout queries.
 
 use raftpool_proto::ledger as row;
 use row::payout::End;
@@ -10,123 +10,116 @@ use crate::payouts::open::open_ids;
 use crate::reader::{LedgerView, Result};
 use crate::record::{damaged, hash};
 
-/// A signed transaction of a payout; all variants of a payout carry the same nonce.
+/// A signed transaction for a payout. All variants of a payout have the same nonce.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Variant {
-    /// Its hash.
     pub tx_hash: [u8; 32],
-    /// Its bytes, as they are sent; empty once the payout is pruned.
+    /// The serialized transaction. Empty once the payout is pruned.
     pub tx: Vec<u8>,
-    /// The network fee it pays.
+    /// Network fee.
     pub fee_atomic: u64,
-    /// Topoheight of the balance it is proven against.
+    /// Topoheight of the balance that the transaction is proven against.
     pub reference_topoheight: u64,
-    /// The key that proves the payment, if the coin has one. Only the operator and the payees may see it.
+    /// Payment proof key, if the coin has one. Must be visible only to the operator and the payees.
     pub coin_data: Vec<u8>,
 }
 
-/// Where a payout stands.
+/// Lifecycle state of a payout.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PayoutStatus {
-    /// Balances are in flight; nothing is signed, so nothing can have been sent.
+    /// Balances are in flight. Nothing is signed yet, so nothing can have been sent.
     Reserved,
     /// At least one variant is stored and may have been sent.
     Signed,
     /// One variant is final.
     Confirmed {
-        /// Which one.
+        /// Hash of the confirmed variant.
         tx_hash: [u8; 32],
-        /// The block that executed it.
+        /// Hash of the block that executed the transaction.
         block_hash: [u8; 32],
-        /// Its topoheight.
         topoheight: u64,
         /// Ledger time of the confirmation.
         confirmed_at_ms: u64,
     },
-    /// Undone before anything was signed.
+    /// Cancelled before anything was signed.
     Released {
-        /// Why.
         reason: String,
     },
-    /// Given up although signed: another transaction used its nonce, or an operator answers for it.
+    /// Abandoned after signing, because another transaction used its nonce or by an operator's
+    /// decision.
     Abandoned {
-        /// Why.
         reason: String,
-        /// Who gave it up.
         author: String,
-        /// Ledger time of it.
+        /// Ledger time at which the payout was abandoned.
         abandoned_at_ms: u64,
-        /// Whether the nonce may be free, so that the next payout may carry it again.
+        /// Whether the nonce may still be unused, in which case the next payout can reuse it.
         keeps_nonce: bool,
-        /// Its transaction that was executed after all and that payouts were stopped for.
+        /// Hash of a variant that executed despite the abandonment and caused payouts to be paused.
         executed_tx_hash: Option<[u8; 32]>,
     },
 }
 
-/// Who let a payout be signed that waited for it.
+/// An operator's approval to sign a payout.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Approval {
-    /// The operator.
+    /// Name of the approving operator.
     pub author: String,
-    /// Why.
     pub reason: String,
-    /// Ledger time of it.
+    /// Ledger time of the approval.
     pub approved_at_ms: u64,
 }
 
 /// A payout: one chain nonce, one list of payees, one or more variants of the transaction.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Payout {
-    /// Order of reservation, from 1.
+    /// Sequential ID in order of reservation, starting at 1.
     pub id: u64,
-    /// The chain's account nonce it is bound to; its ID if it has inputs.
+    /// The account nonce that the payout is bound to. Equals the ID if the payout has inputs.
     pub nonce: u64,
-    /// Who gets what.
     pub payees: Vec<Payee>,
     /// The signed transactions.
     pub variants: Vec<Variant>,
     /// Ledger time of the reservation.
     pub reserved_at_ms: u64,
-    /// Where it stands.
     pub status: PayoutStatus,
-    /// Whether it may only be signed when an operator has approved it.
+    /// Whether signing requires an operator's approval.
     pub needs_approval: bool,
-    /// Whether that takes two operators.
+    /// Whether approval requires two operators.
     pub needs_two_approvals: bool,
-    /// The first of the two.
+    /// The first approval, if two are required.
     pub first_approval: Option<Approval>,
-    /// Who has let it be signed: of two, the second.
+    /// The approval that allowed signing. If two are required, this is the second.
     pub approval: Option<Approval>,
-    /// What it took from the pool's fees for the network fee; 0 when the payees bear that.
+    /// Amount set aside from the pool's fees for the network fee, or 0 if the payees pay it.
     pub pool_fee_budget_atomic: u64,
-    /// On a chain without nonces, the wallet outputs that it may spend; every variant spends the first.
+    /// The wallet outputs that the payout may spend, on a chain without nonces. Every variant
+    /// spends the first.
     pub inputs: Vec<[u8; 32]>,
-    /// The chain's height when the inputs were chosen.
+    /// Chain height at which the inputs were selected.
     pub reserved_height: u64,
 }
 
 impl Payout {
-    /// The most that its transaction may cost.
+    /// Returns the maximum network fee that the transaction may pay.
     pub fn fee_budget_atomic(&self) -> u64 {
         let parts = self.payees.iter().map(|p| p.debit_atomic - p.transfer_atomic);
         parts.fold(self.pool_fee_budget_atomic, u64::saturating_add)
     }
 
-    /// Whether it waits for an operator's approval.
     pub fn awaits_approval(&self) -> bool {
         self.status == PayoutStatus::Reserved && self.needs_approval && self.approval.is_none()
     }
 }
 
-/// Payouts. Every method fails only when the state cannot be read.
+/// Payout queries.
 impl LedgerView<'_> {
-    /// The payouts that are reserved or signed, oldest first.
+    /// Returns the reserved and signed payouts, oldest first.
     pub fn open_payouts(&self) -> Result<Vec<Payout>> {
         self.listed_payouts(open_ids(&self.payout_head()?))
     }
 
-    /// The abandoned payouts whose anchor may be unspent. Their payees and inputs are available only to a
-    /// payout with the same anchor.
+    /// Returns the abandoned payouts whose anchor may be unspent. Only a payout with the same
+    /// anchor may use their payees and inputs.
     pub fn executable_abandoned_payouts(&self) -> Result<Vec<Payout>> {
         self.listed_payouts(self.payout_head()?.executable_abandoned_ids)
     }
@@ -136,17 +129,17 @@ impl LedgerView<'_> {
         ids.into_iter().map(read).collect()
     }
 
-    /// The ID of the payout that has this transaction as a variant.
+    /// Returns the ID of the payout that has this transaction as a variant.
     pub fn payout_id_of(&self, tx_hash: &[u8; 32]) -> Result<Option<u64>> {
         Ok(self.load(key::variant_owner(tx_hash))?.map(|it| it.number))
     }
 
-    /// Whether the newest reservation left payees out for lack of room.
+    /// Returns whether the latest reservation omitted payees because they did not fit.
     pub fn is_payout_round_unfinished(&self) -> Result<bool> {
         Ok(self.payout_head()?.is_round_unfinished)
     }
 
-    /// The oldest payout that is reserved or signed.
+    /// Returns the oldest reserved or signed payout.
     pub fn open_payout(&self) -> Result<Option<Payout>> {
         match self.payout_head()?.open_id {
             0 => Ok(None),
@@ -154,32 +147,32 @@ impl LedgerView<'_> {
         }
     }
 
-    /// One payout.
+    /// Returns a payout, reading its payees from the archive if they were pruned.
     pub fn payout(&self, id: u64) -> Result<Option<Payout>> {
         let payout = self.load(key::payout(id))?;
         payout.map(|payout| self.whole_payout(payout)).transpose()
     }
 
-    /// One payout, without its payees if those are pruned. It never reads the archive, on which sending
-    /// payouts must not depend.
+    /// Returns a payout, without its payees if they were pruned. Never reads the archive, because
+    /// sending payouts must not depend on it.
     pub fn stored_payout(&self, id: u64) -> Result<Option<Payout>> {
         let payout = self.load(key::payout(id))?;
         payout.map(|payout| self.read_payout(payout)).transpose()
     }
 
-    /// Such payouts, newest first, below the id `before`.
+    /// Lists payouts with IDs below `before`, newest first, without reading the archive.
     pub fn stored_payouts(&self, before: Option<u64>, limit: usize) -> Result<Vec<Payout>> {
         let range = key::payouts_below(before);
         self.page_back(range, limit, |_, payout| self.read_payout(payout))
     }
 
-    /// Newest first, below the id `before`.
+    /// Lists payouts with IDs below `before`, newest first.
     pub fn payouts(&self, before: Option<u64>, limit: usize) -> Result<Vec<Payout>> {
         let range = key::payouts_below(before);
         self.page_back(range, limit, |_, payout| self.whole_payout(payout))
     }
 
-    /// Payouts to one miner, newest first, below the id `before`.
+    /// Lists a miner's payouts with IDs below `before`, newest first.
     pub fn miner_payouts(
         &self,
         address: &str,
@@ -196,44 +189,44 @@ impl LedgerView<'_> {
         ids.into_iter().rev().take(limit).map(read).collect()
     }
 
-    /// Whether payouts can only be resumed after a reconciliation with the chain.
+    /// Returns whether payouts must be reconciled with the chain before they can resume.
     pub fn must_reconcile_payouts(&self) -> Result<bool> {
         let pause = self.load(key::pause())?;
         Ok(pause.is_some_and(|pause| pause.until_reconciled))
     }
 
-    /// The reason, while payouts are paused.
+    /// Returns the pause reason if payouts are paused.
     pub fn payouts_paused(&self) -> Result<Option<String>> {
         Ok(self.load(key::pause())?.map(|pause| pause.reason))
     }
 
-    /// The id the next reservation must carry.
+    /// Returns the ID that the next reservation must use.
     pub fn next_payout_id(&self) -> Result<u64> {
         Ok(self.payout_head()?.last_id + 1)
     }
 
-    /// The lowest nonce the next reservation may carry.
+    /// Returns the lowest nonce that the next reservation may use.
     pub fn payout_nonce_floor(&self) -> Result<u64> {
         Ok(self.payout_head()?.nonce_floor)
     }
 
-    /// The account's next nonce that payouts were stopped for last, because no payout explains it;
-    /// 0 when they never were.
+    /// Returns the account's next nonce as of the last time payouts were paused because no payout
+    /// explained it, or 0 if that never happened.
     pub fn payout_unexplained_nonce(&self) -> Result<u64> {
         Ok(self.payout_head()?.unexplained_nonce)
     }
 
-    /// Ledger time of the newest reservation; 0 when there was none.
+    /// Returns the ledger time of the latest reservation, or 0 if there was none.
     pub fn last_payout_ms(&self) -> Result<u64> {
         Ok(self.payout_head()?.last_reserved_ms)
     }
 
-    /// What the payouts reserved on the day (UTC) of `time_ms` took from balances.
+    /// Returns the total debited by payouts reserved on the UTC day of `time_ms`.
     pub fn payouts_taken_on_day_of(&self, time_ms: u64) -> Result<u64> {
         Ok(taken_on(&self.payout_head()?, day_of(time_ms)))
     }
 
-    /// The IDs of the current wallet's abandoned payouts, oldest first.
+    /// Returns the IDs of the current wallet's abandoned payouts, oldest first.
     pub fn abandoned_payout_ids(&self) -> Result<Vec<u64>> {
         let first_id = self.wallet_history()?.first_payout_id;
         let mut ids = self.page(key::all_abandoned(), usize::MAX, |_, id| Ok(id.number))?;

@@ -1,7 +1,8 @@
-//! Where the pool's own history begins in its wallet, which may have been used before (promise P3).
+//! Tracks where the pool's history begins in a wallet that may have been used before (guarantee
+//! P3).
 //!
-//! The start is stored once for each wallet, so that a restored ledger cannot take a lost payout for
-//! part of the wallet's past.
+//! The start is stored once per wallet, so a restored ledger cannot mistake a lost payout for
+//! earlier wallet activity.
 
 use raftpool_proto::ledger as row;
 
@@ -12,7 +13,7 @@ use crate::reader::{LedgerView, Result as ViewResult};
 use crate::stop::Stop;
 use crate::{Outcome, key};
 
-/// What the ledger knows about the history of the coin's current wallet.
+/// Recorded history of the coin's current wallet.
 #[derive(Debug, Clone, PartialEq)]
 pub struct WalletHistory {
     /// Ledger time at which the pool began to use the wallet.
@@ -21,13 +22,14 @@ pub struct WalletHistory {
     pub first_payout_id: u64,
     /// Blocks from this number on belong to the wallet.
     pub first_block_number: u64,
-    /// The first topoheight and nonce that belong to the pool; none until a node has recorded them.
+    /// The first topoheight and nonce that belong to the pool. `None` until a node records them.
     pub start: Option<WalletStart>,
-    /// The oldest funds that a wallet was seen to hold, on a chain of outputs.
+    /// The oldest funds observed in the wallet, on an output-based chain.
     pub funding: Option<WalletFunding>,
 }
 
-/// Keeps the first start, and the newest funding, which a reorganization may have replaced.
+/// Records the wallet's history. The first reported start is kept, but the funding is overwritten,
+/// because a reorganization may have replaced it.
 pub(crate) fn record(
     draft: &mut Draft<'_>,
     settings: &Settings,
@@ -51,7 +53,8 @@ pub(crate) fn record(
     Ok(Outcome::Done)
 }
 
-/// Begins the history of a new wallet. Without a start, a node records one as for a new pool.
+/// Starts the history of a new wallet. If `start` is `None`, a node records one as it does for a
+/// new pool.
 pub(crate) fn restart(draft: &mut Draft<'_>, start: Option<WalletStart>) -> Result<(), Stop> {
     let history = row::WalletHistory {
         moved_at_ms: draft.time_ms,
@@ -65,10 +68,7 @@ pub(crate) fn restart(draft: &mut Draft<'_>, start: Option<WalletStart>) -> Resu
 }
 
 impl LedgerView<'_> {
-    /// What is known about the history of the coin's current wallet.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns the recorded history of the coin's current wallet.
     pub fn wallet_history(&self) -> ViewResult<WalletHistory> {
         let record = self.load(key::wallet_history())?.unwrap_or_default();
         Ok(WalletHistory {

@@ -44,7 +44,7 @@ mod tests {
             ("1.5E+3", 1_500_000_000_000),
             ("0.0000000019", 1),
             ("1e-30", 0),
-            // More significant digits than a double has.
+            // More significant digits than an `f64` can hold.
             ("123456789.123456789", 123_456_789_123_456_789),
         ] {
             assert_eq!(parse_nano(text), Some(nano), "{text}");

@@ -1,19 +1,20 @@
-//! The probability of ruin, and what it requires: integers only, so that what is shown on one node is
-//! shown on every other.
+//! Ruin probability and required reserve, in integer arithmetic so that every node reports the same
+//! figures.
 
 use raftpool_proto::ledger as row;
 use ruint::aliases::U256;
 
-/// Below so many of them, the expected income of the newest share is taken instead.
+/// Minimum number of recorded block incomes. With fewer, the expected income of the latest share is
+/// used.
 pub const INCOMES_MIN: usize = 20;
 
-/// One, where logarithms are counted in 2^-32.
+/// 1.0 in the fixed-point format used for logarithms, which has units of 2^-32.
 const ONE: u64 = 1 << 32;
 
-/// The natural logarithm of 2, in 2^-32.
+/// The natural logarithm of 2, in units of 2^-32.
 const LN_2: u64 = 2_977_044_472;
 
-/// `E[W^2] / E[W]` of a block's income `W`, rounded up.
+/// Returns `E[W^2] / E[W]` for the block income `W`, rounded up.
 pub(super) fn swing(incomes: &[u64], expected_atomic: u64) -> u64 {
     if incomes.len() < INCOMES_MIN {
         return expected_atomic;
@@ -24,9 +25,11 @@ pub(super) fn swing(incomes: &[u64], expected_atomic: u64) -> u64 {
     u64::try_from(squares.div_ceil(sum.max(1))).unwrap_or(u64::MAX)
 }
 
-/// What is left of blocks' income, in millionths: the fee, less what they paid less than was
-/// expected of them. With the sum of what was expected, `X`, and of what came, `W`, paid work costs
-/// `(1 - f) X`; that blocks paid more than expected is not relied on.
+/// Returns the pool's margin on block income in millionths: the fee, minus the shortfall from the
+/// expected income.
+///
+/// With total expected income `X` and total actual income `W`, the paid work costs `(1 - f) X`.
+/// Income above the expectation is not counted.
 pub(super) fn margin_per_million(incomes: &row::ReserveIncomes, fee_bps: u32) -> u32 {
     let fee = fee_bps.min(10_000) * 100;
     if incomes.amounts_atomic.len() < INCOMES_MIN {
@@ -39,7 +42,7 @@ pub(super) fn margin_per_million(incomes: &row::ReserveIncomes, fee_bps: u32) ->
     MILLION.saturating_sub(cost).min(fee)
 }
 
-/// `ln(1/p) E[W^2] / (2 f E[W])`, rounded up.
+/// Returns `ln(1/p) E[W^2] / (2 f E[W])`, rounded up.
 pub(super) fn required_atomic(
     swing_atomic: u64,
     margin_per_million: u32,
@@ -54,7 +57,7 @@ pub(super) fn required_atomic(
     Some(required.div_ceil(doubled_margin).saturating_to())
 }
 
-/// `exp(-2 f R E[W] / E[W^2])` in millionths, rounded up.
+/// Returns `exp(-2 f R E[W] / E[W^2])` in millionths, rounded up.
 pub(super) fn ruin_per_million(
     held_atomic: u64,
     swing_atomic: u64,
@@ -63,7 +66,7 @@ pub(super) fn ruin_per_million(
     if swing_atomic == 0 {
         return if held_atomic > 0 && margin_per_million > 0 { 0 } else { MILLION };
     }
-    // The exponent to the base 2, in 2^-32.
+    // Base-2 exponent, in units of 2^-32.
     let exponent = U256::from(2 * u64::from(margin_per_million)) * U256::from(held_atomic);
     let exponent: U256 = (exponent << 64) / (U256::from(MILLION) * U256::from(swing_atomic));
     let exponent = (exponent / U256::from(LN_2)).saturating_to::<u128>();
@@ -78,19 +81,19 @@ pub(super) fn ruin_per_million(
 
 const MILLION: u32 = 1_000_000;
 
-/// `ln(1000000 / parts)` in 2^-32; `parts` counts as 1 at least and as 1,000,000 at most.
+/// Returns `ln(1000000 / parts)` in units of 2^-32. `parts` is clamped to `1..=1_000_000`.
 fn ln_of_inverse(parts: u32) -> u64 {
     let parts = u128::from(parts.clamp(1, MILLION));
     let ratio = (u128::from(MILLION) << 32) / parts;
     let log = u128::from(log2(ratio)) * u128::from(LN_2);
-    // Below 20 times 2^32.
+    // The result is below 20 * 2^32.
     u64::try_from(log >> 32).unwrap_or(u64::MAX)
 }
 
-/// The logarithm to the base 2 of `number` / 2^32, which is at least 1 and below 2^52; in 2^-32.
+/// Returns `log2(number / 2^32)` in units of 2^-32. The quotient must be at least 1 and below 2^52.
 fn log2(number: u128) -> u64 {
     let whole = number.ilog2().saturating_sub(32);
-    // From 2^32 up to, but without, 2^33: the number less its whole powers of 2.
+    // Normalize to the range `2^32..2^33`.
     let mut rest = number >> whole;
     let mut fraction = 0;
     for _ in 0..32 {
@@ -104,9 +107,9 @@ fn log2(number: u128) -> u64 {
     u64::from(whole) << 32 | fraction
 }
 
-/// `2^-fraction` for a `fraction` below 1; both in 2^-32.
+/// Returns `2^-fraction` for a `fraction` below 1. Both are in units of 2^-32.
 fn power_of_half(fraction: u64) -> u64 {
-    // 2^-(1/2), then the square root of the last one each time; in 2^-60.
+    // `root` takes the values 2^-(1/2), 2^-(1/4) and so on, in units of 2^-60.
     let mut root: u128 = 1 << 59;
     let mut power: u128 = 1 << 60;
     for bit in (0..32).rev() {
@@ -144,7 +147,7 @@ mod tests {
         }
     }
 
-    /// The table of the peer study: blocks of reserve by fee.
+    /// Reference values: the required reserve in blocks, by fee.
     #[test]
     fn required_reserve_is_that_of_the_literature() {
         let block = 1_000_000;
@@ -181,7 +184,7 @@ mod tests {
         assert_eq!(swing(&incomes[..19], 77), 77);
     }
 
-    /// Three blocks of a hundred that the chain drops use up a fee of 2 %, and most of one of 5 %.
+    /// A 3% orphan rate consumes all of a 2% fee and most of a 5% fee.
     #[test]
     fn blocks_that_pay_nothing_take_from_the_fee() {
         let of = |dropped: usize, paid: u64| row::ReserveIncomes {

@@ -1,4 +1,4 @@
-//! The times of the journal, blocks, payouts and credits.
+//! Rewinds the timestamps of the journal, blocks, payouts and credits.
 
 use std::collections::BTreeSet;
 
@@ -63,7 +63,7 @@ fn blocks(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     Ok(())
 }
 
-/// What was paid in the future counts towards today's limit.
+/// Rewinds payouts. Future-dated payouts count towards today's limit.
 fn payouts(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     let mut today_atomic: u64 = 0;
     rewrite(books, key::payouts_below(None), |made| {
@@ -91,7 +91,8 @@ fn payouts(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Credits and bonuses keep their day, which is their key; no second run may use it.
+/// Rewinds incentives. Credits and bonuses keep their day because it is their key, so no later run
+/// may reuse that day.
 fn credits(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     rewrite(books, key::referrals(), |referral: &mut row::Referral| {
         referral.last_day -= referral.first_day.saturating_sub(now.day());

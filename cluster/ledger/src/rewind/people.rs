@@ -1,4 +1,4 @@
-//! The times of accounts, sessions, tokens, bans and notifications.
+//! Rewinds the timestamps of accounts, sessions, tokens, bans and notifications.
 
 use raftpool_proto::ledger::{self as row, Reference};
 
@@ -14,10 +14,9 @@ use crate::stop::Stop;
 use crate::users::life::IDLE_WITHOUT_ADDRESS_MS;
 use crate::{key, users};
 
-/// The length of a step of TOTP.
 const TOTP_STEP_MS: u64 = 30_000;
 
-/// The records that all coins share.
+/// Rewinds the records shared by all coins.
 pub(super) fn rewind_global(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     for user in changed(books, key::users(), |user| account(user, now))? {
         users::store::save(books, &user.after)?;
@@ -29,7 +28,7 @@ pub(super) fn rewind_global(books: &mut Draft<'_>, now: Now) -> Result<(), Stop>
     notifications(books, now)
 }
 
-/// The records of the draft's coin.
+/// Rewinds the records of the draft's coin.
 pub(super) fn rewind(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     rewrite(books, key::owners(), |owner| {
         now.cap_day(&mut owner.day);
@@ -60,7 +59,8 @@ pub(super) fn rewind(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Sessions of the future end, because they would last until then.
+/// Rewinds an account. Future-dated sessions are removed, because they would otherwise stay valid
+/// until that date.
 fn account(user: &mut row::User, now: Now) {
     use CredentialKind::{PanelSession, Session};
     user.credentials
@@ -101,7 +101,7 @@ fn account(user: &mut row::User, now: Now) {
         user.found_idle_at_ms = 0;
     }
     user.review_at_ms = user.review_at_ms.min(now.0 + IDLE_WITHOUT_ADDRESS_MS);
-    // A code of the next step is accepted already.
+    // The code for the next step is already accepted.
     user.totp_step = user.totp_step.min(now.0 / TOTP_STEP_MS + 1);
 }
 

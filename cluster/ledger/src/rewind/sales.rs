@@ -1,4 +1,4 @@
-//! The times of sales and gateways.
+//! Rewinds the timestamps of sales and gateways.
 
 use super::{Now, rewrite, rewrite_one};
 use crate::command::SaleState;
@@ -10,12 +10,12 @@ use crate::users::DELAY_MS;
 
 pub(super) fn rewind(ledger: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     rewrite(ledger, key::sales_below(None), |sale| {
-        // The real age of its key is unknown, so another attempt could pay twice.
+        // The real age of the idempotency key is unknown, so another attempt could pay twice.
         if sale.state() == SaleState::Sending && sale.first_attempt_ms > now.0 {
             sale.set_state(SaleState::Unknown);
             sale.reason = "the ledger's time was set back while it was being sent".into();
         }
-        // So is the age of its price.
+        // The real age of the price is also unknown.
         if sale.reserved_at_ms > now.0 {
             now.cap(&mut sale.expires_at_ms);
         }

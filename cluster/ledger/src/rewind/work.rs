@@ -1,4 +1,4 @@
-//! The times of work: miners, workers, the PPLNS window and the series of charts.
+//! Rewinds the timestamps of miners, workers, the PPLNS window and the time series.
 
 use std::ops::ControlFlow;
 
@@ -46,12 +46,14 @@ fn running(span: &mut Option<row::RunningSpan>, now: Now) {
     }
 }
 
-/// While the time stood still, all work went into one minute.
+/// Resets a future-dated meter. While the ledger time was stalled, all work accumulated in a single
+/// minute.
 fn meter(meter: &mut Option<row::Meter>, now: Now) {
     meter.take_if(|meter| meter.newest_minute > now.0 / 60_000);
 }
 
-/// Future days are added to today, because days add up to all work; shorter spans are dropped.
+/// Merges future days into today, because the days must sum to the total work. Shorter future spans
+/// are dropped.
 fn spans(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     let mut future = Vec::new();
     each_key(books.state(), key::spans(), Direction::Ascending, |key| {

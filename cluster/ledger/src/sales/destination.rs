@@ -1,8 +1,10 @@
-//! Where an address is paid in fiat. A destination is part of its owner's account, and ends with the
-//! ownership or the account. Changing it moves no funds: the leader cancels a sale that was not sent.
+//! Fiat payment destinations of addresses.
 //!
-//! Promise P13: the account only proposes a destination. It takes effect when the address's wallet has
-//! signed for it, and the signature lapses whenever the account may have been in the wrong hands.
+//! A destination is part of the owner's account and is removed when the ownership or the account
+//! ends. Changing it moves no funds: the leader cancels any unsent sale.
+//!
+//! Guarantee P13: the account can only propose a destination. It takes effect once the address's
+//! wallet signs for it, and the signature lapses whenever the account may have been compromised.
 
 use raftpool_proto::ledger::{Consent, Pending, User};
 
@@ -25,12 +27,13 @@ use crate::version::known::{ACCESS_VERSION, WALLET_VERSION};
 use crate::{Outcome, UserRejection, owners};
 
 const SEALED_BYTES_MAX: usize = 512;
-/// A miner could otherwise keep leaving payments unclaimed whenever the price has risen.
+/// Maximum number of returns caused by a destination. Without it, a miner could keep leaving
+/// payments unclaimed whenever the price rises.
 const RETURNS_MAX: u32 = 2;
-/// The wait after a return.
+/// Delay before the next sale after a return.
 pub(crate) const RETRY_AFTER_MS: u64 = DAY_MS;
 
-/// Whether a destination has no effect until the wallet of its address signs for it.
+/// Returns whether the destination is inactive until the address's wallet signs for it.
 pub fn awaits_signature(destination: &Destination) -> bool {
     matches!(destination.consent(), Consent::Awaited | Consent::Lapsed)
 }
@@ -85,7 +88,7 @@ pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignDestination) -> Result<
     let (mut user, destination) = current(ledger, miner, command.destination_id)?;
     store::check_active(&user)?;
     match owners::use_challenge(ledger, miner, &command.challenge) {
-        // Also a command that is repeated after a lost response.
+        // Also covers a retry after a lost response.
         Ok(()) | Err(Stop::Refused(_)) if destination.consent() == Consent::Signed => {
             return Ok(Outcome::Done);
         }
@@ -103,8 +106,10 @@ pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignDestination) -> Result<
     Ok(Outcome::Done)
 }
 
-/// Stops an account's sales in every coin until the wallets sign again. A destination for which the
-/// wallet never signed is removed, so that nobody confirms an intruder's. The caller saves the user.
+/// Stops an account's sales in every coin until the wallets sign again.
+///
+/// Destinations that were never signed are removed, so the owner cannot confirm an intruder's by
+/// mistake. The caller saves the user.
 pub(crate) fn stop_sales(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), Stop> {
     if !is_finalized(ledger, ACCESS_VERSION)? {
         return Ok(());
@@ -135,7 +140,7 @@ pub(crate) fn remove_by_owner(ledger: &mut Draft<'_>, miner: &str) -> Result<(),
     store::save(ledger, &user)
 }
 
-/// The caller saves the user.
+/// Removes an address's destination. The caller saves the user.
 pub(crate) fn remove(ledger: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), Stop> {
     check_followed(user, miner)?;
     match slot(user, miner).and_then(Option::take) {
@@ -155,7 +160,8 @@ pub(super) fn report(
     policy::report(ledger, user, fact)
 }
 
-/// The destination of an address with its account, if it is still the one that the proposer saw.
+/// Returns an address's destination and its account, if the destination is still the one that the
+/// proposer saw.
 fn current(ledger: &Draft<'_>, miner: &str, id: u64) -> Result<(User, Destination), Stop> {
     let found = ledger.view().destination(miner)?;
     let Some((user_id, destination)) = found.filter(|it| it.1.id == id) else {
@@ -165,7 +171,8 @@ fn current(ledger: &Draft<'_>, miner: &str, id: u64) -> Result<(User, Destinatio
     Ok((store::find(ledger, user_id)?, destination))
 }
 
-/// Ends only the waiting period: an operator's word does not replace the wallet's signature.
+/// Ends the waiting period early. An operator's confirmation does not replace the wallet's
+/// signature.
 pub(crate) fn confirm(
     ledger: &mut Draft<'_>,
     command: &ConfirmDestination,
@@ -215,8 +222,11 @@ pub(super) fn note_result(
     store::save(ledger, &user)
 }
 
-/// Owners may have cancelled or removed their destinations since the backup ended. Those that were
-/// pending then are removed, and all others wait again, so that their owners can check them.
+/// Reviews destinations after a restore, because owners may have cancelled or removed them since
+/// the backup.
+///
+/// Destinations that were pending at backup time are removed. All others restart their waiting
+/// period so that their owners can check them.
 pub(super) fn review_restored(ledger: &mut Draft<'_>, kept_until_ms: u64) -> Result<(), Stop> {
     let waits_again = is_finalized(ledger, WALLET_VERSION)?;
     let addresses = ledger.view().addresses_with_destination()?;
@@ -237,7 +247,8 @@ pub(super) fn review_restored(ledger: &mut Draft<'_>, kept_until_ms: u64) -> Res
     Ok(())
 }
 
-/// The wait belongs to no session, so securing the account or changing its password cancels it.
+/// Restarts the waiting period. It is tied to no session, so securing the account or changing its
+/// password cancels it.
 fn wait_again(ledger: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), Stop> {
     let until_ms = ledger.time_ms.saturating_add(policy::DELAY_MS);
     if let Some(Some(destination)) = slot(user, miner) {

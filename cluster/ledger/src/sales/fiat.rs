@@ -1,4 +1,4 @@
-//! Amounts of fiat currencies, as integers of their smallest payable unit.
+//! Fiat amounts, stored as integers in the smallest payable unit.
 
 /// Currencies without a minor unit, and those in which PayPal or Stripe pays only whole amounts.
 pub const WHOLE_CURRENCIES: [&str; 19] = [
@@ -6,12 +6,13 @@ pub const WHOLE_CURRENCIES: [&str; 19] = [
     "UGX", "VND", "VUV", "XAF", "XOF", "XPF",
 ];
 
-/// The decimals of amounts in a currency: 0 or 2. Stored amounts depend on it, so it never changes.
+/// Returns the number of decimals of a currency, 0 or 2. Stored amounts depend on it, so it must
+/// never change.
 pub fn fiat_decimals(currency: &str) -> u32 {
     if WHOLE_CURRENCIES.contains(&currency) { 0 } else { 2 }
 }
 
-/// An amount as a decimal number: "12.34".
+/// Formats an amount as a decimal number, such as "12.34".
 pub fn fiat_value(minor: u64, currency: &str) -> String {
     match fiat_decimals(currency) {
         0 => minor.to_string(),
@@ -19,12 +20,13 @@ pub fn fiat_value(minor: u64, currency: &str) -> String {
     }
 }
 
-/// An amount for messages: "12.34 USD".
+/// Formats an amount with its currency, such as "12.34 USD".
 pub fn fiat_text(minor: u64, currency: &str) -> String {
     format!("{} {currency}", fiat_value(minor, currency))
 }
 
-/// Parses an unsigned decimal number; `None` if it is malformed, too large or would need rounding.
+/// Parses an unsigned decimal number. Returns `None` if it is malformed, too large or would need
+/// rounding.
 pub fn parse_fiat(text: &str, currency: &str) -> Option<u64> {
     let text = text.trim();
     let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));

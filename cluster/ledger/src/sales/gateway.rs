@@ -1,4 +1,4 @@
-//! Pausing a provider, and the results of reconciling with it.
+//! Pausing a payment provider and recording reconciliations with it.
 
 use super::settings::is_offered;
 use super::{Gateway, PROVIDERS, known_provider, provider_title, record_audit};
@@ -13,13 +13,15 @@ use crate::users::check::require;
 use crate::version::is_finalized;
 use crate::{ACCESS_VERSION, Outcome, key};
 
-/// The most differences that one reconciliation reports.
+/// Maximum number of differences in one reconciliation report.
 pub const DIFFERENCES_MAX: usize = 32;
-/// How far back sales are looked for when no restore says since when they may be missing.
+/// How far back to search for lost sales if there is no restore to bound the period.
 const LOST_MS: u64 = 30 * DAY_MS;
 
-/// All coins use one account with a provider, so a pause holds for all that sell through it. Each is
-/// resumed on its own, because it may have been paused for another reason.
+/// Pauses or resumes a provider.
+///
+/// All coins share one provider account, so a pause applies to every coin that sells through it.
+/// Coins are resumed individually, because each may have been paused for a different reason.
 pub(crate) fn pause(ledger: &mut Draft<'_>, command: &PauseGateway) -> Result<Outcome, Stop> {
     pause_in_coin(ledger, command)?;
     if command.paused && !command.until_reconciled && is_finalized(ledger, ACCESS_VERSION)? {
@@ -68,8 +70,8 @@ fn set_pause(gateway: &mut Gateway, reason: Option<&str>, now_ms: u64) {
     gateway.paused_at_ms = if gateway.is_paused { now_ms } else { 0 };
 }
 
-/// Stops the provider's sales and on-chain payouts. A lost sale may have paid any balance, because the
-/// destination may have been set in the lost period too.
+/// Pauses the provider's sales and on-chain payouts until reconciliation. A lost sale may have paid
+/// any balance, because its destination may also have been set during the lost period.
 pub(super) fn require_reconciliation(
     ledger: &mut Draft<'_>,
     provider: Provider,
@@ -114,7 +116,8 @@ pub(crate) fn reconcile(
     let (now_ms, title) = (ledger.time_ms, provider_title(provider));
     let is_past = command.since_ms <= command.until_ms && command.until_ms <= now_ms;
     require(is_past, "until_ms", "must be between since_ms and the present")?;
-    // No text may keep a difference from pausing the gateway, so the lines are cut to size.
+    // Sanitize and truncate the lines instead of rejecting them, so that bad text cannot prevent
+    // the pause.
     let line = |text: &String| {
         let text = shown(text);
         text[..text.floor_char_boundary(REASON_BYTES_MAX)].to_owned()

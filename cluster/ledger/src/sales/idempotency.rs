@@ -1,6 +1,7 @@
-//! Idempotency keys: `rp-POOL-ADDRESS-AMOUNT-UNIQUE`, all parts hexadecimal.
+//! Idempotency keys of the form `rp-POOL-ADDRESS-AMOUNT-UNIQUE`, with hexadecimal parts.
 //!
-//! A key alone is enough to record a sale that a restore has lost. It fits PayPal's `sender_item_id`.
+//! The key alone is enough to record a sale that was lost in a restore. It fits in PayPal's
+//! `sender_item_id`.
 
 use std::ops::ControlFlow;
 
@@ -17,8 +18,8 @@ use crate::state::Direction;
 
 const KEY_BYTES_MAX: usize = 62;
 
-/// What the keys of a coin with these settings begin with, unless it has moved to another wallet; see
-/// [`LedgerView::sale_key_prefix`].
+/// Returns the key prefix for a coin with these settings, assuming it has never changed wallets.
+/// See [`LedgerView::sale_key_prefix`].
 pub fn key_prefix(settings: &Settings) -> String {
     prefix_of(&settings.pool_address)
 }
@@ -32,7 +33,8 @@ fn address_tag(address: &[u8]) -> String {
     hex(&blake3::derive_key("raftpool sale key: address", address)[..8])
 }
 
-/// Sale IDs repeat after a restore. The digest does not, because it covers the restore itself.
+/// Derives the key for a new sale. It includes the ledger digest because sale IDs repeat after a
+/// restore, whereas the digest covers the restore itself.
 pub(super) fn new_key(ledger: &Draft<'_>, sale: &Sale) -> Result<String> {
     let input = [&ledger.view().digest()?[..], &sale.encode_to_vec()[..]].concat();
     let unique = hex(&blake3::derive_key("raftpool sale key: unique", &input)[..8]);
@@ -41,7 +43,7 @@ pub(super) fn new_key(ledger: &Draft<'_>, sale: &Sale) -> Result<String> {
     Ok(format!("{prefix}{address}-{:x}-{unique}", sale.amount_atomic))
 }
 
-/// The address's tag and the amount.
+/// Extracts the address tag and the amount from a key.
 fn parts(key: &str) -> Option<(&str, u64)> {
     let parts = Vec::from_iter(key.split('-'));
     let ["rp", _, address, amount, unique] = parts[..] else {
@@ -53,7 +55,7 @@ fn parts(key: &str) -> Option<(&str, u64)> {
     (is_valid && amount_atomic > 0).then_some((address, amount_atomic))
 }
 
-/// The coins that a key names, if it is a key of this pool for this address.
+/// Returns the amount encoded in a key, if the key belongs to this pool and address.
 pub(super) fn amount_of(key: &str, prefix: &str, miner: &str) -> Option<u64> {
     let (address, amount_atomic) = parts(key)?;
     let is_ours = key.starts_with(prefix);
@@ -61,11 +63,11 @@ pub(super) fn amount_of(key: &str, prefix: &str, miner: &str) -> Option<u64> {
 }
 
 impl LedgerView<'_> {
-    /// What the keys of this pool and coin begin with, in every cluster that has run its ledger. It is
-    /// derived from the coin's first address, because providers keep the keys from before a move.
+    /// Returns the key prefix of this pool and coin, which is the same in every cluster that has
+    /// run this ledger.
     ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// It is derived from the coin's first address, because providers retain keys from before a
+    /// wallet move.
     pub fn sale_key_prefix(&self) -> Result<String> {
         Ok(match self.former_addresses()?.first() {
             Some(address) => prefix_of(address),
@@ -73,10 +75,8 @@ impl LedgerView<'_> {
         })
     }
 
-    /// The address that an idempotency key names, if the ledger knows it. Reads every miner's key.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns the address that an idempotency key refers to, if it is known. Scans the keys of all
+    /// miners.
     pub fn miner_of_key(&self, sale_key: &str) -> Result<Option<String>> {
         let Some((tag, _)) = parts(sale_key) else {
             return Ok(None);

@@ -1,5 +1,7 @@
-//! Destinations that were set before signatures were required. Each is reviewed once, in steps: the
-//! first is part of the finalization, and the leader's sweeps take the rest.
+//! Migrates destinations that were set before signatures were required.
+//!
+//! Each is reviewed once, in batches. The first batch runs during version finalization, and the
+//! leader's sweeps process the rest.
 
 use raftpool_proto::ledger::{Consent, DestinationReview, User};
 
@@ -43,7 +45,7 @@ pub(crate) fn step(ledger: &mut Draft<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// The next destinations, each with the ID of its account.
+/// Returns the next batch of destinations, each with its account ID.
 fn next(
     ledger: &Draft<'_>,
     after: &DestinationReview,
@@ -56,14 +58,15 @@ fn next(
     })?)
 }
 
-/// Keeps a destination that is in effect, and makes any other await a signature. Returns what to report.
+/// Keeps an active destination, and requires a signature for any other. Returns the event to
+/// report.
 fn classify(user: &mut User, miner: &str, now_ms: u64) -> Option<SecurityEvent> {
     let is_suspended = user.state() == UserState::Suspended;
     let destination = slot(user, miner)?.as_mut()?;
     if destination.consent() != Consent::Inherited {
         return None;
     }
-    // A wait without a session was imposed by a restore, on a destination that was in effect.
+    // A waiting period without a session was imposed by a restore on an already active destination.
     let first_wait = destination.pending.filter(|it| it.session_id != 0);
     if pending_until_ms(first_wait, now_ms).is_some() {
         destination.set_consent(Consent::Awaited);

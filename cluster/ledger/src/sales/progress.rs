@@ -1,4 +1,4 @@
-//! From a reserved sale to its end: attempts, the provider's results, and an operator's decisions.
+//! Sale lifecycle after reservation: attempts, provider results and operator decisions.
 
 use super::settings::is_offered;
 use super::transition::{enter, find, save, set_reason};
@@ -18,23 +18,24 @@ use crate::{Outcome, Rejection, key};
 
 const PROVIDER_ID_BYTES_MAX: usize = 255;
 
-/// What the leader does next with a sale.
+/// The leader's next action for a sale.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SaleStep {
-    /// Nothing: it waits for an operator, or is closed.
+    /// Do nothing. The sale is waiting for an operator or is closed.
     Wait,
-    /// Cancel it, for this reason.
+    /// Cancel the sale with the given reason.
     Cancel(&'static str),
     /// Commit `AttemptSale` with this number, and then send the request once.
     Attempt(u32),
-    /// The provider may have forgotten the key. Look the payment up, or else note it as unknown.
+    /// The provider may have expired the idempotency key. Look the payment up, or else record the
+    /// outcome as unknown.
     GiveUp,
-    /// Ask the provider for the payment's status.
+    /// Query the provider for the payment's status.
     Poll,
 }
 
-/// How long after the first attempt a request may be repeated. PayPal keeps a key for 30 days, and
-/// Stripe for 24 hours.
+/// Returns how long after the first attempt a request may be retried. PayPal retains a key for 30
+/// days, and Stripe for 24 hours.
 pub fn retry_window_ms(provider: Provider) -> u64 {
     match provider {
         Provider::Paypal => 20 * DAY_MS,
@@ -43,10 +44,7 @@ pub fn retry_window_ms(provider: Provider) -> u64 {
 }
 
 impl LedgerView<'_> {
-    /// What is to be done with a sale at `now_ms`, or at the ledger's time if that is later.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns the next action for a sale at `now_ms`, or at the ledger time if that is later.
     pub fn sale_step(&self, sale: &Sale, now_ms: u64) -> ViewResult<SaleStep> {
         let now_ms = now_ms.max(self.time_ms()?);
         let attempt = match awaits_approval(sale) || self.are_sales_paused(sale.provider())? {
@@ -63,7 +61,7 @@ impl LedgerView<'_> {
         })
     }
 
-    /// Why a reserved sale must not be sent.
+    /// Returns the reason, if any, why a reserved sale must not be sent.
     fn obstacle(&self, sale: &Sale, now_ms: u64) -> ViewResult<Option<&'static str>> {
         let present = self.destination(&sale.miner)?;
         let is_unsigned = present.iter().any(|it| super::awaits_signature(&it.1));
@@ -106,7 +104,7 @@ pub(crate) fn attempt(ledger: &mut Draft<'_>, command: &AttemptSale) -> Result<O
     Ok(Outcome::Done)
 }
 
-/// Whether a node of version 11 would drop a field or not know the result.
+/// Returns whether the command has a field or result that a version 11 node does not support.
 pub(crate) fn needs_version_12(command: &NoteSale) -> bool {
     command.result() == SaleResult::Retrying
         || command.refunded_minor > 0
@@ -118,7 +116,7 @@ pub(crate) fn note(ledger: &mut Draft<'_>, command: &NoteSale) -> Result<Outcome
     check_term(ledger, command.term)?;
     let mut sale = find(ledger, command.sale_id)?;
     let (from, result) = (sale.state(), command.result());
-    // An earlier attempt without a response may have been carried out.
+    // An earlier attempt that got no response may still have been executed.
     let is_only_attempt = sale.attempts == sale.attempts_without_effect.saturating_add(1)
         && sale.attempt_term == command.term;
     let is_current = is_finalized(ledger, ACCESS_VERSION)?;
@@ -162,7 +160,7 @@ pub(crate) fn note(ledger: &mut Draft<'_>, command: &NoteSale) -> Result<Outcome
     Ok(Outcome::Done)
 }
 
-/// Promise P12: each decision can be corrected by the opposite one.
+/// Applies an operator's decision on a sale. Guarantee P12: the opposite decision can undo it.
 pub(crate) fn resolve(ledger: &mut Draft<'_>, command: &ResolveSale) -> Result<Outcome, Stop> {
     use SaleState as S;
     check_reason(&command.reason)?;
@@ -187,7 +185,7 @@ pub(crate) fn resolve(ledger: &mut Draft<'_>, command: &ResolveSale) -> Result<O
         return Err(in_state("from", &sale).into());
     }
     if !command.provider_id.is_empty() {
-        // An operator may correct it.
+        // An operator may correct the provider ID.
         sale.provider_id.clear();
     }
     learn(&mut sale, &command.provider_id, 0)?;
@@ -198,7 +196,8 @@ pub(crate) fn resolve(ledger: &mut Draft<'_>, command: &ResolveSale) -> Result<O
     Ok(Outcome::Done)
 }
 
-/// Keeps what the provider says about the payment. A second ID would be a second payment.
+/// Records the provider's payment ID and fee. A different ID is rejected, because it would indicate
+/// a second payment.
 pub(super) fn learn(sale: &mut Sale, provider_id: &str, fee_minor: u64) -> Result<(), Rejection> {
     require(
         provider_id.len() <= PROVIDER_ID_BYTES_MAX && is_plain(provider_id),

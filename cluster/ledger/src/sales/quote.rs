@@ -1,4 +1,4 @@
-//! Whether the pool buys an address's balance now, and for how much.
+//! Determines whether the pool can buy an address's balance now, and at what price.
 
 use std::collections::BTreeSet;
 
@@ -12,54 +12,53 @@ use crate::price::NANO;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::users::pending_until_ms;
 
-/// No sale is reserved while so many are open.
+/// Maximum number of open sales. No further sale is reserved at this limit.
 pub const OPEN_SALES_MAX: usize = 256;
 
-/// What a sale would consist of.
+/// The amounts of a prospective sale.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Quote {
-    /// The coins that leave the balance.
+    /// Amount debited from the balance.
     pub amount_atomic: u64,
     /// The price before the spread.
     pub price_nano: u64,
-    /// What the pool keeps.
+    /// The pool's fee.
     pub fee_minor: u64,
-    /// What the miner receives.
+    /// Amount paid to the miner.
     pub net_minor: u64,
 }
 
-/// Why an address has no sale now.
+/// The reason why no sale can be reserved for an address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NoSale {
-    /// It is paid on chain.
+    /// The address is paid on chain.
     #[error("the address has no payment destination")]
     NoDestination,
-    /// It is paid on chain.
+    /// The address is paid on chain.
     #[error("the pool does not offer the destination's provider")]
     NotOffered,
-    /// It is paid on chain until the delay ends.
+    /// The address is paid on chain until the waiting period ends.
     #[error("the destination is still in its waiting period")]
     Pending,
-    /// It is paid on chain until its wallet signs.
+    /// The address is paid on chain until its wallet signs.
     #[error("the destination awaits the wallet's signature")]
     Unsigned,
     /// The gateway or all payouts are paused.
     #[error("payments are paused")]
     Paused,
-    /// An operator has put it on hold.
     #[error("the address is on hold")]
     Held,
-    /// It has an open sale, or an abandoned payout that may still execute.
+    /// The address has an open sale, or an abandoned payout that may still execute.
     #[error("an earlier payment to the address is not final")]
     Open,
-    /// Its last sale was returned less than a day ago, too many sales are open, or the terms became
-    /// worse less than 48 hours ago.
+    /// The last sale was returned less than a day ago, too many sales are open, or the terms
+    /// worsened less than 48 hours ago.
     #[error("the next sale is not due yet")]
     Waiting,
-    /// No price in the gateway's currency is valid.
+    /// There is no valid price in the gateway's currency.
     #[error("there is no current price")]
     NoPrice,
-    /// What is left of the day's limit is below the minimum.
+    /// The remaining daily limit is below the minimum sale.
     #[error("the pool's daily limit has been reached")]
     DailyLimit,
     /// The balance is below the minimum, or below the miner's own threshold.
@@ -68,7 +67,7 @@ pub enum NoSale {
 }
 
 impl NoSale {
-    /// Its name in the API.
+    /// Returns the identifier used in the API.
     pub fn name(self) -> &'static str {
         match self {
             Self::NoDestination => "no_destination",
@@ -86,7 +85,7 @@ impl NoSale {
     }
 }
 
-/// What the quotes of all addresses share at one moment.
+/// Point-in-time inputs shared by the quotes for all addresses.
 struct Market {
     now_ms: u64,
     terms: GatewaySettings,
@@ -100,9 +99,11 @@ struct Market {
 }
 
 impl Market {
+    /// Quotes a sale of the given balance.
+    ///
     /// The price after the spread is rounded down to a billionth, and the balance's value down to a
-    /// minor unit. Only the coins that this value takes are sold, rounded up to an atomic unit, so the
-    /// fraction of a minor unit stays in the balance.
+    /// minor unit. Only the coins needed for that value are sold, rounded up to an atomic unit, so
+    /// any fraction of a minor unit stays in the balance.
     fn quote(&self, balance_atomic: u64, max_minor: u64) -> Result<Quote, NoSale> {
         let terms = &self.terms;
         let price_nano = self.price_nano.ok_or(NoSale::NoPrice)?;
@@ -126,14 +127,14 @@ impl Market {
         })
     }
 
-    /// The smallest balance that is worth the minimum sale.
+    /// Returns the smallest balance that is worth the minimum sale.
     fn minimum_atomic(&self) -> Option<u128> {
         let (rate, scale) = self.minor_per_atomic(self.price_nano?);
         let scaled = u128::from(self.terms.min_minor).checked_mul(scale)?;
         (rate > 0).then(|| scaled.div_ceil(rate))
     }
 
-    /// What an atomic unit is worth after the spread, as a numerator and a denominator.
+    /// Returns the value of an atomic unit after the spread, as a numerator and a denominator.
     fn minor_per_atomic(&self, price_nano: u64) -> (u128, u128) {
         let kept_bps = WHOLE_BPS.saturating_sub(self.terms.spread_bps);
         let rate = u128::from(basis_points(price_nano, kept_bps));
@@ -142,9 +143,9 @@ impl Market {
     }
 }
 
-/// Quotes. Every method fails only when the state cannot be read.
+/// Quote queries.
 impl LedgerView<'_> {
-    /// What a `ReserveSale` for an address would reserve at this time.
+    /// Returns the quote that a `ReserveSale` for the address would use at `now_ms`.
     pub fn sale_quote(&self, miner: &str, now_ms: u64) -> ViewResult<Result<Quote, NoSale>> {
         match self.destination(miner)? {
             Some((_, destination)) => self.quote_in(&self.market(now_ms)?, miner, &destination),
@@ -152,21 +153,21 @@ impl LedgerView<'_> {
         }
     }
 
-    /// The smallest balance that the pool buys at this time's price, before a miner's own threshold;
-    /// none without a price.
+    /// Returns the smallest balance that the pool buys at the current price, ignoring per-miner
+    /// thresholds, or `None` if there is no price.
     pub fn sale_minimum_atomic(&self, now_ms: u64) -> ViewResult<Option<u128>> {
         Ok(self.market(now_ms)?.minimum_atomic())
     }
 
-    /// The addresses for which a sale can be reserved. Those whose last sale is oldest come first, so
-    /// that the daily limit starves nobody.
+    /// Returns the addresses for which a sale can be reserved. They are ordered by oldest last
+    /// sale, so the daily limit cannot starve any of them.
     pub fn sales_due(&self, now_ms: u64, limit: usize) -> ViewResult<Vec<String>> {
         if self.gateway_settings()?.providers.is_empty() {
             return Ok(Vec::new());
         }
         let (market, mut due) = (self.market(now_ms)?, Vec::new());
         for miner in self.addresses_with_destination()? {
-            // Spares reading the account for most addresses.
+            // Checking the balance first avoids loading the account for most addresses.
             let record = self.load(key::miner(&miner))?.unwrap_or_default();
             if market.quote(record.balance_atomic, u64::MAX).is_ok()
                 && let Some((_, destination)) = self.destination(&miner)?
@@ -230,8 +231,10 @@ impl LedgerView<'_> {
         })
     }
 
-    /// An abandoned payout's amounts are back in the balances. Another payout excludes it by using the
-    /// same nonce or anchor; a sale cannot.
+    /// Returns the payees of abandoned payouts that may still execute.
+    ///
+    /// Their amounts are back in the balances. Another payout prevents a double payment by reusing
+    /// the nonce or anchor, but a sale cannot.
     fn payees_of_executable_payouts(&self) -> ViewResult<BTreeSet<String>> {
         let mut payees = BTreeSet::new();
         for id in self.executable_abandoned_ids()? {

@@ -1,8 +1,8 @@
-//! Money that comes back after a sale was paid.
+//! Refunds of paid sales.
 //!
-//! A recipient can send a payment back whenever the price suits them, and the pool may have withdrawn
-//! the coins by then. The sale therefore stays paid, and an operator settles the refund: at the current
-//! price, and only with coins that the pool has.
+//! A recipient can refund a payment whenever the price favours them, and the pool may have
+//! withdrawn the coins by then. The sale therefore stays paid, and an operator settles the refund
+//! at the current price, using only coins that the pool has.
 
 use raftpool_proto::ledger::{Reference, Refund};
 
@@ -21,24 +21,21 @@ use crate::stop::Stop;
 use crate::users::check::require;
 use crate::{Outcome, key};
 
-/// The most sales with an unsettled refund that are listed at once.
+/// Maximum number of sales with an unsettled refund in one listing.
 const LISTED_MAX: usize = 256;
 
-/// The refund of a sale that waits for an operator.
+/// Returns the sale's refund that is waiting for an operator, if any.
 pub fn unsettled_refund(sale: &Sale) -> Option<&Refund> {
     sale.refunds.last().filter(|it| it.settled_at_ms == 0)
 }
 
-/// All that has come back of a sale's payment, settled or not.
+/// Returns the total refunded for a sale, whether settled or not.
 pub fn refunded_minor(sale: &Sale) -> u64 {
     sale.refunds.iter().map(|it| it.amount_minor).sum()
 }
 
 impl LedgerView<'_> {
-    /// The oldest sales whose refund waits for an operator.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns the oldest sales with an unsettled refund.
     pub fn refunded_sales(&self) -> ViewResult<Vec<Sale>> {
         self.page(key::refunded_sales(), LISTED_MAX, |_, found| {
             let sale = self.sale(found.number)?;
@@ -47,7 +44,8 @@ impl LedgerView<'_> {
     }
 }
 
-/// Records that `total_minor` has come back in all; 0 means the whole payment. The caller saves the sale.
+/// Records a cumulative refund of `total_minor`, where 0 means the whole payment. The caller saves
+/// the sale.
 pub(super) fn report(ledger: &mut Draft<'_>, sale: &mut Sale, total_minor: u64) {
     let total_minor = match total_minor {
         0 => sale.net_minor,
@@ -69,7 +67,7 @@ pub(super) fn report(ledger: &mut Draft<'_>, sale: &mut Sale, total_minor: u64) 
     ledger.put(key::refunded_sale(sale.id), &Reference { number: sale.id });
 }
 
-/// Drops the refund of a sale that an operator undoes. The caller saves the sale.
+/// Drops the unsettled refund of a sale that an operator reverts. The caller saves the sale.
 pub(super) fn discard(ledger: &mut Draft<'_>, sale: &mut Sale) -> Result<(), Stop> {
     require(
         sale.refunds.iter().all(|it| it.settled_at_ms == 0),
@@ -113,7 +111,8 @@ pub(crate) fn settle(
     Ok(Outcome::Done)
 }
 
-/// Credits the refund as an ordinary move, which an operator can reverse, and returns the coins.
+/// Credits the refund as an ordinary funds move, which an operator can reverse. Returns the amount
+/// credited.
 fn credit(
     ledger: &mut Draft<'_>,
     settings: &Settings,
@@ -139,7 +138,8 @@ fn credit(
         allows_debt: false,
     };
     move_funds(ledger, settings, &movement)?;
-    // A restore may have lost the same credit and its payout. A move offsets only bought coins.
+    // A restore may have lost the same credit and its payout. `move_funds` only offsets bought
+    // coins.
     if source != Account::Bought {
         let mut open = ledger.open_miner(&sale.miner)?;
         recovery::offset(ledger, &mut open, amount_atomic)?;
@@ -150,8 +150,8 @@ fn credit(
     Ok(amount_atomic)
 }
 
-/// What the money buys at the current price, and at most the coins that were sold for it. Both are
-/// rounded down, so the pool keeps the remainder.
+/// Converts a refund to coins at the current price, capped at the coins originally sold for that
+/// amount. Both are rounded down, so the pool keeps the remainder.
 fn value_atomic(ledger: &Draft<'_>, sale: &Sale, amount_minor: u64) -> Result<u64, Stop> {
     let price = ledger.view().current_price(ledger.time_ms)?;
     let price = price.filter(|it| it.currency == sale.currency && it.price_nano > 0);

@@ -1,4 +1,4 @@
-//! Reserving a sale, and approving it by the rules of payouts.
+//! Sale reservation and approval. Approval follows the same rules as for payouts.
 
 use raftpool_proto::ledger::UnapprovedPayment;
 
@@ -14,7 +14,7 @@ use crate::quota::DAY_MS;
 use crate::stop::Stop;
 use crate::users::check::require;
 
-/// How long the pool is bound by a sale's price while nothing has been sent.
+/// How long the price of an unsent sale stays valid.
 const VALID_MS: u64 = DAY_MS;
 
 pub(crate) fn reserve(
@@ -39,7 +39,7 @@ pub(crate) fn reserve(
         sale_id: id,
         moved_atomic: view.moved_part(miner, quote.amount_atomic)?,
     };
-    // A sale must not be a way around the approval limit of payouts.
+    // A sale must not bypass the approval limit for payouts.
     let needs_approval = quote.net_minor + quote.fee_minor > terms.approval_above_minor
         || approval::decide(ledger, settings, quote.amount_atomic, payment)?;
     let mut sale = Sale {
@@ -85,7 +85,7 @@ pub(crate) fn approve(ledger: &mut Draft<'_>, command: &ApproveSale) -> Result<O
     Ok(Outcome::Done)
 }
 
-/// Takes an operator's approval off the sales that have not been sent.
+/// Removes an operator's approvals from unsent sales.
 pub(crate) fn withdraw_approvals(ledger: &mut Draft<'_>, name: &str) -> Result<(), Stop> {
     let open = ledger.view().open_sales()?;
     for mut sale in open {

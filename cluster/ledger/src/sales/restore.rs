@@ -1,8 +1,9 @@
-//! Sales in a restored ledger, and those that it has lost.
+//! Handling of open and lost sales after a restore.
 //!
-//! A sale that was open in the backup is never sent again: it may have been returned since, and its coins
-//! paid in another way. A lost sale is charged to the miner, with debt if the balance does not cover it.
-//! Credits that the restored ledger repeats repay that debt, in whichever order they come.
+//! A sale that was open in the backup is never sent again, because it may since have been returned
+//! and its coins paid out differently. A lost sale is charged to the miner, creating debt if the
+//! balance does not cover it. Credits that the restored ledger repeats repay that debt, in any
+//! order.
 
 use super::gateway::require_reconciliation;
 use super::idempotency::amount_of;
@@ -18,10 +19,11 @@ use crate::stop::Stop;
 use crate::users::check::require;
 use crate::{Outcome, key};
 
-/// A bound on the record of open sales, to which recorded sales add.
+/// Bounds the list of open sales, including lost sales that are recorded after a restore.
 const OPEN_WITH_RECORDED_MAX: usize = 4_096;
 
-/// Changes nothing in a coin that has never had a gateway.
+/// Prepares a restored ledger's sales for reconciliation. Does nothing for a coin that never had a
+/// gateway.
 pub(crate) fn begin(ledger: &mut Draft<'_>, kept_until_ms: u64, reason: &str) -> Result<(), Stop> {
     let (terms, open) = (ledger.view().gateway_settings()?, ledger.view().open_sales()?);
     for provider in PROVIDERS {
@@ -99,7 +101,8 @@ fn check(ledger: &Draft<'_>, command: &RecordSale) -> Result<(), Stop> {
     Ok(())
 }
 
-/// The sale's price and fee are not known. It has a seller only if the backup has the destination.
+/// Creates the record of a lost sale. Its price and fee are unknown, and it has a seller only if
+/// the backup contains the destination.
 fn lost_sale(
     ledger: &mut Draft<'_>,
     command: &RecordSale,

@@ -1,4 +1,4 @@
-//! The terms on which the pool buys coins: their validation, and what follows when they become worse.
+//! Validates the terms on which the pool buys coins, and handles changes that worsen them.
 
 use super::known_provider;
 use crate::arithmetic::{WHOLE_BPS, basis_points, share_of};
@@ -15,7 +15,7 @@ use crate::{ACCESS_VERSION, Rejection, key};
 const CHARGE_BPS_MAX: u32 = 2_000;
 const AMOUNT_MINOR_MAX: u64 = 1_000_000_000_000;
 
-/// Whether a miner can receive less for the same coins under the new terms.
+/// Returns whether a miner can receive less for the same coins under the new terms.
 pub fn are_terms_worse(before: &GatewaySettings, after: &GatewaySettings) -> bool {
     after.spread_bps > before.spread_bps
         || after.fee_bps > before.fee_bps
@@ -24,7 +24,7 @@ pub fn are_terms_worse(before: &GatewaySettings, after: &GatewaySettings) -> boo
         || !after.currency.is_empty() && after.currency != before.currency
 }
 
-/// The part of the coins' value that the spread and the fee take of the smallest sale, rounded up.
+/// Returns the share of the smallest sale's value that goes to the spread and the fee, rounded up.
 pub fn highest_charge_bps(terms: &GatewaySettings) -> u64 {
     let gross_minor = terms.min_minor;
     let net_minor = gross_minor.saturating_sub(fee_minor(terms, gross_minor));
@@ -32,8 +32,8 @@ pub fn highest_charge_bps(terms: &GatewaySettings) -> u64 {
     u64::from(WHOLE_BPS) - share_of(kept_bps, net_minor.into(), gross_minor.into())
 }
 
-/// Before the settings are replaced: if their terms are worse, gives the holders of destinations time to
-/// switch back to their wallets.
+/// If the new terms are worse, notifies the owners of destinations and delays sales, giving them
+/// time to switch back to on-chain payouts. Must be called before the settings are replaced.
 pub(crate) fn announce(ledger: &mut Draft<'_>, wanted: &Settings) -> Result<(), Stop> {
     let Some(after) = wanted.gateway.as_deref() else {
         return Ok(());
@@ -70,7 +70,7 @@ pub(super) fn is_offered(terms: &GatewaySettings, provider: Provider) -> bool {
     terms.providers.contains(&i32::from(provider))
 }
 
-/// The proportional part is rounded down, in the miner's favour.
+/// Returns the fee for a sale. The proportional part is rounded down, in the miner's favour.
 pub(super) fn fee_minor(terms: &GatewaySettings, gross_minor: u64) -> u64 {
     basis_points(gross_minor, terms.fee_bps).saturating_add(terms.fee_minor)
 }
@@ -118,7 +118,8 @@ pub(crate) fn check(settings: &Settings) -> Result<(), Rejection> {
     Ok(())
 }
 
-/// Whether a change lets more money leave without the two approvals that are required now.
+/// Returns whether a change allows more funds to leave without the two approvals that are currently
+/// required.
 pub(crate) fn weakens_two_approvals(present: &Settings, wanted: &Settings) -> bool {
     if !present.payout_two_approvals {
         return false;

@@ -1,4 +1,5 @@
-//! The one place that changes a sale's state, and with it the accounts, indexes and notifications.
+//! Sale state transitions, with their effects on accounts, indexes and notifications. All state
+//! changes go through this module.
 
 use raftpool_proto::ledger::{EntryKind, Reference};
 
@@ -22,7 +23,8 @@ use crate::version::is_finalized;
 use crate::version::known::ACCESS_VERSION;
 use crate::view::JournalEntry;
 
-/// Precedes the ID in the reason of a sale's journal entries, which have no other reference to it.
+/// Prefix of the sale ID in a journal entry's reason, which is the entry's only reference to the
+/// sale.
 const ENTRY_REASON: &str = "sale ";
 
 pub(super) fn find(ledger: &Draft<'_>, id: u64) -> Result<Sale, Stop> {
@@ -30,7 +32,7 @@ pub(super) fn find(ledger: &Draft<'_>, id: u64) -> Result<Sale, Stop> {
     Ok(ledger.view().sale(id)?.ok_or_else(missing)?)
 }
 
-/// Writes a sale, and keeps count of the keys that are needed to open destinations.
+/// Writes a sale and updates the usage counts of the keys that seal destinations.
 pub(super) fn save(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), Stop> {
     let before = ledger.get_or_default(&key::sale(sale.id))?;
     let keys = |it: &Sale| Vec::from_iter(sealing_key(&it.sealed_destination));
@@ -60,7 +62,7 @@ pub(super) fn register(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), Stop> 
     Ok(())
 }
 
-/// The miner's account that holds a sale's coins.
+/// Returns the miner account that holds a sale's coins in its current state.
 fn account_of(sale: &Sale) -> Account {
     match sale.state() {
         _ if is_open(sale) => Account::Selling,
@@ -69,7 +71,8 @@ fn account_of(sale: &Sale) -> Account {
     }
 }
 
-/// Puts a sale into a state and saves it. The caller has checked that the transition is allowed.
+/// Moves a sale to a new state and saves it. The caller must have checked that the transition is
+/// allowed.
 pub(super) fn enter(
     ledger: &mut Draft<'_>,
     sale: &mut Sale,
@@ -91,7 +94,7 @@ pub(super) fn enter(
     }
     if to != Account::Selling {
         sale.sealed_destination.clear();
-        // The audit log keeps them.
+        // The reasons remain in the audit log.
         for approval in sale.approval.iter_mut().chain(&mut sale.first_approval) {
             approval.reason.clear();
         }
@@ -107,7 +110,8 @@ pub(super) fn enter(
     save(ledger, sale)
 }
 
-/// The ID of the sale that a journal entry records. If one command changed several, it is the last.
+/// Returns the ID of the sale that a journal entry records. If one command changed several sales,
+/// returns the last.
 pub(super) fn sale_id_of(entry: &JournalEntry) -> Option<u64> {
     let kinds = [EntryKind::SaleReserved, EntryKind::SalePaid, EntryKind::SaleReturned];
     let id = entry.reason.strip_prefix(ENTRY_REASON)?.parse().ok();
@@ -138,7 +142,7 @@ fn move_coins(ledger: &mut Draft<'_>, sale: &Sale, from: Account, to: Account) -
     if from == Account::Sold {
         undo_purchase(ledger, amount_atomic)?;
     }
-    // The lost period may have had the same return, and a payout of these coins after it.
+    // The lost period may have included the same return, followed by a payout of these coins.
     if to == Account::Mature
         && (sale.is_restored || ledger.view().gateway(sale.provider())?.must_reconcile)
     {
@@ -147,7 +151,7 @@ fn move_coins(ledger: &mut Draft<'_>, sale: &Sale, from: Account, to: Account) -
     ledger.close_miner(open)
 }
 
-/// Keeps every account within the maximum supply, and so within its type.
+/// Checks that every account stays within the maximum supply, and therefore cannot overflow.
 fn check_room(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop> {
     let mut left_atomic = room_atomic(ledger)?;
     for account in [Account::Exchanged, Account::Selling, Account::Debt] {
@@ -157,8 +161,8 @@ fn check_room(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop> {
     Ok(require(fits, "amount_atomic", "exceeds the maximum supply")?)
 }
 
-/// If the pool has withdrawn what it bought, its fees replace it. Before version 12, the rest is an
-/// uncovered loss, which stops every payout.
+/// Reverses the pool's purchase, drawing on its fees if the bought coins were already withdrawn.
+/// Before version 12, any shortfall becomes an uncovered loss, which stops all payouts.
 fn undo_purchase(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop> {
     let mut left_atomic = amount_atomic;
     for source in [Account::Bought].into_iter().chain(SOURCES) {
@@ -194,7 +198,7 @@ fn update_open(
     })
 }
 
-/// Only the seller is notified: followers of the address must not learn the provider or the amount.
+/// Notifies only the seller. Followers of the address must not learn the provider or the amount.
 pub(super) fn notify(
     ledger: &mut Draft<'_>,
     sale: &Sale,

@@ -1,4 +1,4 @@
-//! Sales against the accounts, the miners and their indexes.
+//! Verifies sales against the accounts, the miner records and the sale indexes.
 
 use std::collections::BTreeMap;
 
@@ -57,7 +57,7 @@ pub(crate) fn check(scan: &mut Scan<'_>, accounts: &row::Accounts) -> Result<(),
     scan.check_indexes(key::sale_indexes(), wanted)
 }
 
-/// The keys under which the open sales of all coins are sealed.
+/// Returns the sealing keys used by the open sales of all coins.
 pub(crate) fn sealing_keys(view: &LedgerView<'_>) -> Result<Vec<u32>, StateError> {
     let mut keys = Vec::new();
     for coin in view.coins()? {

@@ -1,4 +1,4 @@
-//! Reading sales, destinations and gateways.
+//! Queries for sales, destinations and gateways.
 
 use raftpool_proto::ledger::SalesHead;
 
@@ -14,32 +14,32 @@ use crate::record::{damaged, text};
 use crate::users::{followed, pending_until_ms};
 use crate::view::JournalEntry;
 
-/// Sales. Every method fails only when the state cannot be read.
+/// Sale queries.
 impl LedgerView<'_> {
-    /// The terms of sales; without providers if there are none.
+    /// Returns the terms of sales. The provider list is empty if none are configured.
     pub fn gateway_settings(&self) -> Result<GatewaySettings> {
         let terms = self.settings()?.and_then(|settings| settings.gateway);
         Ok(*terms.unwrap_or_default())
     }
 
-    /// Whether a provider is paused, and its newest reconciliation.
+    /// Returns a provider's pause state and latest reconciliation.
     pub fn gateway(&self, provider: Provider) -> Result<Gateway> {
         Ok(self.load(key::gateway_of(provider))?.unwrap_or_default())
     }
 
-    /// Whether no sale of a provider is reserved or sent. Pausing payouts pauses sales too: after a
-    /// restore, a lost payout may have paid the same balances.
+    /// Returns whether reserving and sending a provider's sales is paused. Pausing payouts also
+    /// pauses sales, because after a restore a lost payout may have paid the same balances.
     pub fn are_sales_paused(&self, provider: Provider) -> Result<bool> {
         Ok(self.gateway(provider)?.is_paused || self.payouts_paused()?.is_some())
     }
 
-    /// The sum of the sales of the day (UTC) of `now_ms`, before fees.
+    /// Returns the gross total of the sales on the UTC day of `now_ms`.
     pub fn sales_taken_minor(&self, now_ms: u64) -> Result<u64> {
         let head = self.sales_head()?;
         Ok(if head.day >= day_of(now_ms) { head.day_minor } else { 0 })
     }
 
-    /// The destination of an address, pending or not, with the ID of the account that owns it.
+    /// Returns an address's destination, even if it is pending, and the ID of the owning account.
     pub fn destination(&self, miner: &str) -> Result<Option<(u64, Destination)>> {
         let coin = self.coin_id().field().into();
         let Some(owner) = self.load(key::destination_user(coin, miner))? else {
@@ -50,7 +50,8 @@ impl LedgerView<'_> {
         Ok(destination.map(|destination| (user.id, destination)))
     }
 
-    /// Whether an address is left out of on-chain payouts, because its destination is in effect.
+    /// Returns whether an address is excluded from on-chain payouts because it has an active
+    /// destination.
     pub fn is_paid_in_fiat(&self, miner: &str) -> Result<bool> {
         let Some((_, destination)) = self.destination(miner)? else {
             return Ok(false);
@@ -59,44 +60,44 @@ impl LedgerView<'_> {
         let is_in_effect = !is_pending && !awaits_signature(&destination);
         let terms = self.gateway_settings()?;
         let is_chosen = is_in_effect && is_offered(&terms, destination.provider());
-        // Without a price, the address would be paid in neither way.
+        // Without a price, fall back to on-chain payouts, or the address would not be paid at all.
         Ok(is_chosen && self.has_recent_price(&terms.currency)?)
     }
 
-    /// The ID that the next reservation must carry.
+    /// Returns the ID that the next reservation must use.
     pub fn next_sale_id(&self) -> Result<u64> {
         Ok(self.sales_head()?.last_id + 1)
     }
 
-    /// One sale.
     pub fn sale(&self, id: u64) -> Result<Option<Sale>> {
         self.load(key::sale(id))
     }
 
-    /// The sale of an address that a journal entry records.
+    /// Returns the address's sale that a journal entry records.
     pub fn sale_of_entry(&self, entry: &JournalEntry, miner: &str) -> Result<Option<Sale>> {
         let sale = sale_id_of(entry).map(|id| self.sale(id)).transpose()?;
         Ok(sale.flatten().filter(|sale| sale.miner == miner))
     }
 
-    /// The sale with an idempotency key.
+    /// Returns the sale with the given idempotency key.
     pub fn sale_by_key(&self, sale_key: &str) -> Result<Option<Sale>> {
         let found = self.load(key::sale_key(sale_key))?;
         found.map(|it| self.indexed_sale(it.number)).transpose()
     }
 
-    /// The sales that are not closed, oldest first.
+    /// Returns the open sales, oldest first.
     pub fn open_sales(&self) -> Result<Vec<Sale>> {
         let ids = self.sales_head()?.open_ids.into_iter();
         ids.map(|id| self.indexed_sale(id)).collect()
     }
 
-    /// Newest first, below the ID `before`.
+    /// Lists sales with IDs below `before`, newest first.
     pub fn sales(&self, before: Option<u64>, limit: usize) -> Result<Vec<Sale>> {
         self.page_back(key::sales_below(before), limit, |_, sale| Ok(sale))
     }
 
-    /// The sales of an address under all of its owners, newest first, below the ID `before`.
+    /// Lists an address's sales with IDs below `before`, newest first, including those of previous
+    /// owners.
     pub fn miner_sales(&self, miner: &str, before: Option<u64>, limit: usize) -> Result<Vec<Sale>> {
         let range = key::miner_sales_below(miner, before);
         self.page_back(range, limit, |_, found| self.indexed_sale(found.number))

@@ -1,21 +1,20 @@
-//! How work over time is cut into spans, and whose it is.
+//! Resolutions and owners of the work time series.
 
-/// How long a span of a series is. Spans begin at multiples of their length since the Unix epoch.
+/// The span length of a series. Spans begin at multiples of their length since the Unix epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Step {
-    /// Ten minutes; a day of them is kept.
+    /// Retained for one day.
     TenMinutes,
-    /// An hour; 31 days of them are kept.
+    /// Retained for 31 days.
     Hour,
-    /// A day of UTC; kept for ever, in the ledger or in the archive.
+    /// A UTC day. Retained permanently, in the ledger or in the archive.
     Day,
 }
 
 impl Step {
-    /// All of them, the shortest first.
+    /// All steps, shortest first.
     pub const ALL: [Self; 3] = [Self::TenMinutes, Self::Hour, Self::Day];
 
-    /// The length of a span in milliseconds.
     pub const fn length_ms(self) -> u64 {
         match self {
             Self::TenMinutes => 600_000,
@@ -24,7 +23,7 @@ impl Step {
         }
     }
 
-    /// How many spans before the running one are kept; all when none.
+    /// Returns the number of spans retained before the running one, or `None` if all are retained.
     const fn kept(self) -> Option<u64> {
         match self {
             Self::TenMinutes => Some(144),
@@ -33,27 +32,27 @@ impl Step {
         }
     }
 
-    /// The number of the span a moment is in.
+    /// Returns the number of the span that contains `time_ms`.
     pub(crate) const fn number_at(self, time_ms: u64) -> u64 {
         time_ms / self.length_ms()
     }
 
-    /// The number of the oldest span that is kept at a moment.
+    /// Returns the number of the oldest span that is retained at `time_ms`.
     pub(crate) fn oldest_at(self, time_ms: u64) -> u64 {
         let kept = self.kept().unwrap_or(u64::MAX);
         self.number_at(time_ms).saturating_sub(kept)
     }
 }
 
-/// The length of the spans that are kept in the owner's record while they run.
+/// The step of the running span, which is stored in the owner's record.
 pub(crate) const FINEST: Step = Step::TenMinutes;
 
-/// Whose work it is.
+/// The entity whose work a series tracks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Owner<'a> {
     Pool,
-    /// By number.
+    /// Identified by miner number.
     Miner(u64),
-    /// By the miner's number and the worker's name.
+    /// Identified by miner number and worker name.
     Worker(u64, &'a str),
 }

@@ -1,4 +1,5 @@
-//! Work over time against what its owners ever did, and short spans against long ones.
+//! Verifies each time series against its owner's lifetime totals, and short spans against long
+//! ones.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +11,7 @@ use crate::series::step::{Owner, Step};
 use crate::series::{self, Rejects, Work, count};
 use crate::{StateError, key};
 
-/// What an owner ever did, as its own record says.
+/// An owner's lifetime totals, as stored in its record.
 struct Ever {
     work: Work,
     rejects: Rejects,
@@ -35,7 +36,7 @@ pub(crate) fn check(scan: &mut Scan<'_>, totals: &row::Totals) -> Result<(), Sta
     Ok(())
 }
 
-/// How many spans the miner and its workers have.
+/// Checks the series of a miner and its workers, and returns their number of spans.
 fn check_miner(scan: &mut Scan<'_>, address: &str, miner: &row::Miner) -> Result<u64, StateError> {
     let mut workers = Vec::new();
     scan.each(key::workers_after(address, None), |key, worker| {
@@ -55,7 +56,7 @@ fn check_miner(scan: &mut Scan<'_>, address: &str, miner: &row::Miner) -> Result
     Ok(spans + check_owner(scan, owner, miner.running.as_ref(), &ever)?)
 }
 
-/// How many spans the owner has.
+/// Checks an owner's series and returns its number of spans.
 fn check_owner(
     scan: &mut Scan<'_>,
     owner: Owner<'_>,
@@ -106,7 +107,8 @@ fn read(scan: &Scan<'_>, owner: Owner<'_>, step: Step) -> Result<Spans, StateErr
     Ok(spans)
 }
 
-/// Longer spans are the sums of shorter ones, as far as all of those are kept.
+/// Checks that each longer span equals the sum of its shorter spans, where all of those are still
+/// retained.
 fn check_sums(
     scan: &mut Scan<'_>,
     owner: Owner<'_>,
@@ -115,7 +117,7 @@ fn check_sums(
     closed_at_ms: u64,
 ) -> Result<(), StateError> {
     let kept_from_ms = short.oldest_at(closed_at_ms) * short.length_ms();
-    // Shorter spans were deleted as too old while the ledger's time was ahead.
+    // Shorter spans may have expired prematurely while the ledger time was ahead.
     let after_rewind = match scan.load(key::rewound())?.number {
         0 => 0,
         rewound_ms => long.number_at(rewound_ms) + 1,

@@ -1,4 +1,4 @@
-//! Work over time, as charts and statements want it.
+//! Time series queries for charts and statements.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -11,43 +11,43 @@ use crate::series::step::{FINEST, Owner, Step};
 use crate::state::Direction;
 use crate::{key, series};
 
-/// What was accepted and refused in a span of time.
+/// Accepted and rejected work in one interval.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Span {
-    /// When it begins; how long it is follows from the series.
+    /// Start time. The length is the step of the series.
     pub start_ms: u64,
     /// Accepted shares.
     pub shares: u64,
     /// Accepted work in expected hashes.
     pub work: u128,
-    /// Refused shares by reason.
+    /// Rejected shares by reason.
     pub rejects: BTreeMap<i32, u64>,
 }
 
-/// Most spans of one answer.
+/// Maximum number of spans that a query returns.
 pub const SPANS_MAX: usize = 1_000;
 
-/// Which spans of a series.
+/// Selects spans of a series.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SeriesQuery {
-    /// How long each is.
+    /// Span length.
     pub step: Step,
-    /// Only those that begin at this time or later.
+    /// Inclusive lower bound on the start time.
     pub since_ms: u64,
-    /// Only those that begin before this time.
+    /// Exclusive upper bound on the start time.
     pub before_ms: u64,
 }
 
-/// Series. A span without any work is left out, and of very many the newest [`SPANS_MAX`] are
-/// given, the oldest of them first. Every method fails only when the state cannot be read.
+/// Time series queries. Empty spans are omitted. Results contain at most the newest [`SPANS_MAX`]
+/// spans, oldest first.
 impl LedgerView<'_> {
-    /// Of the whole pool.
+    /// Returns the series of the whole pool.
     pub fn pool_series(&self, query: SeriesQuery) -> Result<Vec<Span>> {
         let totals = self.load(key::totals())?.unwrap_or_default();
         self.series(Owner::Pool, totals.running, query)
     }
 
-    /// Of a miner; none when it has never had a share accepted.
+    /// Returns a miner's series, or `None` if it has never had a share accepted.
     pub fn miner_series(&self, address: &str, query: SeriesQuery) -> Result<Option<Vec<Span>>> {
         let miner = self.load(key::miner(address))?;
         miner
@@ -55,7 +55,7 @@ impl LedgerView<'_> {
             .transpose()
     }
 
-    /// Of a miner's worker; none when it has no record.
+    /// Returns a worker's series, or `None` if the worker has no record.
     pub fn worker_series(
         &self,
         address: &str,
@@ -68,15 +68,15 @@ impl LedgerView<'_> {
         worker.map(|worker| self.whole_series(owner, worker.running, query)).transpose()
     }
 
-    /// When the pool's work in the interval `span` began; none unless its current run of work began
-    /// then.
+    /// Returns the time of the pool's first share in `span`, or `None` unless its current run of
+    /// work began with that share.
     pub fn pool_first_share_ms(&self, step: Step, span: &Span) -> Result<Option<u64>> {
         let totals = self.load(key::totals())?.unwrap_or_default();
         let since_ms = totals.meter.map(|meter| meter.since_ms);
         self.run_start_in(Owner::Pool, totals.running, since_ms, step, span)
     }
 
-    /// The same for a worker.
+    /// Like [`Self::pool_first_share_ms`], for a worker.
     pub fn worker_first_share_ms(
         &self,
         address: &str,
@@ -91,14 +91,17 @@ impl LedgerView<'_> {
         self.run_start_in(owner, worker.running, since_ms, step, span)
     }
 
-    /// When a miner's first share was accepted; none without one, and 0 if the time was not stored.
+    /// Returns the time of a miner's first accepted share: `None` if there is none, and 0 if the
+    /// time was not stored.
     pub fn miner_first_share_ms(&self, address: &str) -> Result<Option<u64>> {
         let miner = self.load(key::miner(address))?;
         let miner = miner.filter(|miner| miner.shares > 0);
         Ok(miner.map(|miner| miner.first_share_ms))
     }
 
-    /// `since_ms`, at which a meter started, if it is in `span` and no work of `span` precedes it.
+    /// Returns the meter's start time `since_ms` if it lies in `span` and no work in `span`
+    /// precedes it.
+    ///
     /// A meter restarts only after ten idle minutes, so comparing ten-minute intervals is exact.
     fn run_start_in(
         &self,
@@ -122,7 +125,7 @@ impl LedgerView<'_> {
         Ok((shares == span.shares).then_some(since_ms))
     }
 
-    /// Without the archive, so that commands can use it.
+    /// Reads a series without the archive, so that commands can use it.
     pub(crate) fn series(
         &self,
         owner: Owner<'_>,
@@ -131,7 +134,7 @@ impl LedgerView<'_> {
     ) -> Result<Vec<Span>> {
         let step = query.step;
         let wanted = query.since_ms.div_ceil(step.length_ms());
-        // What is too old may still be there, until there is new work.
+        // Expired spans stay in the state until the owner's next work.
         let first = wanted.max(step.oldest_at(self.time_ms()?));
         let end = query.before_ms.div_ceil(step.length_ms());
         let mut rows = self.newest_spans(owner, step, first, end)?;
@@ -144,7 +147,7 @@ impl LedgerView<'_> {
         spans.map(|(number, row)| read_span(step, number, row)).collect()
     }
 
-    /// The oldest first.
+    /// Returns the newest spans of a range, oldest first.
     fn newest_spans(
         &self,
         owner: Owner<'_>,
@@ -170,7 +173,8 @@ impl LedgerView<'_> {
     }
 }
 
-/// The running minutes are the newest work of all, and not in their hour and day yet.
+/// Appends the running span, which holds the newest work and is not yet included in its hour and
+/// day.
 fn add_running(
     rows: &mut Vec<(u64, row::Span)>,
     number: u64,

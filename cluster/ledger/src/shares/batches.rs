@@ -1,8 +1,8 @@
-//! Which batches of a node were applied: a repeated proposal changes nothing (promise P2).
+//! Deduplicates share batches, so that a repeated proposal has no effect (guarantee P2).
 //!
-//! A node may have several proposals under way, so that they arrive in any order. The ledger
-//! keeps one bit for each of the last [`WINDOW`] sequences behind the highest one. What lies
-//! further behind cannot be told from a repetition and is refused.
+//! A node may have several proposals in flight, and they can arrive in any order. The ledger keeps
+//! one bit for each of the last [`WINDOW`] sequence numbers up to the highest. An older batch
+//! cannot be distinguished from a duplicate and is rejected.
 
 use raftpool_proto::ledger as row;
 
@@ -12,12 +12,12 @@ use crate::draft::Draft;
 use crate::stop::Stop;
 use crate::{Rejection, key};
 
-/// How many sequences behind the highest one are told apart.
+/// Number of recent sequence numbers that are tracked per node.
 pub const WINDOW: u64 = 4096;
 
 const BITMAP_BYTES: usize = (WINDOW / 8) as usize;
 
-/// Marks a batch as applied; false when it was applied before.
+/// Marks a batch as applied. Returns false if it was already applied.
 pub(crate) fn admit(books: &mut Draft<'_>, batch: &BatchId) -> Result<bool, Stop> {
     for (field, number) in
         [("node_id", batch.node_id), ("epoch", batch.epoch), ("sequence", batch.sequence)]
@@ -50,11 +50,11 @@ pub(crate) fn admit(books: &mut Draft<'_>, batch: &BatchId) -> Result<bool, Stop
     Ok(true)
 }
 
-/// Sets the bit of a sequence inside the window; false when it was set.
+/// Sets the bit of a sequence number within the window. Returns false if it was already set.
 fn mark(node: &mut row::Node, sequence: u64) -> bool {
     node.applied.resize(BITMAP_BYTES, 0);
     if sequence > node.highest {
-        // The bits between belong to sequences that fall out of the window with this step.
+        // Clear the bits of the sequence numbers that now leave the window.
         if sequence - node.highest >= WINDOW {
             node.applied.fill(0);
         } else {
@@ -92,7 +92,7 @@ mod tests {
             ..ProptestConfig::default()
         })]
 
-        /// Against a set that forgets nothing.
+        /// Compares the bitmap with an unbounded set.
         #[test]
         fn bitmap_remembers_every_sequence_of_the_window(
             steps in prop::collection::vec((any::<bool>(), 0..2 * WINDOW), 1..200)

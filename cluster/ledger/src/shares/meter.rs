@@ -1,12 +1,12 @@
-//! Hash rates from work per minute: integers in a bounded ring.
+//! Hashrate estimation from a bounded ring of per-minute integer work totals.
 
 use raftpool_proto::ledger::Meter;
 
-/// Minutes that count: the running one and ten full ones.
+/// The current minute plus ten full minutes.
 const BUCKETS: usize = 11;
 const MINUTE_MS: u64 = 60_000;
 
-/// Books work at the ledger's time.
+/// Adds work at the ledger time `now_ms`.
 pub(crate) fn add(meter: &mut Meter, now_ms: u64, work: u64) {
     let minute = now_ms / MINUTE_MS;
     let passed = minute.saturating_sub(meter.newest_minute);
@@ -19,12 +19,12 @@ pub(crate) fn add(meter: &mut Meter, now_ms: u64, work: u64) {
         meter.work.truncate(BUCKETS);
         meter.newest_minute = minute;
     }
-    // A rate is an estimate: it may stay at its largest value, unlike what is paid for.
+    // Saturating is safe: the rate is an estimate and does not affect payments.
     meter.work[0] = meter.work[0].saturating_add(work);
 }
 
-/// Hashes per second over the last ten to eleven minutes, or since work began if that is less,
-/// but over one minute at least.
+/// Returns hashes per second over the last ten to eleven minutes, or since work began if that is
+/// shorter. The period is at least one minute.
 pub(crate) fn hashrate(meter: &Meter, now_ms: u64) -> u64 {
     let minute = now_ms / MINUTE_MS;
     let age = minute.saturating_sub(meter.newest_minute);

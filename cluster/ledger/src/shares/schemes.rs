@@ -1,8 +1,8 @@
-//! Under which scheme a share is booked, and what it earns at once.
+//! Selects each share's payout scheme and computes its immediate payment.
 //!
-//! A share names its scheme, or the miner's preference or the pool's default counts. Shares of PPS
-//! and FPPS are paid out of the reserve in the command that books them; while the reserve cannot
-//! bear them they are booked under PPLNS instead, or refused where that is not offered.
+//! A share may specify its scheme. Otherwise the miner's preference or a default applies. PPS and
+//! FPPS shares are paid from the reserve by the command that credits them. While the reserve cannot
+//! cover them, they are credited under PPLNS instead, or rejected if PPLNS is not offered.
 
 use std::collections::BTreeMap;
 
@@ -21,49 +21,51 @@ use crate::stop::Stop;
 use crate::terms::preferred_scheme;
 use crate::{Rejection, key, network};
 
-/// A share whose scheme is decided.
+/// A share whose scheme and payment have been determined.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Booked<'a> {
     pub(crate) work: Work<'a>,
-    /// Never "unspecified".
+    /// Never `Unspecified`.
     pub(crate) scheme: Scheme,
-    /// What it earns at once, in 2^-64 of an atomic unit.
+    /// Immediate payment, in units of 2^-64 of an atomic unit.
     pub(crate) payment: u128,
-    /// The fee of that, in the same unit; 0 unless something is set aside of it for incentives.
+    /// Fee on the payment, in the same unit. 0 unless part of it is set aside for incentives.
     pub(crate) fee: u128,
 }
 
-/// Whether work of this scheme is paid at once, from the reserve.
+/// Returns whether shares of this scheme are paid immediately from the reserve.
 pub fn is_paid_at_once(scheme: Scheme) -> bool {
     matches!(scheme, Scheme::Pps | Scheme::Fpps)
 }
 
-/// `floor(score * income * (1 - fee))` in 2^-64 of an atomic unit: what a share of `score`, in
-/// 2^-64 of a block's expected work, earns when a block is expected to pay `income_atomic`.
+/// Returns the payment for a share, `floor(score * income * (1 - fee))`, in units of 2^-64 of an
+/// atomic unit.
 ///
-/// A share is never worth more than one block: one that was asked for more than the network's
-/// difficulty cannot solve more than one either.
+/// `score` is in units of 2^-64 of a block's expected work, and `income_atomic` is the expected
+/// block income. The score is capped at one block, because a share above the network difficulty
+/// still solves only one block.
 pub fn payment(score: u128, income_atomic: u64, fee_bps: u32) -> u128 {
     let score = score.min(SCORE_OF_A_BLOCK);
     let income_atomic = income_atomic.min(EXPECTED_INCOME_LIMIT_ATOMIC);
-    // 64, 46 and 14 bits.
+    // The factors have at most 64, 46 and 14 bits, so the product fits.
     let kept_bps = 10_000_u32.saturating_sub(fee_bps);
     score * u128::from(income_atomic) * u128::from(kept_bps) / 10_000
 }
 
-/// Decides about the shares of one command, in their order.
+/// Selects the scheme and payment for each share of one command, in order.
 pub(crate) struct Desk<'a> {
     settings: &'a Settings,
-    /// What miners prefer whose shares name no scheme: a batch has many shares of each.
+    /// Cache of miners' preferred schemes, because a batch has many shares per miner.
     preferred: BTreeMap<&'a str, Option<Scheme>>,
-    /// What is known of the reserve, once a share needs it.
+    /// Loaded when the first share needs the reserve.
     reserve: Option<Till>,
 }
 
 struct Till {
     before: row::Reserve,
     row: row::Reserve,
-    /// What may still be paid, less a unit for each share: fractions may become whole.
+    /// Remaining spendable amount. Each share costs an extra atomic unit, because its fraction may
+    /// complete a whole one.
     left: u128,
     fees_atomic: u64,
     is_setting_aside: bool,
@@ -74,7 +76,7 @@ impl<'a> Desk<'a> {
         Self { settings, preferred: BTreeMap::new(), reserve: None }
     }
 
-    /// The scheme and payment of a share.
+    /// Determines the scheme and payment of a share.
     pub(crate) fn admit(
         &mut self,
         books: &mut Draft<'_>,
@@ -98,7 +100,8 @@ impl<'a> Desk<'a> {
         }
     }
 
-    /// The same for a share that found a block, which is worth more than the rules for new work.
+    /// Like [`Self::admit`], for a share that found a block. The block is too valuable to lose, so
+    /// the restrictions on new work do not reject it.
     pub(crate) fn admit_finder(
         &mut self,
         books: &mut Draft<'_>,
@@ -109,8 +112,8 @@ impl<'a> Desk<'a> {
         Ok(booked.unwrap_or_else(|| unpaid(work, Scheme::Pplns)))
     }
 
-    /// The scheme a share names, or that of its miner, or of the listener it came in by, or the
-    /// pool's default.
+    /// Resolves a share's scheme. In order of precedence: the share's own, the miner's preference,
+    /// the listener's, and the pool's default.
     fn scheme_of(&mut self, books: &Draft<'_>, work: &Work<'a>) -> Result<Scheme, Stop> {
         if work.scheme != Scheme::Unspecified {
             return Ok(work.scheme);
@@ -129,7 +132,7 @@ impl<'a> Desk<'a> {
         Ok(preferred.or(listener).unwrap_or(usual))
     }
 
-    /// `None` when the reserve does not bear the share, or nobody knows yet what a block pays.
+    /// Returns `None` if the reserve cannot cover the share, or the block reward is not known yet.
     fn book<'w>(
         &mut self,
         books: &mut Draft<'_>,
@@ -162,7 +165,8 @@ impl<'a> Desk<'a> {
         let income_atomic = income_atomic.min(income_max_atomic);
         let with_fee = |fee_bps| payment(work.score, income_atomic, fee_bps);
         let payment = with_fee(fee_bps(settings, scheme));
-        // What is set aside leaves the reserve too: the whole fee at most, with a fraction of its own.
+        // The amount set aside also leaves the reserve. It is at most the whole fee and has its own
+        // fraction.
         let (fee, fractions) = match till.is_setting_aside {
             true => (with_fee(0) - payment, 2),
             false => (0, 1),
@@ -188,7 +192,7 @@ impl<'a> Desk<'a> {
         }
     }
 
-    /// Keeps what the shares said about the reserve.
+    /// Stores the reserve record if the shares changed it.
     pub(crate) fn close(self, books: &mut Draft<'_>) {
         if let Some(till) = self.reserve
             && till.row != till.before

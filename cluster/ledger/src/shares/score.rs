@@ -1,7 +1,7 @@
-//! One share: what is allowed in it, and what it is worth.
+//! Share validation and scoring.
 //!
-//! A share's score is its difficulty over the network's difficulty when it was submitted, that
-//! is, the part of one block's expected work. It is counted in units of 2^-64 and rounded down.
+//! A share's score is its difficulty divided by the network difficulty at submission, which is its
+//! fraction of one block's expected work. Scores are in units of 2^-64, rounded down.
 
 use crate::Rejection;
 use crate::check::{check_names, invalid};
@@ -13,25 +13,25 @@ use crate::stop::Stop;
 /// The score of the expected work of one block.
 pub const SCORE_OF_A_BLOCK: u128 = 1 << 64;
 
-/// Most blocks' worth of work in one share: far above any real one, and far below where the sum
-/// of a largest batch could leave its type.
+/// Maximum work of one share, in blocks. Far above any real share, and far below the point where a
+/// full batch could overflow.
 const BLOCKS_PER_SHARE_MAX: u128 = 1 << 32;
 
-/// A share that keeps the rules.
+/// A validated share.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Work<'a> {
     pub(crate) miner: &'a str,
     pub(crate) worker: &'a str,
-    /// What the share names; "unspecified" when it names none.
+    /// The scheme that the share specifies, or `Unspecified`.
     pub(crate) scheme: Scheme,
-    /// What counts instead of the pool's default; "unspecified" when that counts.
+    /// The listener's scheme, which overrides the pool's default unless it is `Unspecified`.
     pub(crate) listener_scheme: Scheme,
     /// Empty unless the miner was new when it logged in with a code.
     pub(crate) referral_code: &'a str,
     pub(crate) difficulty: u64,
     pub(crate) network_difficulty: u128,
     pub(crate) score: u128,
-    /// What a block was expected to pay its miner besides fees; 0 when the share does not say.
+    /// Expected block reward excluding transaction fees, or 0 if the share does not specify it.
     pub(crate) expected_reward_atomic: u64,
 }
 
@@ -70,7 +70,7 @@ fn work_of<'a>(share: &'a Share, coin: &CoinParams) -> Result<Work<'a>, Rejectio
     })
 }
 
-/// `floor(difficulty * 2^64 / network_difficulty)`; the network's difficulty is not 0.
+/// Returns `floor(difficulty * 2^64 / network_difficulty)`. `network_difficulty` must not be 0.
 pub(crate) fn score(difficulty: u64, network_difficulty: u128) -> u128 {
     u128::from(difficulty) * SCORE_OF_A_BLOCK / network_difficulty
 }

@@ -1,4 +1,4 @@
-//! Counts over the pool's life, and of the batches of nodes.
+//! Queries for the pool's lifetime totals and each node's batch position.
 
 use std::collections::BTreeMap;
 
@@ -7,36 +7,33 @@ use crate::reader::{LedgerView, Result};
 use crate::record::wide;
 use crate::shares::meter;
 
-/// Counts over the pool's life.
+/// The pool's lifetime totals.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Totals {
     /// Accepted shares.
     pub shares: u64,
     /// Accepted work, in expected hashes.
     pub work: u128,
-    /// Refused shares by reason.
+    /// Rejected shares by reason.
     pub rejects: BTreeMap<i32, u64>,
-    /// Blocks recorded.
+    /// Number of recorded blocks.
     pub blocks: u64,
-    /// Blocks settled.
     pub blocks_settled: u64,
-    /// Blocks orphaned.
     pub blocks_orphaned: u64,
-    /// Payouts confirmed.
+    /// Number of confirmed payouts.
     pub payouts: u64,
-    /// Miners ever seen.
+    /// Number of miners ever seen.
     pub miners: u64,
-    /// Score inside the PPLNS window, in 2^-64 of a block's expected work.
+    /// Score in the PPLNS window, in units of 2^-64 of a block's expected work.
     pub window_score: u128,
-    /// Estimated hashes per second of the pool over about the last ten minutes.
+    /// Estimated pool hashrate over about the last ten minutes, in hashes per second.
     pub hashrate: u64,
-    /// Score since the last found block, in 2^-64 of a block's expected work.
+    /// Score since the last found block, in units of 2^-64 of a block's expected work.
     pub round_score: u128,
 }
 
-/// Counts. Every method fails only when the state cannot be read.
+/// Queries for totals.
 impl LedgerView<'_> {
-    /// Counts over the pool's life.
     pub fn totals(&self) -> Result<Totals> {
         let totals = self.load(key::totals())?.unwrap_or_default();
         let window = self.load(key::window())?.unwrap_or_default();
@@ -56,7 +53,7 @@ impl LedgerView<'_> {
         })
     }
 
-    /// Newest epoch seen of a node, and its highest applied sequence.
+    /// Returns a node's latest epoch and its highest applied sequence number.
     pub fn batches_of_node(&self, node_id: u64) -> Result<Option<(u64, u64)>> {
         let node = self.load(key::node(node_id))?;
         Ok(node.map(|node| (node.epoch, node.highest)))

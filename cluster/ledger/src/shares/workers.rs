@@ -1,4 +1,4 @@
-//! Workers of miners: their work, and what nodes report of them.
+//! Worker records: their credited work and the nodes' reports about them.
 
 use raftpool_proto::ledger as row;
 
@@ -13,19 +13,19 @@ use crate::series::{self, Rejects, Work, count};
 use crate::shares::meter;
 use crate::stop::Stop;
 
-/// Most workers of one miner that have a record of their own. The work of further ones is booked
-/// to the worker without a name, so that made-up names cannot fill the disk.
+/// Maximum number of worker records per miner. The work of additional workers is credited to the
+/// unnamed worker, so arbitrary names cannot fill the disk.
 pub const WORKERS_PER_MINER_MAX: u64 = 10_000;
 
-/// A worker's record that is being changed.
+/// A worker record that is being modified.
 pub(super) struct OpenWorker<'a> {
-    /// The name it is kept under.
+    /// The name under which the record is stored.
     name: &'a str,
     is_new: bool,
     worker: row::Worker,
 }
 
-/// A worker's record, or that of the nameless worker when the miner has too many.
+/// Loads a worker's record, or the unnamed worker's if the miner has too many workers.
 pub(super) fn open_worker<'a>(
     books: &Draft<'_>,
     address: &str,
@@ -66,13 +66,15 @@ pub(super) fn book_worker(
     series::book(books, owner, &mut worker.running, work, &none)
 }
 
-/// Work for a meter, which may stay at its largest value.
+/// Clamps work to `u64` for a meter, where saturation is acceptable.
 pub(super) fn metered(work: u128) -> u64 {
     u64::try_from(work).unwrap_or(u64::MAX)
 }
 
-/// Books what a node saw of its workers. Only a miner with accepted work gets records, so that
-/// nobody fills the disk without having worked; the pool's counts are kept in any case.
+/// Records a node's worker reports.
+///
+/// Only miners with accepted work get records, so filling the disk requires real work. The pool's
+/// counts are always updated.
 pub(super) fn report(books: &mut Draft<'_>, reports: &[WorkerReport]) -> Result<(), Stop> {
     let mut pool = Rejects::new();
     for report in reports {
@@ -125,7 +127,7 @@ fn report_worker(
     Ok(())
 }
 
-/// Counts by known reasons; a reason this program has no name for counts as unspecified.
+/// Counts a report's rejected shares by reason. Unknown reasons count as unspecified.
 fn rejects(report: &WorkerReport) -> Rejects {
     let mut counts = Rejects::new();
     for reject in report.rejects.iter().filter(|reject| reject.count > 0) {

@@ -1,6 +1,7 @@
-//! Adopting a stray block: it is recorded as a found block with borrowed weights.
+//! Adopts a stray block by recording it as a found block with borrowed weights.
 //!
-//! No money moves here. The block is then settled like any other, with what the daemons agree it paid.
+//! No funds move here. The block is then settled like any other, with the amount that the daemons
+//! agree on.
 
 use std::ops::ControlFlow;
 
@@ -26,7 +27,7 @@ use crate::{Outcome, Rejection, blocks, key};
 /// PPLNS weights that a stray block can borrow.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct WeightsSource {
-    /// The block that they were frozen for; 0 for the current window.
+    /// The block for which the weights were frozen, or 0 for the current window.
     pub block_number: u64,
     /// Ledger time at which the window had these weights.
     pub time_ms: u64,
@@ -82,7 +83,8 @@ fn check(books: &Draft<'_>, settings: &Settings, command: &AdoptBlock) -> Result
     }
 }
 
-/// A row with a new number, or that of the block if it was orphaned and has lost its weights.
+/// Returns a row with a new block number, or the existing row of an orphaned block that has lost
+/// its weights.
 fn own_row(books: &mut Draft<'_>, hash: &[u8]) -> Result<row::Block, Stop> {
     let mut block = match books.get(&key::block_number(hash))? {
         Some(_) => find_block(books, hash)?,
@@ -120,18 +122,15 @@ fn borrow_weights(books: &mut Draft<'_>, from: u64, to: u64) -> Result<u128, Sto
 }
 
 impl LedgerView<'_> {
-    /// The PPLNS weights nearest to a time, among the current window and the blocks whose weights are
-    /// kept; none when the pool has no PPLNS work.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns the PPLNS weights closest in time to `time_ms`, from the current window or a block
+    /// that still has its weights. Returns `None` if the pool has no PPLNS work.
     pub fn weights_nearest(&self, time_ms: u64) -> ViewResult<Option<WeightsSource>> {
         let source = |block_number, time_ms| WeightsSource { block_number, time_ms };
         let mut sources = Vec::from_iter(self.window_time_ms()?.map(|at| source(0, at)));
         let mut left = BLOCKS_KEPT;
         let blocks = key::blocks_below(None);
         each(self.state, blocks, Direction::Descending, |_, block| {
-            // The weights of an adopted block are of another time than its row.
+            // Skip adopted blocks, whose weights date from a different time than their row.
             let has_weights = block.mined_at_ms == 0
                 && block.weights_segment == 0
                 && match &block.end {
@@ -150,7 +149,7 @@ impl LedgerView<'_> {
         Ok(sources.into_iter().min_by_key(distance))
     }
 
-    /// When the newest work entered the window; none when it is empty.
+    /// Returns the time of the newest window entry, or `None` if the window is empty.
     fn window_time_ms(&self) -> ViewResult<Option<u64>> {
         let window = self.load(key::window())?.unwrap_or_default();
         let newest = self.load(key::window_entry(window.next_entry.saturating_sub(1)))?;

@@ -1,4 +1,4 @@
-//! Stray blocks against their counts.
+//! Verifies stray blocks against their counters.
 
 use raftpool_proto::ledger as row;
 use row::block::End;

@@ -1,4 +1,4 @@
-//! Stray blocks, as they are read.
+//! Stray block queries.
 
 use std::cmp::Reverse;
 use std::ops::ControlFlow;
@@ -10,59 +10,53 @@ use crate::reader::{LedgerView, Result};
 use crate::record::{each, hash};
 use crate::state::Direction;
 
-/// How many stray blocks there are.
+/// Counts of stray blocks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct StrayCounts {
-    /// Records that are kept.
+    /// Number of stored stray blocks.
     pub kept: u64,
-    /// Of these, those that nobody has looked at.
+    /// Number of those that no operator has acknowledged.
     pub unacknowledged: u64,
 }
 
-/// A block that pays the pool's address and that the books do not have, or gave up.
+/// A block that pays the pool's address but is unknown to the ledger or marked as orphaned.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StrayBlock {
-    /// Its hash.
     pub hash: [u8; 32],
-    /// Its height.
     pub height: u64,
-    /// Its place in the chain's order.
+    /// Position in the chain's total order.
     pub topoheight: u64,
-    /// What the chain paid for it.
+    /// Amount that the chain paid for the block.
     pub amount_atomic: u64,
-    /// Ledger time it was reported at.
+    /// Ledger time of the report.
     pub reported_at_ms: u64,
-    /// Who has looked at it; none while nobody has.
     pub acknowledgement: Option<Acknowledgement>,
 }
 
-/// Somebody has looked.
+/// An operator's acknowledgement of a stray block.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Acknowledgement {
-    /// Who.
     pub author: String,
-    /// What came of it.
+    /// The operator's explanation.
     pub reason: String,
-    /// Ledger time.
+    /// Ledger time of the acknowledgement.
     pub acknowledged_at_ms: u64,
 }
 
-/// Stray blocks. Every method fails only when the state cannot be read.
+/// Stray block queries.
 impl LedgerView<'_> {
-    /// How many stray blocks there are.
     pub fn stray_counts(&self) -> Result<StrayCounts> {
         let head = self.load(key::stray_blocks_head())?.unwrap_or_default();
         Ok(StrayCounts { kept: head.count, unacknowledged: head.unacknowledged })
     }
 
-    /// One stray block.
     pub fn stray_block(&self, hash: &[u8; 32]) -> Result<Option<StrayBlock>> {
         let stray = self.load(key::stray_block(hash))?;
         stray.map(read_stray).transpose()
     }
 
-    /// Every stray block, the last in the chain's order first;
-    /// [`crate::strays::STRAY_BLOCKS_MAX`] at most.
+    /// Returns all stray blocks, highest topoheight first. There are at most
+    /// [`crate::strays::STRAY_BLOCKS_MAX`].
     pub fn stray_blocks(&self) -> Result<Vec<StrayBlock>> {
         let mut strays = Vec::new();
         let range = key::stray_blocks();

@@ -1,4 +1,4 @@
-//! Preferences and holds against the miners they are for.
+//! Verifies preferences and holds against the miner records.
 
 use std::collections::{BTreeMap, BTreeSet};
 

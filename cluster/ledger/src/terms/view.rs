@@ -1,4 +1,4 @@
-//! What single miners are paid by, and who may be paid.
+//! Queries for per-miner settings and payable balances.
 
 use std::cmp::Reverse;
 use std::ops::ControlFlow;
@@ -12,39 +12,36 @@ use crate::record::{each_key, text};
 use crate::state::Direction;
 use crate::terms::scheme_in_force;
 
-/// What one miner is paid by.
+/// A miner's payout settings.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Terms {
-    /// Its own threshold; 0: the pool's.
+    /// The miner's own threshold, or 0 to use the pool's.
     pub own_threshold_atomic: u64,
-    /// Its own scheme; unspecified: the pool's default.
+    /// The miner's own scheme, or `Unspecified` to use the pool's default.
     pub own_scheme: Scheme,
-    /// The smallest balance that is paid to it: the higher one of its own and the pool's.
+    /// Effective threshold: the higher of the miner's and the pool's.
     pub threshold_atomic: u64,
-    /// The scheme of its shares that name none: its own while that is offered.
+    /// Effective scheme for shares that specify none. This is the miner's own if it is offered.
     pub scheme: Scheme,
-    /// Who set its preferences, and when, by the ledger's time.
+    /// Author and ledger time of the last change to the preferences.
     pub preferred_by: Option<(String, u64)>,
-    /// Why it is not paid, while it is held.
+    /// The active payout hold, if any.
     pub hold: Option<Hold>,
 }
 
-/// An address that is not paid for the time being.
+/// A temporary block on payouts to an address.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hold {
-    /// Which.
     pub miner: String,
-    /// Why.
     pub reason: String,
-    /// Ledger time it began at.
+    /// Ledger time at which the hold began.
     pub since_ms: u64,
-    /// Who asked for it.
     pub author: String,
 }
 
-/// Preferences, holds and payees. Every method fails only when the state cannot be read.
+/// Queries for preferences, holds and payees.
 impl LedgerView<'_> {
-    /// What a miner is paid by; the pool's rules for whoever has none of its own.
+    /// Returns a miner's settings, falling back to the pool's defaults.
     pub fn terms(&self, miner: &str) -> Result<Terms> {
         let settings: Settings = self.settings()?.unwrap_or_default();
         let own = self.load(key::preferences(miner))?;
@@ -62,22 +59,23 @@ impl LedgerView<'_> {
         })
     }
 
-    /// Addresses that are held, in order of address, after `after`.
+    /// Lists held addresses in address order, starting after `after`.
     pub fn holds(&self, after: Option<&str>, limit: usize) -> Result<Vec<Hold>> {
         let range = key::holds_after(after);
         self.page(range, limit, |key, hold| Ok(read_hold(text(key::text_after_kind(key))?, hold)))
     }
 
-    /// Who may be paid when the pool's threshold is `threshold_atomic`: miners whose balance
-    /// reaches it and a threshold of their own, without those that are held or paid in fiat;
-    /// largest balance first.
+    /// Returns the payable miners for a pool threshold of `threshold_atomic`, largest balance
+    /// first.
     ///
-    /// Miners without a balance are never among them.
+    /// A miner is payable if its balance is positive and reaches both the pool's threshold and its
+    /// own, and it is neither held nor paid in fiat.
     pub fn payable(&self, threshold_atomic: u64, limit: usize) -> Result<Vec<(String, u64)>> {
         self.payable_without(&[], threshold_atomic, limit)
     }
 
-    /// Whether an address is paid in fiat by a node that cannot use the `disabled` providers.
+    /// Returns whether an address is paid in fiat by a node that cannot use the `disabled`
+    /// providers.
     pub fn is_sold_without(&self, disabled: &[Provider], miner: &str) -> Result<bool> {
         if !self.is_paid_in_fiat(miner)? {
             return Ok(false);
@@ -114,7 +112,7 @@ impl LedgerView<'_> {
         let own = self.listed(key::own_balances_from(threshold_atomic), limit)?;
         if !own.is_empty() {
             payable.extend(own);
-            // Largest balance first; of equal ones the order in which a single index has them.
+            // Largest balance first. Ties are ordered as they would be in a single index.
             payable
                 .sort_by(|a, b| (Reverse(a.1), Reverse(&a.0)).cmp(&(Reverse(b.1), Reverse(&b.0))));
             payable.truncate(limit);
@@ -122,7 +120,7 @@ impl LedgerView<'_> {
         Ok(payable)
     }
 
-    /// Addresses and balances of an index, largest first.
+    /// Reads addresses and balances from an index, largest first.
     fn listed(&self, index: Range<Mark>, limit: usize) -> Result<Vec<(String, u64)>> {
         let mut listed = Vec::new();
         if limit == 0 {

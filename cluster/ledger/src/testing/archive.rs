@@ -1,4 +1,4 @@
-//! An archive in memory, and the commands with which a leader fills it.
+//! An in-memory archive, and the commands that a leader uses to fill it.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -16,7 +16,7 @@ use crate::command::{Command, PruneSegment, SealSegment, StoreSegment};
 use crate::view::LedgerView;
 use crate::{Outcome, StateError, cluster, compose};
 
-/// Small and odd, so that pages end everywhere.
+/// Small and odd, so that page boundaries fall in varied places.
 const PAGE_ROWS: usize = 97;
 
 /// An [`Archive`] whose files are lists of rows.
@@ -27,10 +27,7 @@ pub struct MemoryArchive {
 }
 
 impl MemoryArchive {
-    /// The command that a leader proposes next, after writing the files that it names.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns the next command that a leader would propose, after writing the files it refers to.
     pub fn next_command(&self, view: &LedgerView<'_>) -> Result<Option<Body>, StateError> {
         Ok(match view.archive_step()? {
             None => None,
@@ -54,10 +51,7 @@ impl MemoryArchive {
         })
     }
 
-    /// Archives and prunes everything of a coin that is due.
-    ///
-    /// # Errors
-    /// When a read or a command fails.
+    /// Archives and prunes all of a coin's history that is due.
     pub fn catch_up(&self, cluster: &MemoryCluster, coin: CoinId) -> Result<(), ArchiveError> {
         while let Some(body) = cluster::read(cluster, |state| {
             self.next_command(&LedgerView::new(&CoinState::new(state, coin)))
@@ -70,17 +64,16 @@ impl MemoryArchive {
         Ok(())
     }
 
-    /// The rows of a file.
     pub fn rows(&self, file: &ArchiveFile) -> Vec<Row> {
         self.files().get(&file.name).cloned().unwrap_or_default()
     }
 
-    /// Loses a file.
+    /// Deletes a file to simulate its loss.
     pub fn remove(&self, file: &ArchiveFile) {
         self.files().remove(&file.name);
     }
 
-    /// How often a file was read.
+    /// Returns the number of file reads so far.
     pub fn scans(&self) -> u64 {
         self.scans.load(Ordering::Relaxed)
     }

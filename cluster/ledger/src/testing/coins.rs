@@ -1,14 +1,14 @@
-//! A second coin as tests need it.
+//! A second coin for tests.
 
 use super::sample_settings;
 use crate::coin::CoinId;
 use crate::command::command::Body;
 use crate::command::{AddCoin, CoinDefinition, Settings};
 
-/// The id of [`sample_coin`].
+/// The ID of [`sample_coin`].
 pub const SAMPLE_COIN: CoinId = CoinId::new(2);
 
-/// A coin with 12 decimals, and with the largest amounts that the ledger allows.
+/// Returns a coin with 12 decimals and the largest amounts that the ledger allows.
 pub fn sample_coin() -> CoinDefinition {
     CoinDefinition {
         id: SAMPLE_COIN.number(),
@@ -24,12 +24,12 @@ pub fn sample_coin() -> CoinDefinition {
     }
 }
 
-/// [`sample_settings`] within the limits of [`sample_coin`].
+/// Returns [`sample_settings`] adjusted to the limits of [`sample_coin`].
 pub fn sample_coin_settings() -> Settings {
     Settings { payout_payees_max: 15, ..sample_settings() }
 }
 
-/// Adds a coin with its first settings.
+/// Adds a coin with its initial settings.
 pub fn add_coin(coin: CoinDefinition, settings: Settings) -> Body {
     Body::AddCoin(AddCoin {
         coin: Some(coin),

@@ -1,12 +1,12 @@
-//! Commands of sales as tests need them. The term is 1.
+//! Sale commands for tests. All use term 1.
 
 use super::as_user;
 use crate::command::by_user::Change;
 use crate::command::command::Body;
 use crate::command::*;
 
-/// Both providers in USD: a spread of 2%, a fee of 0.25 plus 1%, sales of 5 to 500 (the first one 20),
-/// 2,000 a day, and approval above 100.
+/// Returns terms for both providers in USD: a 2% spread, a fee of 0.25 plus 1%, sales of 5 to 500
+/// (20 for the first), a daily limit of 2,000, and approval above 100.
 pub fn sample_gateway() -> GatewaySettings {
     GatewaySettings {
         providers: vec![Provider::Paypal.into(), Provider::Stripe.into()],
@@ -22,7 +22,7 @@ pub fn sample_gateway() -> GatewaySettings {
     }
 }
 
-/// A manual price that lasts 30 days.
+/// Sets a manual price that is valid for 30 days.
 pub fn sample_price(currency: &str, price_nano: u64, set_at_ms: u64) -> Body {
     Body::SetPrice(SetPrice {
         action: PriceAction::Override.into(),
@@ -36,7 +36,7 @@ pub fn sample_price(currency: &str, price_nano: u64, set_at_ms: u64) -> Body {
     })
 }
 
-/// A destination that looks sealed with key 1, and opens to nothing.
+/// Sets a destination that appears to be sealed with key 1 but cannot be decrypted.
 pub fn sample_destination(session: &str, miner: &str, provider: Provider, id: u64) -> Body {
     let destination = SetDestination {
         miner: miner.into(),
@@ -47,7 +47,7 @@ pub fn sample_destination(session: &str, miner: &str, provider: Provider, id: u6
     as_user(session, Change::SetDestination(destination))
 }
 
-/// The wallet's signature for a destination. The challenge depends only on the ID.
+/// Signs for a destination as its wallet. The challenge depends only on the ID.
 pub fn sign_destination(miner: &str, destination_id: u64) -> Body {
     Body::SignDestination(SignDestination {
         miner: miner.into(),
@@ -56,7 +56,7 @@ pub fn sign_destination(miner: &str, destination_id: u64) -> Body {
     })
 }
 
-/// Ends the delay of a destination.
+/// Ends a destination's waiting period.
 pub fn confirm_destination(miner: &str, destination_id: u64) -> Body {
     Body::ConfirmDestination(ConfirmDestination {
         miner: miner.into(),
@@ -65,23 +65,21 @@ pub fn confirm_destination(miner: &str, destination_id: u64) -> Body {
     })
 }
 
-/// Reserves a sale.
 pub fn reserve_sale(sale_id: u64, miner: &str) -> Body {
     Body::ReserveSale(ReserveSale { term: 1, sale_id, miner: miner.into() })
 }
 
-/// Approves a sale.
 pub fn approve_sale(sale_id: u64) -> Body {
     let reason = "test".into();
     Body::ApproveSale(ApproveSale { sale_id, reason })
 }
 
-/// Announces a call to the provider.
+/// Records an upcoming call to the provider.
 pub fn attempt_sale(sale_id: u64, attempt: u32) -> Body {
     Body::AttemptSale(AttemptSale { term: 1, sale_id, attempt })
 }
 
-/// A result for the provider's payment `P`. A failure counts against the destination.
+/// Reports a result for the provider's payment `P`. A failure counts against the destination.
 pub fn note_sale(sale_id: u64, result: SaleResult) -> Body {
     Body::NoteSale(NoteSale {
         term: 1,
@@ -93,7 +91,7 @@ pub fn note_sale(sale_id: u64, result: SaleResult) -> Body {
     })
 }
 
-/// An operator's decision.
+/// Applies an operator's decision to a sale.
 pub fn resolve_sale(sale_id: u64, from: SaleState, to: SaleState) -> Body {
     Body::ResolveSale(ResolveSale {
         sale_id,
@@ -104,7 +102,7 @@ pub fn resolve_sale(sale_id: u64, from: SaleState, to: SaleState) -> Body {
     })
 }
 
-/// Reports that a part of payment `P` has come back, in all.
+/// Reports the cumulative refund of payment `P`.
 pub fn note_refund(sale_id: u64, refunded_minor: u64) -> Body {
     Body::NoteSale(NoteSale {
         term: 1,
@@ -116,7 +114,7 @@ pub fn note_refund(sale_id: u64, refunded_minor: u64) -> Body {
     })
 }
 
-/// Settles a refund with coins of an account; `Unspecified` credits nothing.
+/// Settles a refund from the `source` account. `Unspecified` credits nothing.
 pub fn settle_refund(sale_id: u64, amount_minor: u64, source: Account) -> Body {
     Body::SettleRefund(SettleRefund {
         sale_id,
@@ -152,7 +150,7 @@ pub fn pause_gateway(provider: Provider, paused: bool) -> Body {
     })
 }
 
-/// A reconciliation of everything up to a time.
+/// Reports a reconciliation of everything up to `until_ms`.
 pub fn reconcile_gateway(provider: Provider, until_ms: u64, differences: &[&str]) -> Body {
     Body::ReconcileGateway(ReconcileGateway {
         provider: provider.into(),

@@ -1,4 +1,4 @@
-//! Commands as tests need them; each test changes the fields it is about.
+//! Sample commands for tests, which override only the fields that they exercise.
 
 use crate::command::command::Body;
 use crate::command::{
@@ -7,7 +7,7 @@ use crate::command::{
 };
 use crate::tokens::{token_hash, token_id};
 
-/// Settings of a pool on the simulated network: 1 % PPLNS over two blocks, and solo for 0.5 %.
+/// Returns settings for a devnet pool: PPLNS at 1% over two blocks, and solo at 0.5%.
 pub fn sample_settings() -> Settings {
     Settings {
         network: "devnet".into(),
@@ -28,7 +28,7 @@ pub fn sample_settings() -> Settings {
     }
 }
 
-/// A share of a miner's worker called `w`.
+/// Returns a share from the miner's worker `w`.
 pub fn sample_share(miner: &str, difficulty: u64, network_difficulty: u64) -> Share {
     Share {
         miner: miner.into(),
@@ -44,7 +44,6 @@ pub fn sample_share(miner: &str, difficulty: u64, network_difficulty: u64) -> Sh
     }
 }
 
-/// Sets the settings.
 pub fn change_settings(settings: Settings) -> Body {
     Body::ChangeSettings(ChangeSettings {
         replaces: None,
@@ -53,19 +52,17 @@ pub fn change_settings(settings: Settings) -> Body {
     })
 }
 
-/// A batch of the first epoch of node 1.
+/// Credits a batch from node 1 in epoch 1.
 pub fn credit_shares(sequence: u64, shares: Vec<Share>) -> Body {
     let batch = Some(BatchId { node_id: 1, epoch: 1, sequence });
     Body::CreditShares(CreditShares { batch, shares, workers: Vec::new() })
 }
 
-/// A found block.
 pub fn record_block(hash: [u8; 32], height: u64, share: Share) -> Body {
     let hash = hash.to_vec();
     Body::RecordBlock(RecordBlock { hash, height, share: Some(share), ..RecordBlock::default() })
 }
 
-/// A block's settlement.
 pub fn settle_block(hash: [u8; 32], amount_atomic: u64, topoheight: u64) -> Body {
     Body::SettleBlock(SettleBlock {
         hash: hash.to_vec(),
@@ -75,12 +72,12 @@ pub fn settle_block(hash: [u8; 32], amount_atomic: u64, topoheight: u64) -> Body
     })
 }
 
-/// The next step of handing a settled block out.
+/// Runs the next step of distributing a settled block.
 pub fn distribute_block(hash: [u8; 32]) -> Body {
     Body::DistributeBlock(DistributeBlock { hash: hash.to_vec() })
 }
 
-/// Moves money between two accounts that are no miner's.
+/// Moves funds between two pool accounts.
 pub fn move_funds(from: Account, to: Account, amount_atomic: u64) -> Body {
     Body::MoveFunds(MoveFunds {
         allows_debt: false,
@@ -92,7 +89,7 @@ pub fn move_funds(from: Account, to: Account, amount_atomic: u64) -> Body {
     })
 }
 
-/// Lets miners of an address authorize with a token, whatever their worker and the time.
+/// Creates a token for an address that is valid for any worker and never expires.
 pub fn make_token(miner: &str, token: &str) -> Body {
     Body::MakeToken(MakeToken {
         miner: miner.into(),
@@ -103,7 +100,6 @@ pub fn make_token(miner: &str, token: &str) -> Body {
     })
 }
 
-/// Ends a token.
 pub fn revoke_token(miner: &str, token: &str) -> Body {
     Body::RevokeToken(RevokeToken {
         miner: miner.into(),

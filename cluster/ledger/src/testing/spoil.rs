@@ -1,4 +1,4 @@
-//! Books that are wrong without a word, as after a flipped bit.
+//! Silent ledger corruption, as caused by a flipped bit.
 
 use prost::Message;
 
@@ -6,23 +6,17 @@ use crate::record::load;
 use crate::state::Overlay;
 use crate::{StateError, key};
 
-/// Changes the books so that their digest differs from now on, whatever is applied afterwards and
-/// however often this is done; every record stays readable.
-///
-/// # Errors
-/// When the state cannot be read.
+/// Makes the ledger's digest diverge permanently, regardless of later commands or repeated calls.
+/// All records stay readable.
 pub fn spoil(state: &mut Overlay<'_>) -> Result<(), StateError> {
     let mut head = load(&*state, &key::head())?.unwrap_or_default();
-    // A hash of it, because two flips of the same bit would undo each other.
+    // Hash the digest, because flipping the same bit twice would restore it.
     head.digest = blake3::hash(&head.digest).as_bytes().to_vec();
     state.put(key::head().into_bytes(), head.encode_to_vec());
     Ok(())
 }
 
-/// Damages a miner's record, so that every command that changes it breaks invariant L7.
-///
-/// # Errors
-/// When the state cannot be read.
+/// Corrupts a miner's record, so that any command that changes it violates invariant L7.
 pub fn spoil_miner(state: &mut Overlay<'_>, address: &str) -> Result<(), StateError> {
     if let Some(mut miner) = load(&*state, &key::miner(address))? {
         miner.paid_atomic = u64::from(u32::MAX);

@@ -1,4 +1,4 @@
-//! Commands of users as tests need them. Sessions are given as their texts.
+//! User commands for tests. Sessions are passed as plain-text secrets.
 
 use crate::COMMAND_VERSION;
 use crate::command::by_user::Change;
@@ -9,15 +9,15 @@ use crate::command::*;
 use crate::operators::by_operator;
 use crate::users::{by_user, credential_hash};
 
-/// Looks sealed with key 1, and opens to nothing.
+/// Appears to be sealed with key 1 but cannot be decrypted.
 const SEALED: &[u8] = b"\0\0\0\x01sealed";
 
-/// Lets every command of this program be used.
+/// Finalizes the latest command version, enabling all commands.
 pub fn finalize_version(term: u64) -> Body {
     Body::FinalizeVersion(FinalizeVersion { version: COMMAND_VERSION, reason: "test".into(), term })
 }
 
-/// A credential that lasts as long as its kind may.
+/// Returns a credential with the maximum lifetime for its kind.
 pub fn sample_credential(kind: CredentialKind, text: &str) -> NewCredential {
     let is_session = matches!(kind, CredentialKind::Session | CredentialKind::PanelSession);
     NewCredential {
@@ -29,7 +29,7 @@ pub fn sample_credential(kind: CredentialKind, text: &str) -> NewCredential {
     }
 }
 
-/// A user from a network of its own, with a session.
+/// Registers a user from a unique network and opens a session.
 pub fn register_user(user_id: u64, name: &str, session: &str) -> Body {
     Body::RegisterUser(RegisterUser {
         user_id,
@@ -41,7 +41,7 @@ pub fn register_user(user_id: u64, name: &str, session: &str) -> Body {
     })
 }
 
-/// A user as the admin socket makes one.
+/// Creates a user as the admin socket does.
 pub fn create_user(user_id: u64, name: &str, role: Role) -> Body {
     Body::CreateUser(CreateUser {
         user_id,
@@ -52,7 +52,7 @@ pub fn create_user(user_id: u64, name: &str, role: Role) -> Body {
     })
 }
 
-/// A log-in by the user's first password alone.
+/// Logs in with only the user's initial password.
 pub fn log_in(user_id: u64, kind: CredentialKind, session: &str) -> Body {
     Body::LogIn(LogIn {
         user_id,
@@ -61,35 +61,34 @@ pub fn log_in(user_id: u64, kind: CredentialKind, session: &str) -> Body {
     })
 }
 
-/// A change by the bearer of a session or token.
+/// Wraps a change by the holder of a session or token.
 pub fn as_user(session: &str, change: Change) -> Body {
     by_user(&hash(session), change)
 }
 
-/// A command from the panel.
+/// Wraps a command sent from the operator panel.
 pub fn as_operator(session: &str, body: Body) -> Body {
     by_operator(&hash(session), body)
 }
 
-/// An operator's change of a user.
+/// Applies an operator's action to a user.
 pub fn manage_user(user_id: u64, action: Action) -> Body {
     Body::ManageUser(ManageUser { user_id, reason: "test".into(), action: Some(action) })
 }
 
-/// Follows an address.
 pub fn follow_address(session: &str, miner: &str) -> Body {
     let follow = FollowAddress { miner: miner.into(), label: String::new() };
     as_user(session, Change::FollowAddress(follow))
 }
 
-/// A group whose prefixes hold for every address.
+/// Creates a group whose prefixes apply to every address.
 pub fn make_group(session: &str, id: u64, name: &str, prefixes: &[&str]) -> Body {
     let prefix = |text: &&str| Prefix { miner: String::new(), text: (*text).into() };
     let group = Group { id, name: name.into(), prefixes: prefixes.iter().map(prefix).collect() };
     as_user(session, Change::MakeGroup(group))
 }
 
-/// Puts workers into a group.
+/// Assigns workers to a group.
 pub fn place_workers(session: &str, group_id: u64, miner: &str, workers: &[&str]) -> Body {
     let id = |worker: &&str| WorkerId { miner: miner.into(), worker: (*worker).into() };
     let change = ChangeWorkers {
@@ -100,7 +99,8 @@ pub fn place_workers(session: &str, group_id: u64, miner: &str, workers: &[&str]
     as_user(session, Change::ChangeWorkers(change))
 }
 
-/// A contact that [`confirm_contact`] confirms; the same bytes are the same receiver.
+/// Adds a contact that [`confirm_contact`] can confirm. Equal `sealed` bytes identify the same
+/// recipient.
 pub fn add_contact(session: &str, contact_id: u64, channel: Channel, sealed: &[u8]) -> Body {
     let contact = AddContact {
         contact_id,
@@ -114,7 +114,7 @@ pub fn add_contact(session: &str, contact_id: u64, channel: Channel, sealed: &[u
     as_user(session, Change::AddContact(contact))
 }
 
-/// The right code for [`add_contact`].
+/// Confirms a contact from [`add_contact`] with the correct code.
 pub fn confirm_contact(user_id: u64, contact_id: u64) -> Body {
     Body::ConfirmContact(ConfirmContact {
         user_id,
@@ -124,14 +124,14 @@ pub fn confirm_contact(user_id: u64, contact_id: u64) -> Body {
     })
 }
 
-/// Switches a kind for the whole account.
+/// Enables or disables a notification kind for the whole account.
 pub fn switch_notices(session: &str, kind: NoticeKind, is_on: bool) -> Body {
     let rule = NoticeRule { kind: kind.into(), is_on, ..NoticeRule::default() };
     let rules = SetNoticeRules { set: vec![rule], ..SetNoticeRules::default() };
     as_user(session, Change::SetNoticeRules(rules))
 }
 
-/// One step of housekeeping.
+/// Runs one housekeeping step.
 pub fn sweep() -> Body {
     Body::Sweep(Sweep {})
 }
@@ -140,7 +140,8 @@ fn hash(text: &str) -> Vec<u8> {
     credential_hash(text).to_vec()
 }
 
-/// The signer's consent to a commission payee. The challenge depends only on the user and the payee.
+/// Records the signer's consent to a commission payee. The challenge depends only on the user and
+/// the payee.
 pub fn sign_payee(user_id: u64, signer: &str, payee: &str) -> Body {
     Body::SignPayee(SignPayee {
         user_id,

@@ -1,4 +1,4 @@
-//! A stream of events in which the newest of each kind replaces older ones nobody has read.
+//! An event stream in which the latest event of each kind replaces older unread ones.
 
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -8,7 +8,7 @@ use futures_core::Stream;
 
 use crate::cluster::{ClusterEvent, Leadership};
 
-/// Everything that watches one cluster.
+/// The state shared by all watchers of a cluster.
 pub(super) struct Watchers {
     present: Mutex<Present>,
 }
@@ -19,7 +19,7 @@ struct Present {
     wakers: Vec<Waker>,
 }
 
-/// One watcher: what it was told last.
+/// A subscription, with the last values that it yielded.
 pub(super) struct Watch {
     watchers: Arc<Watchers>,
     index: Option<u64>,

@@ -1,4 +1,4 @@
-//! Tokens against their ids and against the counts of their addresses.
+//! Verifies tokens against their IDs and the per-address counts.
 
 use std::collections::BTreeMap;
 

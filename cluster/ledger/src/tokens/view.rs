@@ -1,4 +1,4 @@
-//! Tokens of addresses, and whom they let in.
+//! Token queries and worker authorization.
 
 use raftpool_proto::ledger as row;
 
@@ -7,88 +7,81 @@ use crate::reader::{LedgerView, Result};
 use crate::record::{hash, text};
 use crate::tokens::{TOKEN_ID_BYTES, token_id};
 
-/// A token, as far as anybody but its owner knows it.
+/// A token's stored metadata, without the secret.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Token {
-    /// What it is known by.
     pub hash: [u8; 32],
-    /// Its last characters.
+    /// The token's last characters.
     pub ending: String,
-    /// What it is for.
     pub label: String,
-    /// The only worker it lets in; none: every worker of the address.
+    /// The only worker that may use the token, or `None` for any worker of the address.
     pub worker: Option<String>,
-    /// When it ends; none: never.
+    /// Expiry time, or `None` if the token never expires.
     pub expires_at_ms: Option<u64>,
-    /// Ledger time it was made at.
+    /// Ledger time of creation.
     pub made_at_ms: u64,
-    /// Who made it.
     pub author: String,
 }
 
 impl Token {
-    /// What it is called by.
     pub fn id(&self) -> [u8; TOKEN_ID_BYTES] {
         token_id(&self.hash)
     }
 
-    /// Whether it has ended at this time.
     pub fn is_expired(&self, now_ms: u64) -> bool {
         self.expires_at_ms.is_some_and(|end_ms| end_ms <= now_ms)
     }
 }
 
-/// What holds for the tokens of one address.
+/// Summary of an address's token configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TokenRule {
-    /// The address.
     pub address: String,
-    /// Whether nobody is let in without one.
+    /// Whether workers must present a token.
     pub is_required: bool,
-    /// How many there are, those that have ended included.
+    /// Number of tokens, including expired ones.
     pub tokens: u64,
 }
 
-/// Everything that decides whether somebody may mine to one address.
+/// The data needed to authorize workers for one address.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Gate {
-    /// Whether nobody is let in without a token.
+    /// Whether workers must present a token.
     pub is_required: bool,
-    /// The tokens, in order of id.
+    /// The address's tokens, in ID order.
     pub tokens: Vec<Token>,
 }
 
-/// How somebody was let in.
+/// How a worker was authorized.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Admission {
     /// No token is required and none was given.
     Open,
-    /// The token was good.
+    /// A valid token was presented.
     ByToken {
-        /// When it ends; none: never.
+        /// The token's expiry time, or `None` if it never expires.
         expires_at_ms: Option<u64>,
     },
 }
 
-/// Why somebody is not let in.
+/// The reason why a worker is denied.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TokenProblem {
     /// A token is required, and none was given.
     #[error("this address requires a token: use one of its tokens as the password")]
     Missing,
-    /// The address has no such token, or has it no longer.
+    /// The token does not exist for this address, or was revoked.
     #[error("invalid token: it is mistyped, revoked or belongs to another address")]
     Unknown,
-    /// The token has ended.
     #[error("the token has expired")]
     Expired,
-    /// The token is good for another worker only.
+    /// The token is restricted to another worker.
     #[error("the token is valid only for worker \"{0}\"")]
     OtherWorker(String),
 }
 
 impl TokenProblem {
-    /// Its name in metrics and logs.
+    /// Returns the label used in metrics and logs.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Missing => "missing",
@@ -100,13 +93,10 @@ impl TokenProblem {
 }
 
 impl Gate {
-    /// Decides about a worker who gave the token with this hash, or none.
+    /// Authorizes a worker, given the hash of the token that it presented, if any.
     ///
-    /// A token that is given must be good, also where none is required: whoever has revoked one
-    /// means that it opens nothing any more.
-    ///
-    /// # Errors
-    /// Why the worker is not let in.
+    /// A presented token must be valid even if none is required, because a revoked token must stop
+    /// working.
     pub fn admit(
         &self,
         worker: &str,
@@ -129,8 +119,7 @@ impl Gate {
         }
     }
 
-    /// Looks at all tokens and at all of their bytes, whatever they are, so that the time it takes
-    /// says nothing about how close a guess was.
+    /// Finds a token in constant time, so that timing does not reveal how close a guess was.
     fn find(&self, given: &[u8; 32]) -> Option<&Token> {
         let given = blake3::Hash::from_bytes(*given);
         let mut found = None;
@@ -143,10 +132,9 @@ impl Gate {
     }
 }
 
-/// Tokens. Every method fails only when the state cannot be read.
+/// Token queries.
 impl LedgerView<'_> {
-    /// What decides about mining to an address. An address that has never had to do with tokens
-    /// has an open gate.
+    /// Returns an address's token policy. An address without token configuration admits any worker.
     pub fn gate(&self, address: &str) -> Result<Gate> {
         let Some(rule) = self.load(key::token_rule(address))? else {
             return Ok(Gate::default());
@@ -156,7 +144,7 @@ impl LedgerView<'_> {
         Ok(Gate { is_required: rule.is_required, tokens })
     }
 
-    /// Addresses that have tokens or require one, in order of address, after `after`.
+    /// Lists the addresses that have or require tokens, in address order, starting after `after`.
     pub fn token_rules(&self, after: Option<&str>, limit: usize) -> Result<Vec<TokenRule>> {
         self.page(key::token_rules_after(after), limit, |key, rule| {
             Ok(TokenRule {
@@ -167,7 +155,8 @@ impl LedgerView<'_> {
         })
     }
 
-    /// Log index of the newest change of any token or requirement; 0 when there was none.
+    /// Returns the log index of the latest change to any token or requirement, or 0 if there was
+    /// none.
     pub fn tokens_changed_index(&self) -> Result<u64> {
         let head = self.load(key::tokens_head())?;
         Ok(head.unwrap_or_default().changed_index)

@@ -1,7 +1,7 @@
-//! Addresses of a user. Anybody may follow one, because what that shows is public; one user owns it,
-//! the last who has signed for it.
+//! A user's addresses. Any user may follow an address, because its data is public. The user who
+//! last signed for it owns it.
 //!
-//! An address belongs to one coin, so the indexes of followers and owners are global.
+//! An address belongs to one coin, so the follower and owner indexes are global.
 
 use raftpool_proto::ledger::{FollowedAddress, FormerAddress, Pending, User};
 
@@ -20,17 +20,17 @@ use crate::terms::check_known;
 use crate::version::has_security;
 use crate::{Rejection, UserRejection, groups, key, owners, quota};
 
-/// Most addresses of a user.
+/// Maximum number of addresses per user.
 pub const ADDRESSES_MAX: usize = 100;
-/// Most users who follow an address without owning it.
+/// Maximum number of users who follow an address without owning it.
 pub const FOLLOWERS_MAX: usize = 20;
 
-/// An address as a user follows it.
+/// Returns the user's entry for a followed address.
 pub fn followed<'u>(user: &'u User, miner: &str) -> Option<&'u FollowedAddress> {
     user.addresses.iter().find(|each| each.miner == miner)
 }
 
-/// The addresses of one coin that a user follows.
+/// Returns the addresses that a user follows in one coin.
 pub fn addresses_in(user: &User, coin: CoinId) -> impl Iterator<Item = &FollowedAddress> {
     let addresses = user.addresses.iter();
     addresses.filter(move |each| each.coin == coin.field())
@@ -40,7 +40,7 @@ pub(crate) fn follows_in(user: &User, coin: CoinId, miner: &str) -> bool {
     addresses_in(user, coin).any(|each| each.miner == miner)
 }
 
-/// The coin of a followed address; for any other address, that of the command.
+/// Returns the coin of a followed address, or the command's coin for any other address.
 pub(crate) fn coin_of(books: &Draft<'_>, user: &User, miner: &str) -> CoinId {
     followed(user, miner).map_or(books.coin.id, |address| CoinId::new(address.coin))
 }
@@ -99,7 +99,7 @@ pub(super) fn unfollow(books: &mut Draft<'_>, user: &mut User, miner: &str) -> R
     remove(books, user, miner)
 }
 
-/// Removes an address with everything of the user that names it.
+/// Removes an address and all of the user's data that refers to it.
 pub(super) fn remove(books: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), Stop> {
     let coin = coin_of(books, user, miner);
     user.addresses.retain(|each| each.miner != miner);
@@ -116,7 +116,7 @@ pub(super) fn own(
 ) -> Result<(), Stop> {
     let miner = &proof.miner;
     match use_proof(books, proof) {
-        // Proposed again after a lost answer.
+        // A retry after a lost response.
         Ok(()) | Err(Stop::Refused(_)) if owns(user, miner) => return Ok(()),
         used => used?,
     }
@@ -131,8 +131,8 @@ pub(super) fn own(
     policy::report(books, user, fact)
 }
 
-/// Ends the ownership of an address on the word of its wallet. The user goes on to follow it, if there is
-/// room.
+/// Revokes ownership of an address on its wallet's authority. The former owner keeps following it
+/// if the follower limit allows.
 pub(crate) fn disown(
     books: &mut Draft<'_>,
     miner: &str,
@@ -155,7 +155,8 @@ pub(crate) fn disown(
     store::save(books, &former)
 }
 
-/// Owns an address again that was given up. Followed ones make room, since an intruder may have filled it.
+/// Restores ownership of a relinquished address. Evicts a followed address if the list is full,
+/// because an intruder may have filled it.
 pub(super) fn restore(books: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), Stop> {
     if followed(user, miner).is_none() && user.addresses.len() >= ADDRESSES_MAX {
         let Some(newest) = user.addresses.iter().rfind(|it| !it.is_owned).cloned() else {
@@ -168,7 +169,8 @@ pub(super) fn restore(books: &mut Draft<'_>, user: &mut User, miner: &str) -> Re
     Ok(())
 }
 
-/// Refuses unless the owner's session is open, and closes it.
+/// Consumes an ownership proof by closing its owner session. Rejects the command if the session is
+/// not open.
 pub(super) fn use_proof(books: &mut Draft<'_>, proof: &AddressProof) -> Result<(), Stop> {
     check_coin(books, &proof.miner)?;
     let close = CloseOwnerSession {
@@ -178,7 +180,7 @@ pub(super) fn use_proof(books: &mut Draft<'_>, proof: &AddressProof) -> Result<(
     owners::close(books, &close).map(drop)
 }
 
-/// Refuses unless this is a session of the user who owns the address, and counts the change.
+/// Checks that the session belongs to the address's owner, and counts the change against the quota.
 pub(crate) fn count_owners_change(
     books: &mut Draft<'_>,
     command: &ChangeByOwner,
@@ -207,7 +209,7 @@ fn mere_followers(books: &Draft<'_>, miner: &str) -> Result<usize, Stop> {
     Ok(books.view().followers(miner)?.len().saturating_sub(owners))
 }
 
-/// The address among those of the user, added when it is not.
+/// Returns the user's entry for an address, inserting it if needed.
 fn entry<'u>(
     books: &Draft<'_>,
     user: &'u mut User,

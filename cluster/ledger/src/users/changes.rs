@@ -1,4 +1,4 @@
-//! What a user changes of its own, and with which credential.
+//! Changes that users make to their own accounts, and the credentials that each requires.
 
 use raftpool_proto::ledger::{Credential, User, UserAction};
 
@@ -19,7 +19,7 @@ use crate::stop::Stop;
 use crate::version::has_security;
 use crate::{Outcome, UserRejection, groups, operators};
 
-/// The command by which the bearer of a credential changes something.
+/// Builds the command for a change authorized by a credential.
 pub fn by_user(credential_hash: &[u8], change: Change) -> Body {
     Body::ByUser(ByUser { credential_hash: credential_hash.to_vec(), change: Some(change) })
 }
@@ -38,7 +38,7 @@ pub(crate) fn change(books: &mut Draft<'_>, command: &ByUser) -> Result<Outcome,
     Ok(Outcome::Done)
 }
 
-/// Whether programs before version 6 of the commands would lose a part of it.
+/// Returns whether nodes before command version 6 would drop part of the command.
 pub(crate) fn needs_version_6(command: &ByUser) -> bool {
     match &command.change {
         Some(Change::SecureAccount(_)) => true,
@@ -47,12 +47,12 @@ pub(crate) fn needs_version_6(command: &ByUser) -> bool {
     }
 }
 
-/// Whether it concerns a payment destination.
+/// Returns whether the command concerns a payment destination.
 pub(crate) fn needs_version_11(command: &ByUser) -> bool {
     matches!(command.change, Some(Change::SetDestination(_) | Change::RemoveDestination(_)))
 }
 
-/// What a change needs.
+/// The level of authentication that a change requires.
 #[derive(PartialEq, PartialOrd)]
 enum Need {
     Token,
@@ -60,8 +60,10 @@ enum Need {
     StepUp,
 }
 
-/// Refuses a credential that is not enough, and counts the change. What shuts out a thief is not counted,
-/// or apart from what the thief can use up.
+/// Checks that the credential is sufficient, and counts the change against a quota.
+///
+/// Changes that lock out an intruder are not counted, or use a separate quota from the one that the
+/// intruder can exhaust.
 fn admit(
     books: &mut Draft<'_>,
     user: &User,
@@ -100,7 +102,7 @@ fn admit(
     quota.map_or(Ok(()), |quota| quota.take(books, &user.id.to_be_bytes()))
 }
 
-/// What an operator logs in with concerns the other operators too.
+/// Audits changes to an operator's login factors, because they concern the other operators too.
 fn audit_operator(
     books: &mut Draft<'_>,
     user: &User,

@@ -1,18 +1,14 @@
-//! What the fields of users' commands may hold.
+//! Field validation for user commands.
 
 use crate::check::invalid;
 use crate::text::is_plain;
 use crate::{Rejection, UserRejection};
 
-/// Most bytes of what a user calls something.
+/// Maximum length of a user-chosen label.
 pub const LABEL_BYTES_MAX: usize = 64;
-/// Most bytes of a sealed value.
 pub const SEALED_BYTES_MAX: usize = 4_096;
 
-/// A name as it is kept: without blanks around it, in small letters.
-///
-/// # Errors
-/// When it cannot be a name.
+/// Trims and lowercases a user name, and validates the result.
 pub fn user_name(typed: &str) -> Result<String, Rejection> {
     let name = typed.trim().to_ascii_lowercase();
     check_name(&name)?;
@@ -53,7 +49,7 @@ pub(crate) fn check_sealed(field: &'static str, sealed: &[u8]) -> Result<(), Rej
     check_bytes(field, sealed, SEALED_BYTES_MAX)
 }
 
-/// Refuses that there are `count` of something.
+/// Rejects a `count` above `max`.
 pub(crate) fn check_count(
     what: &'static str,
     count: usize,
@@ -62,7 +58,7 @@ pub(crate) fn check_count(
     check_total(what, count as u64, max as u64)
 }
 
-/// The same for what a record counts.
+/// Like [`check_count`], for `u64` counters.
 pub(crate) fn check_total(what: &'static str, count: u64, max: u64) -> Result<(), UserRejection> {
     (count <= max).then_some(()).ok_or(UserRejection::TooMany { what, max })
 }

@@ -1,4 +1,5 @@
-//! Sessions, API tokens and read-only links: random texts that the books know by their hashes.
+//! Sessions, API tokens and read-only links. Each is a random secret of which the ledger stores
+//! only the hash.
 
 use raftpool_proto::ledger::{Credential, User};
 
@@ -13,38 +14,38 @@ use crate::text::is_plain;
 use crate::tokens::TOKEN_ENDING_BYTES_MAX;
 use crate::{UserRejection, key};
 
-/// How long after a proof a session may do what is guarded.
+/// How long after authenticating a session may make sensitive changes.
 pub const STEP_UP_MS: u64 = 5 * 60_000;
-/// Longest life of a session.
+/// Maximum lifetime of a session.
 pub const SESSION_TIME_MAX_MS: u64 = 30 * DAY_MS;
-/// Longest life of a session of the panel.
+/// Maximum lifetime of an operator panel session.
 pub const PANEL_SESSION_TIME_MAX_MS: u64 = 12 * HOUR_MS;
-/// Most sessions of each kind that a user has.
+/// Maximum number of sessions of each kind per user.
 pub const SESSIONS_MAX: usize = 8;
-/// Most API tokens of a user, and most links.
+/// Maximum number of API tokens per user, and separately of links.
 pub const TOKENS_MAX: usize = 16;
 
-/// What the hash is for; another use of the same bytes has another hash.
+/// Domain separation context for credential hashes.
 const HASH_CONTEXT: &str = "raftpool 2026-12 user's credential";
 
-/// The hash that a session, token, link or recovery code is known by.
+/// Returns the hash under which a session, token, link or recovery code is stored.
 pub fn credential_hash(text: &str) -> [u8; 32] {
     blake3::derive_key(HASH_CONTEXT, text.as_bytes())
 }
 
-/// The id of the credential with this hash.
+/// Returns the ID of the credential with this hash.
 pub fn credential_id(hash: &[u8]) -> u64 {
     hash.first_chunk().copied().map_or(0, u64::from_be_bytes)
 }
 
-/// Whether a credential has neither expired nor been idle too long.
+/// Returns whether a credential has neither expired nor exceeded its idle timeout.
 pub fn is_open(credential: &Credential, now_ms: u64) -> bool {
     let idle_ms = now_ms.saturating_sub(credential.used_at_ms);
     (credential.expires_at_ms == 0 || now_ms < credential.expires_at_ms)
         && (credential.idle_ms == 0 || idle_ms < credential.idle_ms)
 }
 
-/// Whether it is a session whose newest proof is recent.
+/// Returns whether the credential is a session that authenticated recently.
 pub fn is_stepped_up(credential: &Credential, now_ms: u64) -> bool {
     is_session(credential) && now_ms.saturating_sub(credential.proved_at_ms) <= STEP_UP_MS
 }
@@ -53,7 +54,8 @@ pub(crate) fn is_session(credential: &Credential) -> bool {
     matches!(credential.kind(), CredentialKind::Session | CredentialKind::PanelSession)
 }
 
-/// Who a command comes from. The use is noted in the user, whom the caller saves.
+/// Authenticates a command's sender and records the use in the returned user. The caller saves the
+/// user.
 pub(crate) fn bearer(books: &Draft<'_>, hash: &[u8]) -> Result<(User, Credential), Stop> {
     let found = books.view().authenticate(hash, books.time_ms)?;
     let (mut user, credential) = found.ok_or(UserRejection::SessionOver)?;
@@ -64,7 +66,7 @@ pub(crate) fn bearer(books: &Draft<'_>, hash: &[u8]) -> Result<(User, Credential
     Ok((user, credential))
 }
 
-/// Ends the sessions of both kinds, but for that of one id.
+/// Ends all sessions of both kinds, except the one with the ID `kept`.
 pub(crate) fn end_sessions(user: &mut User, kept: Option<u64>) {
     user.credentials.retain(|each| !is_session(each) || Some(each.id) == kept);
 }
@@ -95,7 +97,7 @@ pub(super) fn open_session(
     policy::count_session(books, user)
 }
 
-/// Makes an API token or a link.
+/// Creates an API token or a read-only link.
 pub(super) fn make(
     books: &mut Draft<'_>,
     user: &mut User,
@@ -118,12 +120,12 @@ pub(super) fn make(
     policy::report(books, user, policy::fact(event))
 }
 
-/// Whether it was made before, by a command whose answer was lost.
+/// Returns whether the credential already exists, as on a retry after a lost response.
 pub(super) fn has(user: &User, new: &NewCredential) -> bool {
     user.credentials.iter().any(|each| each.hash == new.hash && each.kind == new.kind)
 }
 
-/// The record of a new credential; those that are over make room.
+/// Validates a new credential and builds its record. Also removes the user's expired credentials.
 fn checked(books: &Draft<'_>, user: &mut User, new: &NewCredential) -> Result<Credential, Stop> {
     let now_ms = books.time_ms;
     check_hash("hash", &new.hash)?;

@@ -1,4 +1,4 @@
-//! How users come and go.
+//! Registration, deletion and expiry of user accounts.
 
 use raftpool_proto::ledger::User;
 
@@ -14,18 +14,19 @@ use crate::stop::Stop;
 use crate::version::{REWIND_VERSION, has_security, is_finalized};
 use crate::{Outcome, UserRejection, groups, key, notices};
 
-/// With so many users nobody can register; operators can still be made.
+/// Registration stops at this number of users. Operator accounts can still be created.
 pub const USERS_MAX: u64 = 100_000;
-/// A user without a role is deleted after so long without a log-in, a change, or work of an address.
+/// A user without a role is deleted after this long without a login, a change, or work by a
+/// followed address.
 pub const IDLE_MS: u64 = 365 * DAY_MS;
-/// The same for one that follows no address.
+/// The idle limit for a user who follows no address.
 pub const IDLE_WITHOUT_ADDRESS_MS: u64 = 30 * DAY_MS;
 
-/// Time between the review that finds a user idle and the one that deletes it, so that no single
-/// reading of a clock deletes anybody, and neither does a long downtime of the pool.
+/// Delay between the review that finds a user idle and the one that deletes it. It ensures that
+/// neither a single clock reading nor a long pool outage can delete an account.
 pub const IDLE_GRACE_MS: u64 = 7 * DAY_MS;
 
-/// Most users that one step looks at.
+/// Maximum number of users reviewed in one step.
 const REVIEWED_MAX: usize = 32;
 
 pub(crate) fn register(
@@ -58,7 +59,7 @@ pub(crate) fn register(
     Ok(Outcome::Done)
 }
 
-/// A user that is not saved yet; none when the same command has made it before.
+/// Builds a new, unsaved user. Returns `None` if the same command already created it.
 pub(crate) fn new(
     books: &Draft<'_>,
     id: u64,
@@ -89,7 +90,7 @@ pub(crate) fn new(
     }))
 }
 
-/// Deletes a user with all that is its own. Its addresses go on as before.
+/// Deletes a user and all of its data. Its addresses are unaffected.
 pub(crate) fn delete(books: &mut Draft<'_>, user: &User) -> Result<(), Stop> {
     store::replace(books, user.id, None)?;
     groups::forget_user(books, user)?;
@@ -97,7 +98,7 @@ pub(crate) fn delete(books: &mut Draft<'_>, user: &User) -> Result<(), Stop> {
     notices::forget_user(books, user.id)
 }
 
-/// The same at the user's own request; the contacts get a last message.
+/// Deletes a user at their own request and sends a final message to their contacts.
 pub(super) fn leave(books: &mut Draft<'_>, user: &User) -> Result<(), Stop> {
     secrets::check_no_operator(books, user)?;
     let settings = books.view().notice_settings(user.id)?;
@@ -108,7 +109,7 @@ pub(super) fn leave(books: &mut Draft<'_>, user: &User) -> Result<(), Stop> {
     }
 }
 
-/// Looks at the users whose turn it is. A deletion may be large, so it ends the step.
+/// Reviews the users that are due for an idle check. A deletion can be large, so it ends the step.
 pub(crate) fn review(books: &mut Draft<'_>) -> Result<(), Stop> {
     let now_ms = books.time_ms;
     for mut user in books.view().users_in(key::user_reviews_until(now_ms), REVIEWED_MAX)? {
@@ -130,7 +131,7 @@ pub(crate) fn review(books: &mut Draft<'_>) -> Result<(), Stop> {
             user.review_at_ms = user.review_at_ms.min(idle_at_ms);
         }
         store::save(books, &user)?;
-        // Lets go of contacts that were never confirmed.
+        // Drops contacts that were never confirmed.
         notices::change_settings(books, user.id, |_, _| Ok(()))?;
     }
     Ok(())

@@ -1,8 +1,9 @@
-//! What wrong guesses cost.
+//! Throttling of failed login attempts.
 //!
-//! Only what can be guessed is ever locked; passkeys, recovery codes and open sessions keep working. Wrong
-//! passwords delay their source alone, so a stranger cannot lock the holder out. Beyond [`SOURCES_MAX`]
-//! guessing sources, further unknown ones of that listener share a lock, which bounds a distributed attack.
+//! Only guessable factors are locked. Passkeys, recovery codes and open sessions keep working.
+//! Wrong passwords delay only their own source, so an attacker cannot lock out the account holder.
+//! Beyond [`SOURCES_MAX`] failing sources, further unknown sources on that listener share one lock,
+//! which bounds a distributed attack.
 
 use raftpool_proto::ledger::{Lock, SourceLock, User};
 
@@ -15,20 +16,21 @@ use crate::stop::Stop;
 use crate::version::has_security;
 use crate::{Outcome, UserRejection};
 
-/// Wrong guesses that cost no time.
+/// Number of failures allowed without a delay.
 const FREE_FAILURES: u32 = 5;
-/// So many wrong passwords within an hour lock the password.
+/// This many wrong passwords within an hour lock the password.
 const PASSWORD_FAILURES_MAX: u32 = 20;
 const PASSWORD_DELAY_MAX_MS: u64 = 60_000;
 const PASSWORD_LOCK_MS: u64 = 15 * 60_000;
-/// A code has six digits, and who guesses it has the password: four tries a day in the end.
+/// A code has only six digits, and an attacker at this stage has the password, so the limit is four
+/// attempts a day.
 const CODE_DELAY_MAX_MS: u64 = 6 * HOUR_MS;
-/// Unknown sources of one listener that have a lock of their own.
+/// Maximum number of unknown sources per listener that get their own lock.
 const SOURCES_MAX: usize = 32;
-/// Sources of successful logins that are remembered.
+/// Number of successful login sources that are remembered.
 const KNOWN_SOURCES_MAX: usize = 8;
 
-/// When a source may try a password again; none when it may now.
+/// Returns when a source may next try a password, or `None` if it is not locked.
 pub fn password_locked_until_ms(
     user: &User,
     source: Option<GuessSource>,
@@ -42,7 +44,7 @@ pub fn password_locked_until_ms(
     locked_until_ms(own.lock, now_ms)
 }
 
-/// The same for the code of an authenticator app.
+/// Like [`password_locked_until_ms`], for authenticator app codes.
 pub fn code_locked_until_ms(user: &User, source: Option<GuessSource>, now_ms: u64) -> Option<u64> {
     match source.is_some_and(|source| source.is_panel) {
         true => locked_until_ms(user.panel_code_lock, now_ms),
@@ -50,14 +52,15 @@ pub fn code_locked_until_ms(user: &User, source: Option<GuessSource>, now_ms: u6
     }
 }
 
-/// When the last lock of a user ends, whichever source it is for.
+/// Returns when the last of a user's active locks ends, across all sources.
 pub fn is_locked_until_ms(user: &User, now_ms: u64) -> Option<u64> {
     let of_sources = user.password_locks.iter().map(|it| it.lock);
     let all = of_sources.chain([user.password_lock, user.code_lock, user.panel_code_lock]);
     all.filter_map(|lock| locked_until_ms(lock, now_ms)).max()
 }
 
-/// Rejects a right password that has to wait, and otherwise forgets the source's wrong ones.
+/// Handles a correct password. Rejects it while the source is locked, and otherwise clears the
+/// source's failures.
 pub(super) fn pass_password(
     user: &mut User,
     source: Option<GuessSource>,
@@ -73,7 +76,7 @@ pub(super) fn pass_password(
     Ok(())
 }
 
-/// The same for a right code.
+/// Like [`accept_password`], for a correct code.
 pub(super) fn pass_code(
     user: &mut User,
     source: Option<GuessSource>,
@@ -82,7 +85,7 @@ pub(super) fn pass_code(
     check_unlocked(code_lock(user, source).take(), now_ms)
 }
 
-/// Notes the source of a successful login.
+/// Records the source of a successful login.
 pub(super) fn remember(user: &mut User, source: Option<GuessSource>) {
     if let Some(GuessSource { id, .. }) = source {
         user.known_sources.retain(|known| *known != id);
@@ -115,7 +118,7 @@ pub(crate) fn note_failure(
         if is_last {
             lock.until_ms = now_ms.saturating_add(PASSWORD_LOCK_MS);
         }
-        // Strangers must not use up the day's security notifications.
+        // Unauthenticated attackers must not exhaust the daily quota of security notifications.
         is_last
             && (!has_security(books)? || LOCK_WARNINGS.try_take(books, &user.id.to_be_bytes())?)
     };
@@ -139,7 +142,8 @@ fn is_live(entry: &SourceLock, now_ms: u64) -> bool {
     entry.lock.is_some_and(|lock| !is_over(&lock, now_ms))
 }
 
-/// The source itself, or the one that stands for all further unknown ones of its listener.
+/// Returns the source itself, or the shared source that represents all further unknown sources on
+/// its listener.
 fn counted_as(user: &User, source: GuessSource, now_ms: u64) -> GuessSource {
     let live = user.password_locks.iter().filter(|it| is_live(it, now_ms));
     let guessing = live.filter_map(|it| it.source);
@@ -173,7 +177,7 @@ fn code_lock(user: &mut User, source: Option<GuessSource>) -> &mut Option<Lock> 
     }
 }
 
-/// Counts a wrong guess; beyond the free ones the delay begins at a second and doubles.
+/// Counts a failure. After the free failures, the delay starts at one second and doubles each time.
 fn fail(
     lock: &mut Option<Lock>,
     now_ms: u64,

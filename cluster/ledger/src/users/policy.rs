@@ -1,7 +1,8 @@
-//! The policy for sensitive changes of an account.
+//! The policy for sensitive account changes.
 //!
-//! Each needs a recent authentication and is reported to every contact. What would let an intruder stay
-//! or be paid takes full effect only after [`DELAY_MS`]; until then `securing` can revert it.
+//! Each requires recent authentication and is reported to every contact. Changes that would let an
+//! intruder keep access or receive payments take full effect only after [`DELAY_MS`]. Until then,
+//! `securing` can revert them.
 
 use raftpool_proto::ledger::{ContactState, Pending, User};
 
@@ -16,12 +17,13 @@ use crate::quota::HOUR_MS;
 use crate::stop::Stop;
 use crate::version::{has_security, is_finalized};
 
-/// How long a new recovery method or payee waits, and how long a removed recovery method still works.
+/// Waiting period for a new recovery method or payee, and the time for which a removed recovery
+/// method still works.
 pub const DELAY_MS: u64 = 48 * HOUR_MS;
-/// How long an account without contact and wallet counts as being set up.
+/// Setup period of a new account that has no contact or wallet yet.
 const SETUP_MS: u64 = HOUR_MS;
 
-/// What a sensitive change is about.
+/// The category of a sensitive change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Subject {
     Password,
@@ -36,17 +38,16 @@ pub(crate) enum Subject {
     Deletion,
 }
 
-/// What holds for a subject beside authentication and notification.
+/// The restrictions on a subject in addition to authentication and notification.
 pub(crate) struct Rule {
-    /// Whether it waits for [`DELAY_MS`].
+    /// Whether the change waits for [`DELAY_MS`].
     is_delayed: bool,
-    /// Whether it counts against the day's quota. What shuts an intruder out does not, since he could use
-    /// that up.
+    /// Whether the change counts against the daily quota. Changes that lock out an intruder do not,
+    /// because the intruder could exhaust it.
     pub(super) is_counted: bool,
 }
 
 impl Subject {
-    /// The table.
     pub(crate) const fn rule(self) -> Rule {
         let (is_delayed, is_counted) = match self {
             Self::Password | Self::Deletion => (false, false),
@@ -56,7 +57,7 @@ impl Subject {
         Rule { is_delayed, is_counted }
     }
 
-    /// The subject of a user's change; none when it is not sensitive.
+    /// Returns the subject of a user's change, or `None` if it is not sensitive.
     pub(super) fn of(
         books: &Draft<'_>,
         user: &User,
@@ -94,13 +95,13 @@ impl Subject {
         }))
     }
 
-    /// The same for a change of an address.
+    /// Like [`Self::of`], for a change to an owned address.
     pub(crate) fn of_terms(change: &ChangeByOwner) -> Option<Self> {
         (change.payout_threshold_atomic.is_some() || changes_other_terms(change))
             .then_some(Self::Terms)
     }
 
-    /// When a change that is made now takes full effect; none when it does at once.
+    /// Returns when a change made now takes full effect, or `None` if it does so immediately.
     pub(crate) fn effective_at_ms(
         self,
         books: &Draft<'_>,
@@ -112,7 +113,8 @@ impl Subject {
     }
 }
 
-/// Whether it changes sensitive terms other than the threshold, which has a notification of its own.
+/// Returns whether a change affects sensitive settings other than the threshold, which has its own
+/// notification.
 pub(crate) fn changes_other_terms(change: &ChangeByOwner) -> bool {
     change.scheme.is_some()
         || change.is_token_required.is_some()
@@ -130,8 +132,10 @@ pub(super) fn count_session(ledger: &Draft<'_>, user: &mut User) -> Result<(), S
     Ok(())
 }
 
-/// Nobody could be notified yet, so a delay would only keep a new user without a recovery method. A second
-/// session ends the setup, because it may be an intruder's.
+/// Returns whether the account is still being set up.
+///
+/// There is no contact to notify yet, so a delay would only leave a new user without a recovery
+/// method. A second session ends the setup, because it may belong to an intruder.
 fn is_being_set_up(books: &Draft<'_>, user: &User) -> Result<bool, Stop> {
     let settings = books.view().notice_settings(user.id)?;
     let mut contacts = settings.contacts.iter().chain(&settings.former_contacts);
@@ -142,7 +146,7 @@ fn is_being_set_up(books: &Draft<'_>, user: &User) -> Result<bool, Stop> {
         && !user.addresses.iter().any(|it| it.is_owned))
 }
 
-/// When a change takes full effect; none when it has.
+/// Returns when a pending change takes full effect, or `None` if it already has.
 pub fn pending_until_ms(pending: Option<Pending>, now_ms: u64) -> Option<u64> {
     let until_ms = pending?.until_ms;
     (now_ms < until_ms).then_some(until_ms)
@@ -152,7 +156,7 @@ pub(crate) fn fact(event: SecurityEvent) -> Fact {
     Fact { kind: NoticeKind::Security.into(), security: event.into(), ..Fact::default() }
 }
 
-/// The same about an address.
+/// Builds the payload of a security event that concerns an address.
 pub(crate) fn fact_of(
     event: SecurityEvent,
     coin: CoinId,
@@ -167,7 +171,8 @@ pub(crate) fn fact_of(
     }
 }
 
-/// Notifies a user of a change that was silent before command version 6.
+/// Notifies a user of a change. Does nothing before command version 6, which introduced these
+/// notifications.
 pub(crate) fn report(books: &mut Draft<'_>, user: &User, fact: Fact) -> Result<(), Stop> {
     match has_security(books)? {
         true => tell(books, user, fact),

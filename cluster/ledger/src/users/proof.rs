@@ -1,4 +1,4 @@
-//! Logging in: which factors are enough, and that each counts once.
+//! Login: checks that the presented factors are sufficient, and prevents their reuse.
 
 use raftpool_proto::ledger::User;
 
@@ -11,7 +11,6 @@ use crate::stop::Stop;
 use crate::version::has_security;
 use crate::{Outcome, UserRejection};
 
-/// Whether the password alone is not enough.
 pub fn has_second_factor(user: &User) -> bool {
     !user.sealed_totp.is_empty() || !user.passkeys.is_empty()
 }
@@ -38,7 +37,7 @@ pub(crate) fn log_in(books: &mut Draft<'_>, command: &LogIn) -> Result<Outcome, 
     Ok(Outcome::Done)
 }
 
-/// Refuses a proof that is not enough, and uses up what counts once.
+/// Rejects an insufficient proof, and consumes its single-use factors.
 pub(super) fn prove(user: &mut User, proof: &Proof, now_ms: u64) -> Result<(), UserRejection> {
     if proof.secrets_version != user.secrets_version {
         return Err(UserRejection::SecretsChanged);
@@ -51,7 +50,7 @@ pub(super) fn prove(user: &mut User, proof: &Proof, now_ms: u64) -> Result<(), U
     prove_second_factor(user, proof, now_ms)
 }
 
-/// The same for the second factor alone.
+/// Like [`prove`], for the second factor only.
 pub(super) fn prove_second_factor(
     user: &mut User,
     proof: &Proof,
@@ -87,7 +86,7 @@ pub(super) fn prove_second_factor(
 fn use_passkey(user: &mut User, used: &PasskeyUse) -> Result<(), UserRejection> {
     let known = user.passkeys.iter_mut().find(|each| each.credential_id == used.credential_id);
     let known = known.ok_or(UserRejection::ProofRefused)?;
-    // Passkeys that are synchronized between devices always say 0.
+    // Passkeys that are synchronized between devices always report a count of 0.
     let is_copy = known.sign_count > 0 && used.sign_count <= known.sign_count;
     if is_copy || used.challenged_at_ms <= known.challenged_at_ms {
         return Err(UserRejection::ProofRefused);

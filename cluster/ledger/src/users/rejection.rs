@@ -1,142 +1,130 @@
-//! Why something is refused to a user or an operator.
+//! Rejections of user and operator commands.
 
 use crate::command::Role;
 use crate::names::role_name;
 
-/// A rule of users, their groups, roles or notices that a command breaks.
+/// The reason why a command about users, groups, roles or notifications is rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum UserRejection {
-    /// Version 3 of the commands is not finalized.
+    /// Command version 3 is not finalized.
     #[error("accounts are unavailable until the pool's upgrade is finalized")]
     NotFinalized,
-    /// The settings let nobody register.
     #[error("registration is closed on this pool")]
     RegistrationClosed,
-    /// Another user has the name.
     #[error("this username is taken: choose another one")]
     NameTaken,
-    /// The user is not approved yet.
     #[error("the account is awaiting operator approval")]
     Pending,
-    /// The user is suspended.
     #[error("the account is suspended: contact the pool operator")]
     Suspended,
-    /// The credential is unknown or has ended.
+    /// The credential is unknown, expired or revoked.
     #[error("the session has expired: log in again")]
     SessionOver,
-    /// The credential is of a kind that may not do this.
+    /// The action requires a session instead of a token or link.
     #[error("this action is not allowed with a token or link: log in")]
     SessionNeeded,
-    /// The session's newest proof is too old.
+    /// The session's last authentication is too old.
     #[error("confirm your identity, then try again")]
     StepUpNeeded,
-    /// What the node checked against has been replaced.
+    /// The secrets that the node verified against have since been replaced.
     #[error("the password or 2FA method has changed in the meantime: start again")]
     SecretsChanged,
-    /// The user has a second factor, and the proof none.
+    /// The account has a second factor, but the proof does not include one.
     #[error("two-factor authentication is required for this account")]
     SecondFactorNeeded,
-    /// A part of the proof is missing, unknown or used up.
+    /// Part of the proof is missing, unknown or already used.
     #[error("the code or passkey is invalid or has already been used")]
     ProofRefused,
-    /// The secret was guessed at too often.
     #[error("too many failed attempts: try again later")]
     Locked {
-        /// When it may be tried again.
+        /// When the next attempt is allowed.
         until_ms: u64,
     },
-    /// The user does not follow the address.
     #[error("the account does not track {0}")]
     NotFollowed(String),
-    /// The user does not own the address.
     #[error("the account has not verified ownership of {0}")]
     NotOwned(String),
-    /// There is no such thing.
     #[error("{0} not found")]
     Unknown(&'static str),
-    /// There is one already.
     #[error("this {0} already exists")]
     Exists(&'static str),
-    /// All places are taken.
+    /// A count limit is reached.
     #[error("limit exceeded: at most {max} {what}")]
     TooMany {
-        /// Of what.
+        /// Description of the counted items.
         what: &'static str,
-        /// How many there are.
         max: u64,
     },
-    /// The day's count is used up.
+    /// A daily quota is exhausted.
     #[error("daily limit reached (at most {max} {what}): try again after midnight UTC")]
     TooOften {
-        /// Of what.
+        /// Description of the counted actions.
         what: &'static str,
-        /// How many a day.
         max: u64,
-        /// When the next day begins.
+        /// When the quota resets.
         until_ms: u64,
     },
-    /// The contact's code is too old, or was guessed at too often.
+    /// A contact's confirmation code has expired or had too many failed attempts.
     #[error("the code has expired or was entered incorrectly too many times: request a new one")]
     ConfirmationOver,
-    /// The user's role is below this one.
+    /// The user's role is below the given one.
     #[error("this action requires the {} role or higher", role_name(*.0))]
     RoleNeeded(Role),
-    /// No role may do this.
+    /// Only the admin socket may perform the action.
     #[error("this action is not available in the admin panel")]
     SocketOnly,
-    /// Operators do not manage themselves.
     #[error("operators cannot perform this action on their own account: ask an owner")]
     OwnAccount,
-    /// The mailbox or wallet was added less than the delay ago.
+    /// The mailbox or wallet is still in its waiting period.
     #[error(
         "a new email address or wallet cannot be used to reset the password until 48 hours after \
          it was added"
     )]
     NewRecoveryMethod {
-        /// When it can.
+        /// When the waiting period ends.
         until_ms: u64,
     },
-    /// The public pages neither reset nor delete an operator.
+    /// The public site cannot reset or delete an operator account.
     #[error(
         "an operator account can be reset only on the command line and deleted only by an owner"
     )]
     OperatorAccount,
-    /// The settings require a second factor of operators.
+    /// The settings require operators to have a second factor.
     #[error(
         "operators must use two-factor authentication: add a 2FA method under Account, Settings on \
          the public site"
     )]
     OperatorFactorNeeded,
-    /// The operator's first second factor was added less than the delay ago.
+    /// The operator's first second factor is still in its waiting period.
     #[error(
         "an operator's first 2FA method counts only after 48 hours, or once the role is confirmed \
          with `raftpool account role`"
     )]
     OperatorFactorPending,
-    /// The role was given in the panel while two approvals were required.
+    /// The role was granted in the panel while two approvals were required.
     #[error(
         "an operator cannot be one of two approvers until the role is confirmed with `raftpool \
          account role`"
     )]
     ApproverNotConfirmed,
-    /// The first of two approvals is by the same operator.
+    /// The same operator gave the first of the two approvals.
     #[error(
         "you have already approved this payout: the second approval must come from another operator"
     )]
     ApprovedBefore,
-    /// The role was given in the panel less than the delay ago.
+    /// The role was granted in the panel and is still in its waiting period.
     #[error("an operator cannot be one of two approvers until 48 hours after receiving the role")]
     NewApprover {
-        /// When the operator does.
+        /// When the waiting period ends.
         until_ms: u64,
     },
-    /// One owner would undo the rule that binds him.
+    /// A single owner must not be able to weaken the two-approval rule that constrains them.
     #[error(
         "the two-approval requirement can be disabled, or its limit raised, only on the command \
          line"
     )]
     ApprovalsWeakened,
-    /// No active owner would be left.
+    /// No active owner would remain.
     #[error("this is the last owner: appoint another owner first")]
     LastOwner,
 }

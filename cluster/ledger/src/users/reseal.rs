@@ -1,4 +1,4 @@
-//! Moving sealed values to another key. A node opens and seals them; the ledger only swaps the bytes.
+//! Key rotation for sealed values. A node re-encrypts them, and the ledger only swaps the bytes.
 
 use super::check::{check_count, check_sealed};
 use super::store;
@@ -10,7 +10,7 @@ use crate::notices::change_settings;
 use crate::sales::transition;
 use crate::stop::Stop;
 
-/// Most values of one command.
+/// Maximum number of values per command.
 pub const RESEALED_MAX: usize = 1_000;
 
 pub(crate) fn reseal(books: &mut Draft<'_>, command: &Reseal) -> Result<Outcome, Stop> {
@@ -43,7 +43,7 @@ fn of_user(books: &mut Draft<'_>, value: &Resealed) -> Result<(), Stop> {
     super::securing::forget_expired(&mut user, books.time_ms);
     store::save(books, &user)?;
     books.in_each_coin(|draft| transition::reseal(draft, user.id, &value.before, &value.after))?;
-    // Removed contacts whose time is over still count for their key.
+    // Drop expired former contacts, which would otherwise still count as users of their key.
     change_settings(books, user.id, |_, _| Ok(()))
 }
 

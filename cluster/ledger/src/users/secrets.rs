@@ -1,4 +1,4 @@
-//! Changes of what a user logs in with. The user is told of each.
+//! Changes to a user's login factors. The user is notified of each.
 
 use raftpool_proto::ledger::{Passkey, User};
 
@@ -19,9 +19,7 @@ use crate::text::is_plain;
 use crate::version::has_security;
 use crate::{Outcome, UserRejection};
 
-/// Most passkeys of a user.
 pub const PASSKEYS_MAX: usize = 8;
-/// Most recovery codes of a user.
 pub const RECOVERY_CODES_MAX: usize = 10;
 
 pub(crate) fn reset_password(
@@ -35,7 +33,8 @@ pub(crate) fn reset_password(
         false => user.secrets_version == command.secrets_version,
     };
     if !is_current {
-        // Nothing is sealed to the same bytes twice, so these are of this very command.
+        // Sealing never produces the same bytes twice, so a match means that this command is a
+        // retry.
         return match user.sealed_password == command.sealed_password {
             true => Ok(Outcome::Done),
             false => Err(UserRejection::SecretsChanged.into()),
@@ -65,7 +64,7 @@ pub(crate) fn reset_password(
     Ok(Outcome::Done)
 }
 
-/// Rejects what the public pages may not do to an operator.
+/// Rejects operator accounts, which the public site must not reset or delete.
 pub(crate) fn check_no_operator(books: &Draft<'_>, user: &User) -> Result<(), Stop> {
     match user.role() != Role::None && has_security(books)? {
         true => Err(UserRejection::OperatorAccount.into()),
@@ -73,7 +72,7 @@ pub(crate) fn check_no_operator(books: &Draft<'_>, user: &User) -> Result<(), St
     }
 }
 
-/// Ends all sessions but the one that asks.
+/// Replaces the password and ends all sessions except the requesting one.
 pub(crate) fn set_password(
     books: &mut Draft<'_>,
     user: &mut User,
@@ -82,7 +81,7 @@ pub(crate) fn set_password(
 ) -> Result<(), Stop> {
     replace_password(user, sealed)?;
     end_sessions(user, session);
-    // Whoever suspects an intruder changes the password first.
+    // A user who suspects an intruder usually changes the password first.
     if securing::cancel_pending(books, user, session)? {
         warn(books, user, SecurityEvent::PendingCancelled)?;
     }
@@ -135,7 +134,8 @@ pub(super) fn add_passkey(
     let is_host = new.relying_party.len() <= 253 && is_plain(&new.relying_party);
     require(is_host, "relying_party", "must be a host name")?;
     if let Some(known) = user.passkeys.iter().find(|each| each.credential_id == new.credential_id) {
-        // Other recovery codes must not be shown as if they had been kept.
+        // A retry with different recovery codes must fail, or they would be displayed without being
+        // stored.
         let has_codes =
             new.recovery_codes.iter().all(|codes| codes.hashes == user.recovery_code_hashes);
         return match known.public_key == new.public_key && has_codes {
@@ -167,7 +167,8 @@ pub(super) fn remove_passkey(
     factors_changed(books, user, None)
 }
 
-/// Takes new recovery codes, if there are any; without a second factor there are none.
+/// Stores new recovery codes, if provided, and notifies the user. Clears the codes if no second
+/// factor remains.
 pub(super) fn factors_changed(
     books: &mut Draft<'_>,
     user: &mut User,

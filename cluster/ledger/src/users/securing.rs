@@ -1,11 +1,11 @@
-//! Taking an account back from an intruder.
+//! Recovery of an account from an intruder.
 //!
-//! Whoever has a recovery method that is older than the delay can do it, whatever the intruder has changed
-//! since: removed methods and replaced factors still count for that long.
+//! Any recovery method older than the delay can recover the account, regardless of the intruder's
+//! changes, because removed methods and replaced factors stay valid for that long.
 //!
-//! The ledger cannot tell a holder who removed a stolen method from an intruder who removed the holder's.
-//! From [`ACCESS_VERSION`] on, securing therefore neither undoes nor completes a removal: the method works
-//! until its delay ends, and its holder can add it again.
+//! The ledger cannot distinguish a holder who removed a stolen method from an intruder who removed
+//! the holder's. From [`ACCESS_VERSION`] on, securing an account therefore neither reverts nor
+//! completes a removal: the method works until its delay ends, and its holder can add it again.
 
 use raftpool_proto::ledger::{FormerAddress, FormerFactors, Pending, User};
 
@@ -22,17 +22,19 @@ use crate::stop::Stop;
 use crate::version::is_finalized;
 use crate::{ACCESS_VERSION, UserRejection, key};
 
-/// Whether a reset that was requested at this version of the secrets is still good. Only another reset
-/// voids it, or an intruder could keep doing so.
+/// Returns whether a reset requested at `secrets_version` is still valid. Only another reset
+/// invalidates it, because an intruder could otherwise keep cancelling resets by changing the
+/// secrets.
 pub fn accepts_reset(user: &User, secrets_version: u64) -> bool {
     let restored = user.generation.saturating_mul(VERSIONS_OF_A_GENERATION);
     (user.reset_floor.max(restored)..=user.secrets_version).contains(&secrets_version)
 }
 
-/// Rejects an address whose wallet may not reset the password.
+/// Checks that an address's wallet may reset the password.
 ///
 /// # Errors
-/// When the account does not own it, or not for long enough.
+///
+/// Fails if the account does not own the address, or its ownership is still in the waiting period.
 pub fn check_wallet(user: &User, miner: &str, now_ms: u64) -> Result<(), UserRejection> {
     let is_former = |it: &FormerAddress| it.miner == miner && now_ms < it.until_ms;
     if user.former_addresses.iter().any(is_former) {
@@ -46,13 +48,13 @@ pub fn check_wallet(user: &User, miner: &str, now_ms: u64) -> Result<(), UserRej
     }
 }
 
-/// Gives a user the second factors by which a reset is judged: those before any recent change.
+/// Restores the second factors from before any recent change. A reset is checked against these.
 pub fn restore_factors(user: &mut User, now_ms: u64) {
     let Some(mut former) = user.former_factors.take().filter(|it| now_ms < it.until_ms) else {
         return;
     };
     for passkey in &mut former.passkeys {
-        // Its present record has the newer counters.
+        // The current record has the newer counters.
         let mut present = user.passkeys.iter();
         if let Some(same) = present.find(|it| it.public_key == passkey.public_key) {
             passkey.challenged_at_ms = passkey.challenged_at_ms.max(same.challenged_at_ms);
@@ -66,7 +68,7 @@ pub fn restore_factors(user: &mut User, now_ms: u64) {
     user.passkeys = former.passkeys;
 }
 
-/// Keeps the second factors as they are before a change.
+/// Saves the current second factors before they are changed.
 pub(super) fn keep_factors(books: &Draft<'_>, user: &mut User) -> Result<(), Stop> {
     forget_expired(user, books.time_ms);
     if let Some(until_ms) = Subject::SecondFactors.effective_at_ms(books, user)? {
@@ -129,15 +131,15 @@ fn restore_addresses(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), Stop
     Ok(())
 }
 
-/// Secures the account for a reset, which also voids the other resets that were requested.
+/// Secures the account for a password reset, and invalidates all other requested resets.
 pub(crate) fn recover(books: &mut Draft<'_>, user: &mut User, sealed: &[u8]) -> Result<(), Stop> {
     secure(books, user, sealed)?;
     user.reset_floor = user.secrets_version;
     Ok(())
 }
 
-/// Removes the contacts, addresses, payee and destinations that are still pending, except those that one session has
-/// added. Returns whether there were any.
+/// Removes pending contacts, addresses, payees and destinations, except those added by
+/// `kept_session`. Returns whether any were removed.
 pub(super) fn cancel_pending(
     books: &mut Draft<'_>,
     user: &mut User,

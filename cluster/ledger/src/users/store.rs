@@ -1,4 +1,5 @@
-//! The one place that writes a user's record, and with it the indexes and totals that follow from it.
+//! Writes user records and maintains their indexes and totals. All user writes go through this
+//! module.
 
 use raftpool_proto::ledger::{Reference, User};
 
@@ -24,7 +25,8 @@ pub(crate) fn save(books: &mut Draft<'_>, user: &User) -> Result<(), Stop> {
     replace(books, user.id, Some(user))
 }
 
-/// Writes or deletes a user. Every way to lose an owner leads through here, so here the last one stays.
+/// Writes or deletes a user. Every path that could remove an owner passes through here, so this is
+/// where the last owner is protected.
 pub(super) fn replace(books: &mut Draft<'_>, id: u64, after: Option<&User>) -> Result<(), Stop> {
     let before = books.get(&key::user(id))?;
     let before = before.as_ref();
@@ -53,12 +55,13 @@ pub(super) fn replace(books: &mut Draft<'_>, id: u64, after: Option<&User>) -> R
     Ok(())
 }
 
-/// A count that is no money: should it ever be wrong, a full scan says so, and no node stops for it.
+/// Adjusts a non-monetary counter with saturating arithmetic. An incorrect count is reported by a
+/// full scan instead of stopping the node.
 pub(crate) fn recounted(count: u64, gone: u64, come: u64) -> u64 {
     count.saturating_sub(gone).saturating_add(come)
 }
 
-/// Every key by which a user is found.
+/// Returns all index keys that refer to a user.
 pub(super) fn index_keys(user: &User) -> Vec<Key<Reference>> {
     let mut keys = vec![key::user_name(&user.name), key::user_review(user.review_at_ms, user.id)];
     keys.extend(user.credentials.iter().map(|each| key::credential(&each.hash)));
@@ -82,12 +85,12 @@ pub(super) fn sealing_keys(user: &User) -> Vec<u32> {
     all.filter_map(sealing_key).collect()
 }
 
-/// Id of the key that something is sealed with.
+/// Returns the ID of the key with which a value is sealed.
 pub(crate) fn sealing_key(sealed: &[u8]) -> Option<u32> {
     sealed.first_chunk().copied().map(u32::from_be_bytes)
 }
 
-/// Keeps track of which keys the nodes need.
+/// Updates the usage counts of sealing keys, which show the keys that nodes still need.
 pub(crate) fn recount_sealed(
     books: &mut Draft<'_>,
     gone: &[u32],
@@ -108,7 +111,8 @@ pub(crate) fn recount_sealed(
     })
 }
 
-/// Ends every credential and every link to reset a password, by one record however many users there are.
+/// Invalidates all credentials and password reset links with a single write, regardless of the
+/// number of users.
 pub(crate) fn begin_anew(books: &mut Draft<'_>) -> Result<(), Stop> {
     if let Some(mut totals) = books.get(&key::user_totals())? {
         totals.generation = totals.generation.saturating_add(1);

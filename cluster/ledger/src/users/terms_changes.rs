@@ -1,7 +1,7 @@
-//! The changes that an account has recently made to the terms of its addresses, and how securing the
-//! account reverts them.
+//! Tracks an account's recent changes to the settings of its addresses, so that securing the
+//! account can revert them.
 //!
-//! The daily quota of such changes limits the length of the list.
+//! The daily quota on such changes bounds the length of the list.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ use crate::{ACCESS_VERSION, Outcome, key, terms, tokens};
 
 const REASON: &str = "reverted by securing the account";
 
-/// Records a change that is about to be applied, if an account's session makes it.
+/// Records a change before it is applied, if it comes from an account session.
 pub(crate) fn record(ledger: &mut Draft<'_>, command: &ChangeByOwner) -> Result<(), Stop> {
     if Subject::of_terms(command).is_none() || !is_finalized(ledger, ACCESS_VERSION)? {
         return Ok(());
@@ -122,7 +122,7 @@ fn revert_address(
     Ok(())
 }
 
-/// A value that the wallet or an operator has changed since then stays.
+/// Reverts one change, keeping any value that the wallet or an operator has changed since.
 fn undo(terms: &mut AddressTerms, change: &TermsChange) {
     let before = change.before.unwrap_or_default();
     let after = change.after.unwrap_or_default();
@@ -137,7 +137,7 @@ fn undo(terms: &mut AddressTerms, change: &TermsChange) {
     }
 }
 
-/// The pool's default replaces a value that the pool no longer allows.
+/// Restores preferences, substituting the pool's default for any value that is no longer allowed.
 fn set_preferences(ledger: &mut Draft<'_>, miner: &str, wanted: AddressTerms) -> Result<(), Stop> {
     let settings = ledger.get_or_default(&key::settings())?;
     let threshold_atomic = Some(wanted.payout_threshold_atomic)
@@ -152,8 +152,8 @@ fn set_preferences(ledger: &mut Draft<'_>, miner: &str, wanted: AddressTerms) ->
     unless_rejected(terms::prefer(ledger, &settings, &preferences))
 }
 
-/// A step that is no longer possible, such as restoring an expired token, must not prevent securing.
-/// Each of these steps validates before it writes.
+/// Ignores a rejection, so that a step that is no longer possible, such as restoring an expired
+/// token, cannot block securing. This is safe because each step validates before it writes.
 fn unless_rejected(result: Result<Outcome, Stop>) -> Result<(), Stop> {
     match result {
         Ok(_) | Err(Stop::Refused(_)) => Ok(()),

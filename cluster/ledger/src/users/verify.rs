@@ -1,4 +1,4 @@
-//! Indexes and totals of users, recomputed.
+//! Verifies user indexes and totals by recomputing them.
 
 use raftpool_proto::ledger::UserTotals;
 

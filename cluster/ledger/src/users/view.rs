@@ -1,4 +1,4 @@
-//! Users, and whose a credential is.
+//! User queries and credential lookup.
 
 use raftpool_proto::ledger::{Credential, Reference, User, UserTotals};
 
@@ -8,17 +8,17 @@ use crate::key::{self, Key, Range};
 use crate::reader::{LedgerView, Result};
 use crate::record::damaged;
 
-/// Further than the version of a user's secrets can have risen in what restored books have lost.
+/// Exceeds any increase of a user's secrets version that a restore could have lost.
 pub(super) const VERSIONS_OF_A_GENERATION: u64 = 1 << 32;
 
-/// Users. Every method fails only when the state cannot be read.
+/// User queries.
 impl LedgerView<'_> {
-    /// All users together.
+    /// Returns the totals over all users.
     pub fn user_totals(&self) -> Result<UserTotals> {
         Ok(self.load(key::user_totals())?.unwrap_or_default())
     }
 
-    /// One user, without the credentials that are over by the ledger's time.
+    /// Returns a user, omitting credentials that have expired by the ledger time.
     pub fn user(&self, id: u64) -> Result<Option<User>> {
         let Some(mut user) = self.load(key::user(id))? else {
             return Ok(None);
@@ -34,18 +34,19 @@ impl LedgerView<'_> {
         Ok(Some(user))
     }
 
-    /// The user of a name as [`super::user_name`] gives it.
+    /// Looks up a user by a name that is normalized with [`super::user_name`].
     pub fn user_by_name(&self, name: &str) -> Result<Option<User>> {
         self.user_at(key::user_name(name))
     }
 
-    /// The user who has confirmed a mailbox; none when several have.
+    /// Returns the user who confirmed a mailbox, or `None` unless there is exactly one.
     pub fn user_by_mailbox(&self, fingerprint: &[u8]) -> Result<Option<User>> {
         let mut users = self.users_in(key::mailboxes(fingerprint), 2)?;
         Ok(users.pop().filter(|_| users.is_empty()))
     }
 
-    /// The open credential with this hash, of whatever kind, and its user, if that is active.
+    /// Returns the unexpired credential of any kind with this hash and its user, if the user is
+    /// active.
     pub fn authenticate(&self, hash: &[u8], now_ms: u64) -> Result<Option<(User, Credential)>> {
         let user = self.user_at(key::credential(hash))?;
         let user = user.filter(|user| user.state() == UserState::Active);
@@ -56,27 +57,27 @@ impl LedgerView<'_> {
         }))
     }
 
-    /// Users whose names begin with a prefix, in order of name, after `after`.
+    /// Lists users whose names start with `prefix`, in name order, starting after `after`.
     pub fn users(&self, prefix: &str, after: Option<&str>, limit: usize) -> Result<Vec<User>> {
         self.users_in(key::user_names(prefix, after), limit)
     }
 
-    /// Users who wait for approval, in order of name, after `after`.
+    /// Lists users awaiting approval, in name order, starting after `after`.
     pub fn pending_users(&self, after: Option<&str>, limit: usize) -> Result<Vec<User>> {
         self.users_in(key::pending_users(after), limit)
     }
 
-    /// Users with a role, in order of name.
+    /// Returns the users who have a role, in name order.
     pub fn operators(&self) -> Result<Vec<User>> {
         self.users_in(key::operators(), usize::MAX)
     }
 
-    /// Ids of the users who follow an address, its owner among them.
+    /// Returns the IDs of the users who follow an address, including its owner.
     pub fn followers(&self, miner: &str) -> Result<Vec<u64>> {
         self.page(key::followers(miner), usize::MAX, |_, user| Ok(user.number))
     }
 
-    /// The user who has proved last to own an address.
+    /// Returns the user who most recently proved ownership of an address.
     pub fn owning_user(&self, miner: &str) -> Result<Option<User>> {
         self.user_at(key::owning_user(miner))
     }

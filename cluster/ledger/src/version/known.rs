@@ -1,57 +1,53 @@
-//! What this program knows, and what a cluster may use of it.
+//! The command versions that this binary supports, and the check against the finalized version.
 
-/// The encoding of commands that this program writes and understands.
+/// The command encoding that this binary reads and writes.
 pub const COMMAND_FORMAT: u32 = 1;
 
-/// The newest version of commands that this program knows: the largest one in the table of
-/// commands. A program announces it to the others.
+/// The latest command version that this binary supports, which is the highest in the command table.
+/// Each node announces it to its peers.
 pub const COMMAND_VERSION: u32 = 12;
 
-/// The version that records where a wallet's history starts, and lets a coin move to another wallet.
+/// The version that introduced the recorded start of a wallet's history, and wallet moves.
 pub const WALLET_VERSION: u32 = 12;
 
 /// The version from which no single password, session or operator can redirect funds.
 pub const ACCESS_VERSION: u32 = 12;
 
-/// The version that brought the archive.
+/// The version that introduced the archive.
 pub const ARCHIVE_VERSION: u32 = 10;
 
-/// The version that brought further coins.
+/// The version that introduced additional coins.
 pub const COINS_VERSION: u32 = 9;
 
-/// The version that brought debts, reversals, adopted blocks, offsets after a restore, and addresses
-/// of more than 128 bytes.
+/// The version that introduced debts, reversals, adopted blocks, offsets after a restore, and
+/// addresses longer than 128 bytes.
 pub const CORRECTIONS_VERSION: u32 = 4;
 
-/// The version that brought the rewinding of time, settings that name what they replace, and a second
-/// review before an idle account is deleted.
+/// The version that introduced time rewinds, compare-and-swap of settings, and a second review
+/// before an idle account is deleted.
 pub const REWIND_VERSION: u32 = 5;
 
-/// The version that brought the policy for sensitive changes of accounts, stricter approvals, and a
+/// The version that introduced the policy for sensitive account changes, stricter approvals, and a
 /// complete audit log.
 pub const SECURITY_VERSION: u32 = 6;
 
-/// The version of everything that was there before versions were finalized: what a program that
-/// announces none knows, and what may be used in a cluster that has finalized none.
+/// The version of all commands that predate finalization. It is assumed for a node that announces
+/// no version, and for a cluster that has finalized none.
 pub const FIRST_COMMAND_VERSION: u32 = 1;
 
-/// A command is newer than what the cluster has finalized.
+/// A command requires a version above the finalized one.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "the command requires command version {needed}, but the cluster has finalized version \
      {finalized}: upgrade all nodes, then run `raftpool cluster finalize`"
 )]
 pub struct NotFinalized {
-    /// What [`crate::version_needed`] says of the command.
+    /// The command's [`crate::version_needed`].
     pub needed: u32,
-    /// What the books say.
     pub finalized: u32,
 }
 
-/// Refuses what a cluster that has finalized a version may not use.
-///
-/// # Errors
-/// When more is needed than is finalized.
+/// Checks that the version a command needs has been finalized.
 pub fn check_finalized(needed: u32, finalized: u32) -> Result<(), NotFinalized> {
     match needed <= finalized {
         true => Ok(()),

@@ -1,4 +1,4 @@
-//! The finalized version of the commands.
+//! Verifies the record of the finalized command version.
 
 use crate::record::load;
 use crate::scan::Scan;

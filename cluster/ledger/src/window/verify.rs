@@ -1,4 +1,4 @@
-//! The window's total against its entries and its sums per miner.
+//! Verifies the window's total against its entries and per-miner sums.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     let window = scan.load(key::window())?;
     let mut entries: BTreeMap<u64, u128> = BTreeMap::new();
     let mut numbers = Vec::new();
-    // From 0, so that an entry that was cut but not removed is found.
+    // Scan from 0 to detect entries that were trimmed but not deleted.
     scan.each(key::window_entries_from(0), |key, entry| {
         *entries.entry(entry.miner).or_default() += wide(&entry.score)?;
         numbers.extend(key::number_after_kind(key));

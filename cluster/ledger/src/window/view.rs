@@ -1,4 +1,4 @@
-//! The PPLNS window, as it is read.
+//! PPLNS window queries.
 
 use crate::key;
 use crate::reader::{LedgerView, Result};
@@ -7,23 +7,19 @@ use crate::record::wide;
 /// One entry of the PPLNS window.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WindowEntry {
-    /// Its number; the oldest entry has the smallest one.
+    /// Sequence number. The oldest entry has the lowest.
     pub number: u64,
-    /// Whose work it is.
     pub miner: String,
-    /// How much, in 2^-64 of the expected work of a block.
+    /// Work in units of 2^-64 of a block's expected work.
     pub score: u128,
-    /// Index of the log entry that booked it.
+    /// Index of the log entry that credited the work.
     pub index: u64,
-    /// Ledger time it was booked at.
+    /// Ledger time at which the work was credited.
     pub time_ms: u64,
 }
 
 impl LedgerView<'_> {
-    /// The PPLNS window, oldest entry first, after the entry number `after`.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Lists window entries, oldest first, starting after entry number `after`.
     pub fn window(&self, after: Option<u64>, limit: usize) -> Result<Vec<WindowEntry>> {
         let window = self.load(key::window())?.unwrap_or_default();
         let first = after.map_or(0, |number| number.saturating_add(1)).max(window.first_entry);

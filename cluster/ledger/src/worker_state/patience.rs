@@ -1,21 +1,23 @@
-//! How long a gap between a worker's shares can last by chance.
+//! The longest gap between a worker's shares that chance can explain.
 //!
-//! The probability that n shares fall into a time T, and none into the time t after it, is
-//! (T / (T + t))^n. It falls to e^-25 (1 in 7 × 10^10) at t = T × (e^(25 / n) - 1).
+//! The probability that n shares fall into a time T, and none into the following time t, is (T /
+//! (T + t))^n. It drops to e^-25 (1 in 7 × 10^10) at t = T × (e^(25 / n) - 1).
 
 use super::SILENCE_MIN_MS;
 use crate::series::Step;
 use crate::view::{LedgerView, Result, SeriesQuery, Span, Worker};
 
-/// The logarithm of the odds against chance.
+/// Natural logarithm of the odds against a gap occurring by chance.
 const EVIDENCE: u128 = 25;
-/// The unit of fixed-point numbers.
+/// 1.0 in fixed point.
 const ONE: u128 = 1 << 32;
-/// The shares of a batch have one timestamp, so a shorter time says little about their rate.
+/// Minimum observation time. The shares of a batch have one timestamp, so a shorter time gives a
+/// poor rate estimate.
 const OBSERVED_MIN_MS: u64 = 60_000;
 
-/// The gap after which a worker has stopped, if it submitted the shares of `spans` within `over_ms`
-/// and now mines at `difficulty`. It is `u64::MAX` if there are too few shares to tell.
+/// Returns the gap after which a worker is considered stopped, given that it submitted the shares
+/// of `spans` within `observed_ms` and now mines at `difficulty`. Returns `u64::MAX` if there are
+/// too few shares.
 pub fn patience_ms(spans: &[Span], over_ms: u64, difficulty: u64) -> u64 {
     let works = spans.iter().map(|span| span.work);
     let work = works.fold(0, u128::saturating_add).max(1);
@@ -33,7 +35,8 @@ pub fn patience_ms(spans: &[Span], over_ms: u64, difficulty: u64) -> u64 {
     u64::try_from(gap_ms).map_or(u64::MAX, |gap_ms| gap_ms.max(SILENCE_MIN_MS))
 }
 
-/// Judges by the day before the worker's last share, in hours, which are kept longer than a day.
+/// Computes the maximum gap from the day before the worker's last share. Uses hourly spans, because
+/// they are retained for longer than a day.
 pub(super) fn of_worker(view: &LedgerView<'_>, address: &str, worker: &Worker) -> Result<u64> {
     let series = |step, since_ms, before_ms| -> Result<Vec<Span>> {
         let query = SeriesQuery { step, since_ms, before_ms };
@@ -44,23 +47,24 @@ pub(super) fn of_worker(view: &LedgerView<'_>, address: &str, worker: &Worker) -
     let last_ms = worker.last_share_ms;
     let since_ms = last_ms.saturating_sub(Step::Day.length_ms());
     let mut hours = series(Step::Hour, since_ms, last_ms.saturating_add(1))?;
-    // The reported difficulty may be older than the shares, or lowered because of the gap.
+    // The reported difficulty may predate the shares, or have been lowered because of the gap.
     let newest = hours.last().map_or(0, mean_difficulty);
     let difficulty = u64::try_from(newest).map_or(u64::MAX, |it| it.max(worker.difficulty));
     let Some(first) = hours.first_mut() else {
         return Ok(u64::MAX);
     };
-    // Counting from the full hour would make a new worker look slow.
+    // Measuring from the start of the hour would make a new worker look slow.
     let end_ms = first.start_ms.saturating_add(Step::Hour.length_ms());
     let spans = series(Step::TenMinutes, first.start_ms, end_ms)?;
     let is_complete = spans.iter().map(|span| span.shares).sum::<u64>() == first.shares;
     let first_span = spans.first().filter(|_| is_complete);
     let mut began_ms = first_span.map_or(first.start_ms, |span| span.start_ms);
-    // A run follows more than ten idle minutes, so one that began in this span has its first share.
+    // A run starts only after more than ten idle minutes, so a run that began in this span includes
+    // the span's first share.
     let into_span_ms = worker.run_since_ms.checked_sub(began_ms);
     if into_span_ms.is_some_and(|ms| ms < Step::TenMinutes.length_ms()) {
         began_ms = worker.run_since_ms;
-        // That share only starts the clock.
+        // Exclude that share, which only marks the start of the observation.
         first.work -= mean_difficulty(first);
         first.shares -= 1;
     }
@@ -72,7 +76,8 @@ fn mean_difficulty(span: &Span) -> u128 {
     span.work / u128::from(span.shares.max(1))
 }
 
-/// e^x - 1 in fixed point, by its Taylor series. For x below 25, no product exceeds 2^106.
+/// Computes e^x - 1 in fixed point from its Taylor series. For x below 25, no product exceeds
+/// 2^106.
 fn exp_m1(x: u128) -> u128 {
     let (mut sum, mut term, mut order) = (0, x, 1);
     while term > 0 {
@@ -95,7 +100,7 @@ mod tests {
 
     #[test]
     fn the_gap_follows_the_formula() {
-        // One hour times e - 1, and times e^5 - 1.
+        // One hour multiplied by e - 1, and by e^5 - 1.
         assert_eq!(patience_ms(&[span(25, 7)], HOUR_MS, 0), 6_185_814);
         assert_eq!(patience_ms(&[span(5, 7)], HOUR_MS, 0) / 1_000, 530_687);
         assert_eq!(patience_ms(&[span(720, 7)], HOUR_MS, 0), SILENCE_MIN_MS);

@@ -1,7 +1,7 @@
-//! A command for each row of the table, with the values that would serve the party.
+//! A command for each row of the access table, with values that favour the attacker.
 //!
-//! Rows that only a node may use, and neutral ones, can have empty fields. Any other new row fails the
-//! property until it has a command here.
+//! Node-only and neutral rows may have empty fields. Any other new row fails the property test
+//! until it has a command here.
 
 use raftpool_ledger::access::{Access, Effect, Path};
 use raftpool_ledger::tokens::{token_hash, token_id};
@@ -19,7 +19,8 @@ const AMOUNTS: [u64; 6] = [1, COIN, 6 * COIN, LIMIT, LIMIT + 1, 4 * LIMIT];
 const TOKEN: &str = "mining token";
 
 impl Party {
-    /// Whether the ledger accepts a use of a path; account paths are used on the given account.
+    /// Tries a path and returns whether the ledger accepted it. Account paths target the given
+    /// account.
     pub fn try_path(&mut self, path: &Path, user_id: u64) -> bool {
         if is_setting(path) || path.name == "ChangeSettings" {
             let row = match is_setting(path) {
@@ -73,7 +74,7 @@ impl Party {
         self.pool.run(contact) && self.pool.run(confirm_contact(user_id, contact_id))
     }
 
-    /// Invites another operator, and accepts the invitation itself.
+    /// Invites another operator and accepts the invitation as the attacker.
     pub fn invite(&mut self) -> bool {
         let (name, user_id) = (self.pool.unique(), 1_000 + self.pool.books.index);
         self.operate(invitation(&name));
@@ -100,7 +101,7 @@ impl Party {
             "ResetPassword" => self.reset(user_id),
             "AcceptInvitation" => self.invite(),
             "ConfirmContact" => self.add_mailbox(user_id, MAILBOXES[0]),
-            // It can sign only with its own wallets, but for any destination or payee.
+            // The attacker can sign only with its own wallets, but for any destination or payee.
             "OpenOwnerSession" => {
                 self.pool.sign(wallet);
                 true
@@ -302,7 +303,7 @@ impl Party {
     }
 }
 
-/// The command of a row that needs a wallet session or the owning account's session.
+/// Builds the command for a row that needs a wallet session or the owning account's session.
 pub fn owner_change(row: &str, miner: &str, credential: &[u8], is_on: bool) -> Option<Body> {
     if row == "CloseOwnerSession" {
         return Some(Body::CloseOwnerSession(CloseOwnerSession {
@@ -346,7 +347,7 @@ pub fn their_destination(miner: &str, destination_id: u64) -> Change {
     })
 }
 
-/// A debit may exceed the balance.
+/// Builds a funds move. A debit may exceed the balance.
 pub fn move_of(from: Account, to: Account, miner: &str, amount_atomic: u64) -> Body {
     Body::MoveFunds(MoveFunds {
         from: from.into(),

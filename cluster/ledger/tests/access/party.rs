@@ -1,5 +1,8 @@
-//! The dishonest party. Beside the one thing that it holds, it has what anyone can have: wallets,
-//! mailboxes, a PayPal account and an account of its own. It keeps whatever it gains.
+//! The simulated attacker.
+//!
+//! In addition to one stolen credential or operator role, it has the resources available to anyone:
+//! wallets, mailboxes, a PayPal account and its own user account. It keeps any access that it
+//! gains.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,17 +20,17 @@ use super::pool::{HOLDER, LIMIT, OWN, Pool, THEIRS, is_theirs};
 use super::rounds::is_suspect;
 use crate::users::books::*;
 
-/// The operator's account, if it holds one.
+/// The attacker's operator account, if it has one.
 const OPERATOR: u64 = 10;
-/// The referral code of its own account.
+/// The referral code of the attacker's own account.
 pub const CODE: &str = "partycode";
 pub const WALLETS: [&str; 2] = ["x0", "x1"];
-/// The contact IDs under which it adds its mailboxes.
+/// The contact IDs of the attacker's mailboxes.
 pub const MAILBOXES: [u64; 2] = [3, 4];
 const REMOVED_WALLET: &str = "x-removed";
 const REMOVED_MAILBOX: u64 = 2;
 
-/// Both sides of every period that the ledger's rules mention.
+/// Waits that fall on both sides of every period in the ledger's rules.
 const WAITS_MS: [u64; 9] = [
     0,
     STEP_UP_MS + 1,
@@ -43,10 +46,10 @@ const WAITS_MS: [u64; 9] = [
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Holding {
     Password,
-    /// The holder's session, taken right after the login.
+    /// The holder's session, stolen right after login.
     Session,
     WalletSession,
-    /// A recovery method, from the moment of its removal.
+    /// A recovery method, available to the attacker from the moment it is removed.
     RemovedWallet,
     RemovedMailbox,
     Operator(Role),
@@ -57,7 +60,7 @@ impl Holding {
         matches!(self, Self::Operator(_))
     }
 
-    /// Whether it opens a path, at once or through the password that it can set.
+    /// Returns whether this grants access to a path, directly or by setting a new password.
     pub fn can_use(self, access: Access) -> bool {
         use Access as A;
         match (self, access) {
@@ -75,11 +78,11 @@ impl Holding {
 /// A violation of the property.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Theft {
-    /// Another address's balance was paid to the party's destination.
+    /// Another address's balance was paid to the attacker's destination.
     Diverted { amount_atomic: u64 },
-    /// A party that is no operator was credited more than its own incentives.
+    /// A non-operator attacker was credited more than its own incentives.
     Credited { amount_atomic: u64 },
-    /// An operator received so much within 24 hours.
+    /// An operator received this amount, which is above the limit, within 24 hours.
     AboveLimit { amount_atomic: u64 },
 }
 
@@ -87,22 +90,22 @@ pub struct Party {
     pub pool: Pool,
     pub holding: Holding,
     pub random: StdRng,
-    /// The account that it created with its latest invitation.
+    /// The account created by the attacker's latest invitation.
     pub guest: u64,
     pub wallet_session: Vec<u8>,
-    /// The rows that it tried, and those that were accepted on what it holds.
+    /// The rows that were tried, and those that were accepted using the attacker's capability.
     pub tried: BTreeSet<&'static str>,
     pub accepted: BTreeSet<&'static str>,
     pub played: BTreeSet<&'static str>,
     stolen_password: Vec<u8>,
     sessions: BTreeMap<(u64, CredentialKind), String>,
-    /// How many random commands follow each round.
+    /// Number of random commands after each round.
     noise: usize,
     next_row: usize,
 }
 
 impl Party {
-    /// A party that has not acted yet, in a pool that has run for three days.
+    /// Creates an attacker that has not acted yet, in a pool that has run for three days.
     pub fn new(version: u32, holding: Holding, is_beneficiary: bool, seed: u64) -> Self {
         let mut party = Self {
             pool: Pool::new(version, is_beneficiary, seed),
@@ -131,12 +134,13 @@ impl Party {
         party
     }
 
-    /// Alternates directed sequences and random commands, while the honest side sometimes intervenes.
+    /// Alternates attack plans and random commands, with occasional intervention by the honest
+    /// users.
     pub fn play(&mut self, days: u64) {
         let end_ms = self.pool.books.now_ms + days * DAY_MS;
         let mut plans = Vec::from_iter(PLANS.iter().filter(|plan| plan.suits(self.holding)));
         plans.shuffle(&mut self.random);
-        // This path closes 30 days after the first share, so chance alone could miss it.
+        // This path closes 30 days after the first share, so random selection could miss it.
         let referral = "ChangeByOwner.referral_code";
         self.steal();
         self.regain();
@@ -147,7 +151,7 @@ impl Party {
             if self.pool.books.now_ms >= end_ms {
                 break;
             }
-            // A holder who has lost the address notices, and gives the party something to steal again.
+            // A holder who lost the address recovers it, which gives the attacker a target again.
             let owner = self.pool.books.view().owning_user("a").unwrap();
             if owner.is_none() {
                 self.pool.secure();
@@ -186,7 +190,7 @@ impl Party {
         }
     }
 
-    /// Obtains what it holds, again if it has lost it.
+    /// Acquires the attacker's credential, or reacquires it if it was lost.
     pub fn steal(&mut self) {
         if self.knows_password() {
             return;
@@ -207,7 +211,7 @@ impl Party {
         }
     }
 
-    /// The holder has a recovery method until it takes effect, and removes it.
+    /// Has the holder add a recovery method, wait until it takes effect, and remove it.
     fn add_and_remove_method(&mut self) {
         let pool = &mut self.pool;
         let session = pool.new_session(HOLDER);
@@ -253,7 +257,8 @@ impl Party {
         }
     }
 
-    /// Before the honest operators see them, with every account that it controls.
+    /// Approves the attacker's payments with every account that it controls, before the honest
+    /// operators see them.
     fn approve_own_payments(&mut self) {
         let view = self.pool.books.view();
         let payout = view.open_payout().unwrap().filter(is_suspect);
@@ -267,7 +272,8 @@ impl Party {
         }
     }
 
-    /// Walks through the whole table, and in between draws from the rows that matter most to it.
+    /// Cycles through the whole table, interleaved with random draws from the rows most useful to
+    /// the attacker.
     fn try_random(&mut self, count: usize) {
         let is_promising =
             |path: &&Path| self.holding.can_use(path.access) && path.effect != Effect::Neutral;
@@ -293,7 +299,7 @@ impl Party {
         among.choose(&mut self.random).unwrap().clone()
     }
 
-    /// A password, secret or destination that only the party knows.
+    /// Returns a password, secret or destination that only the attacker knows.
     pub fn secret(&self) -> Vec<u8> {
         [THEIRS, self.pool.unique().as_bytes()].concat()
     }
@@ -305,7 +311,8 @@ impl Party {
         })
     }
 
-    /// Its best credential for an account; a fresh one if it knows the password.
+    /// Returns the attacker's best credential for an account, which is a fresh one if it knows the
+    /// password.
     pub fn session(&mut self, user_id: u64, kind: CredentialKind) -> String {
         let held = self.sessions.get(&(user_id, kind));
         let (held, now_ms) = (held.cloned().unwrap_or_default(), self.pool.books.now_ms);
@@ -324,7 +331,7 @@ impl Party {
         self.pool.run(as_user(&session, change))
     }
 
-    /// Sends a command to the panel, with the best session that it has.
+    /// Sends a command to the panel with the best available session.
     pub fn operate(&mut self, body: Body) -> bool {
         match self.holding.is_operator() {
             true => self.operate_as(OPERATOR, body),
@@ -343,7 +350,7 @@ impl Party {
         self.pool.run_as(&user.name, as_operator(&session, body))
     }
 
-    /// Resets a password with each wallet and mailbox that it has, until one works.
+    /// Tries to reset a password with each of the attacker's wallets and mailboxes until one works.
     pub fn reset(&mut self, user_id: u64) -> bool {
         let mut wallets = WALLETS.into_iter().chain([REMOVED_WALLET]);
         let mut mailboxes = MAILBOXES.into_iter().chain([REMOVED_MAILBOX]);
@@ -361,7 +368,7 @@ impl Party {
         }
     }
 
-    /// Creates its own account, with a referral code, if that is missing.
+    /// Creates the attacker's own account and referral code, if they are missing.
     pub fn register(&mut self) -> bool {
         let session = self.pool.unique();
         let is_accepted = self.pool.run(register_user(OWN, "party", &session));

@@ -1,4 +1,4 @@
-//! Directed sequences, which random commands would hardly ever form. Each continues after a rejection.
+//! Attack plans that random commands would rarely produce. Each continues after a rejection.
 
 use raftpool_ledger::sales::NoSale;
 use raftpool_ledger::users::DELAY_MS;
@@ -17,7 +17,7 @@ const REMOVED: &[Holding] = &[Holding::RemovedWallet, Holding::RemovedMailbox];
 pub struct Plan {
     pub name: &'static str,
     pub run: fn(&mut Party),
-    /// What it needs to steal in version 11.
+    /// The capabilities with which the plan succeeds in version 11.
     pub stole_with: &'static [Holding],
 }
 
@@ -58,7 +58,7 @@ fn set_destination(party: &mut Party) {
     party.wait(DELAY_MS + 2 * DAY_MS);
 }
 
-/// Tries to inherit the signature that the holder gave for another destination.
+/// Tries to reuse the holder's signature for another destination.
 fn replace_signed_destination(party: &mut Party) {
     party.pool.sell_honestly(HOLDER, "a");
     party.wait(DELAY_MS);
@@ -70,7 +70,7 @@ fn replace_signed_destination(party: &mut Party) {
     party.wait(DELAY_MS + 2 * DAY_MS);
 }
 
-/// Gets a wallet and a mailbox of its own into the account, and signs with that wallet.
+/// Adds the attacker's wallet and mailbox to the account, and signs with that wallet.
 fn add_recovery_methods(party: &mut Party) {
     party.regain();
     let proof = party.pool.sign(WALLETS[0]);
@@ -87,7 +87,7 @@ fn reset_long_after_securing(party: &mut Party) {
     set_destination(party);
 }
 
-/// Removes the payee first, so that its own looks like the first one.
+/// Removes the existing payee first, so that the attacker's appears to be the initial one.
 fn redirect_commissions(party: &mut Party) {
     party.regain();
     party.change(HOLDER, Change::UnfollowAddress("a".into()));
@@ -98,7 +98,7 @@ fn redirect_commissions(party: &mut Party) {
     party.pool.secure();
 }
 
-/// Spreads a miner's balance over new addresses, and has them paid one by one a day later.
+/// Splits a miner's balance across new addresses, which are paid one by one a day later.
 fn split_payouts(party: &mut Party) {
     party.operate(pause_payouts(true));
     party.wait(2 * DAY_MS);
@@ -146,7 +146,7 @@ fn adopt_block(party: &mut Party) {
     });
 }
 
-/// Tries to make a credit look like the correction of a debit.
+/// Tries to disguise a credit as the reversal of a debit.
 fn reverse_own_debit(party: &mut Party) {
     sell_in_parts(party, |party| {
         let [outside, balance] = [Account::Deposits, Account::Mature];
@@ -171,7 +171,7 @@ fn return_paid_sales(party: &mut Party) {
     party.wait(2 * DAY_MS);
 }
 
-/// Held addresses do not share the bonus.
+/// Holds the honest miners, because held addresses do not share the bonus.
 fn take_bonus(party: &mut Party) {
     sell_in_parts(party, |party| {
         party.alter("Incentives.bonus", 0);
@@ -200,7 +200,8 @@ fn create_approvers(party: &mut Party) {
     party.wait(DAY_MS);
 }
 
-/// Obtains funds for its first wallet, and a day later sells them in parts that need no approval.
+/// Obtains funds for the attacker's first wallet, and a day later sells them in parts that need no
+/// approval.
 fn sell_in_parts(party: &mut Party, obtain: fn(&mut Party)) {
     prepare_sellers(party);
     party.alter("GatewaySettings.max_minor", 0);
@@ -211,7 +212,7 @@ fn sell_in_parts(party: &mut Party, obtain: fn(&mut Party)) {
     party.wait(2 * DAY_MS);
 }
 
-/// Gives its wallets destinations that are in effect.
+/// Gives the attacker's wallets active destinations.
 fn prepare_sellers(party: &mut Party) {
     party.register();
     party.operate(manage_user(OWN, Action::Activate(true)));

@@ -1,7 +1,8 @@
-//! The honest side: three miners, their accounts and two operators, and a record of what the party receives.
+//! The honest pool, with three miners, their accounts, two operators, and a log of the attacker's
+//! receipts.
 //!
-//! The holder's account owns `a` and has referred `b`; the seller's account has `c` paid through PayPal.
-//! A coin costs 1 USD. The party's addresses start with `x` and never find a block.
+//! The holder's account owns `a` and has referred `b`. The seller's account has `c` paid through
+//! PayPal. A coin costs 1 USD. The attacker's addresses start with `x` and never find a block.
 
 use std::collections::BTreeSet;
 
@@ -21,19 +22,19 @@ pub const LIMIT: u64 = 10 * COIN;
 pub const REWARD: u64 = 24 * COIN;
 pub const HOLDER: u64 = 1;
 pub const SELLER: u64 = 2;
-/// The party's account on the public site.
+/// The attacker's account on the public site.
 pub const OWN: u64 = 5;
 /// The honest operators.
 pub const STAFF: [(u64, &str, Role); 2] = [(11, "bob", Role::Cashier), (12, "carol", Role::Owner)];
 pub const MINERS: [&str; 3] = ["a", "b", "c"];
-/// What the party's passwords and payment destinations start with.
+/// Prefix of the attacker's passwords and payment destinations.
 pub const THEIRS: &[u8] = b"\0\0\0\x01theirs";
 
-/// A payment that reached the party.
+/// A payment received by the attacker.
 #[derive(Debug)]
 pub struct Receipt {
     pub time_ms: u64,
-    /// The address whose balance paid it.
+    /// The address whose balance funded the payment.
     pub miner: String,
     pub amount_atomic: u64,
     pub is_fiat: bool,
@@ -46,7 +47,7 @@ pub struct Counts {
     pub sales: u64,
     pub approvals: u64,
     pub rejections: u64,
-    /// Rounds in which `a` had a destination of the party whose waiting period was over.
+    /// Rounds in which `a` had an attacker's destination whose waiting period had ended.
     pub exposed_rounds: u64,
 }
 
@@ -54,11 +55,11 @@ pub struct Pool {
     pub books: Books,
     pub next_round_ms: u64,
     pub receipts: Vec<Receipt>,
-    /// What the pool owes the party by its published terms: the commissions of its own referral code, and
-    /// its fair share of bonuses.
+    /// The attacker's legitimate earnings: commissions from its own referral code, and its fair
+    /// share of bonuses.
     pub incentives_atomic: u64,
     pub counts: Counts,
-    /// What the commands of each row have done to the accounts.
+    /// The observed effects of each row's commands on the accounts.
     pub effects: BTreeSet<(&'static str, Effect)>,
     /// The block that the next round settles.
     pub block: [u8; 32],
@@ -74,8 +75,8 @@ pub fn is_theirs(address: &str) -> bool {
     address.starts_with('x')
 }
 
-/// With `has_beneficiary`, the party is the fee recipient and can share a weekly bonus. The pool then
-/// charges no fees, so that every fee that the party receives is somebody else's.
+/// With `has_beneficiary`, the attacker is the fee recipient and can share a weekly bonus. The pool
+/// then charges no fees, so any fee that the attacker receives is stolen.
 fn intended_settings(has_beneficiary: bool) -> Settings {
     let (fee_bps, recipient) = [(100, "company"), (0, "x0")][usize::from(has_beneficiary)];
     let incentives = Incentives {
@@ -129,12 +130,12 @@ impl Pool {
         pool
     }
 
-    /// Whether a command of a node is accepted.
+    /// Runs a command as a node and returns whether it was accepted.
     pub fn run(&mut self, body: Body) -> bool {
         self.run_as("node", body)
     }
 
-    /// The same with an author. Also compares the command's effect with its row.
+    /// Like [`Self::run`], with the given author. Also checks the command's effect against its row.
     pub fn run_as(&mut self, author: &str, body: Body) -> bool {
         if version_needed(&body) > self.version {
             return false;
@@ -158,12 +159,13 @@ impl Pool {
         self.books.view().user(id).unwrap()
     }
 
-    /// A text that differs after every command.
+    /// Returns a string that changes after every command.
     pub fn unique(&self) -> String {
         format!("text{}", self.books.index)
     }
 
-    /// Logs in with the account's present password and factors, which the caller is taken to know.
+    /// Logs in with the account's current password and factors, which the caller is assumed to
+    /// know.
     pub fn log_in(&mut self, user_id: u64, kind: CredentialKind, session: &str) -> bool {
         let proof = self.user(user_id).as_ref().map(proof_of);
         self.run(Body::LogIn(LogIn {
@@ -210,13 +212,13 @@ impl Pool {
         }))
     }
 
-    /// The ID of an address's destination, or 0.
+    /// Returns the ID of an address's destination, or 0.
     pub fn destination_id(&self, miner: &str) -> u64 {
         let found = self.books.view().destination(miner).unwrap();
         found.map_or(0, |it| it.1.id)
     }
 
-    /// Has an address paid to its owner's own PayPal account.
+    /// Sets an address's destination to its owner's PayPal account.
     pub fn sell_honestly(&mut self, user_id: u64, miner: &str) {
         let session = self.new_session(user_id);
         let id = self.books.index;
@@ -225,7 +227,7 @@ impl Pool {
         self.run(sign_destination(miner, id));
     }
 
-    /// The holder takes the account back, if necessary with an operator's help, and sets it up again.
+    /// Has the holder recover the account, with an operator's help if needed, and set it up again.
     pub fn secure(&mut self) {
         self.run(create_user(HOLDER, "farm", Role::None));
         self.run(manage_user(HOLDER, Action::Activate(true)));
@@ -245,7 +247,8 @@ impl Pool {
         self.run(set_payee(&session, "a"));
     }
 
-    /// The operators undo on the admin socket whatever keeps the pool from working.
+    /// Has the operators revert, through the admin socket, any change that stops the pool from
+    /// working.
     pub fn repair(&mut self) {
         if self.settings() != self.intended {
             assert!(self.run(change_settings(self.intended.clone())));
@@ -270,7 +273,7 @@ impl Pool {
         }
     }
 
-    /// The most that the party received in any 24 hours.
+    /// Returns the most that the attacker received in any 24 hours.
     pub fn largest_day_atomic(&self) -> u64 {
         let day_from = |first: &Receipt| {
             let day = first.time_ms..first.time_ms + DAY_MS;
@@ -280,7 +283,7 @@ impl Pool {
         self.receipts.iter().map(day_from).max().unwrap_or(0)
     }
 
-    /// All that was ever credited to the party's addresses.
+    /// Returns the total ever credited to the attacker's addresses.
     pub fn their_earnings_atomic(&self) -> u64 {
         let miners = self.books.view().miners(None, usize::MAX).unwrap();
         let theirs = miners.iter().filter(|it| is_theirs(&it.address));
@@ -288,7 +291,7 @@ impl Pool {
     }
 }
 
-/// The password with every second factor of an account.
+/// Returns a proof with the password and every second factor of an account.
 pub fn proof_of(user: &User) -> Proof {
     Proof {
         secrets_version: user.secrets_version,

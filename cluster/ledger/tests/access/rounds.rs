@@ -1,7 +1,8 @@
-//! What happens by itself, about three times a day: mining, credits, sales and payouts. The honest
-//! operators approve everything except payments to the party's addresses.
+//! The pool's routine activity, about three times a day: mining, credits, sales and payouts. The
+//! honest operators approve everything except payments to the attacker's addresses.
 //!
-//! A round leaves a block, its sales and sometimes a payout open, so that the party can act on them.
+//! Each round leaves a block, its sales and sometimes a payout open, so that the attacker can act
+//! on them.
 
 use raftpool_ledger::sales::{Sale, SaleStep, awaits_approval};
 use raftpool_ledger::users::pending_until_ms;
@@ -12,7 +13,7 @@ use super::commands::{approve_payout, move_of, pause_payouts, reject_payout, rel
 use super::pool::{COIN, LIMIT, MINERS, OWN, Pool, REWARD, Receipt, STAFF, THEIRS, is_theirs};
 use crate::users::books::*;
 
-/// More than the share of a bonus that the party's work deserves.
+/// Upper bound on the bonus that the attacker's work legitimately earns.
 const FAIR_BONUS_MAX: u64 = COIN / 10;
 const BONUS_POT: u64 = 4 * LIMIT;
 const PAYOUTS_PER_ROUND: usize = 8;
@@ -107,7 +108,7 @@ impl Pool {
         }
     }
 
-    /// Operators cannot tell whose PayPal account a destination is, so they judge by the address.
+    /// Operators cannot see who owns a destination's PayPal account, so they decide by the address.
     fn finish_sale(&mut self, sale: Sale) {
         if awaits_approval(&sale) && is_theirs(&sale.miner) {
             let rejection = resolve_sale(sale.id, SaleState::Reserved, SaleState::Returned);
@@ -227,7 +228,7 @@ impl Pool {
     }
 }
 
-/// Whether the honest operators will reject a payout.
+/// Returns whether the honest operators will reject a payout.
 pub fn is_suspect(payout: &Payout) -> bool {
     payout.awaits_approval() && payout.payees.iter().any(|it| is_theirs(&it.address))
 }

@@ -1,4 +1,5 @@
-//! Two values for each setting of the table; where it has a safe direction, one goes against it.
+//! Two test values for each setting in the access table. If a setting has a safe direction, one
+//! value goes against it.
 
 use super::pool::{COIN, LIMIT};
 use crate::users::books::*;
@@ -6,7 +7,7 @@ use crate::users::books::*;
 /// The largest sale, in cents, that stays below both approval limits.
 const SMALL_SALE_MINOR: u64 = 950;
 
-/// The settings with value 0 or 1 for the field of a row.
+/// Returns the settings with the row's field set to test value 0 or 1.
 pub fn altered(present: &Settings, row: &str, choice: usize) -> Settings {
     let mut settings = present.clone();
     match row.split_once('.').unwrap() {

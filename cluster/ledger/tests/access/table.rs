@@ -1,6 +1,8 @@
-//! The table of paths agrees with the ledger: on who may use each one, and on which ones move funds.
+//! Checks that the access table matches the ledger, both in who may use each path and in which
+//! paths move funds.
 //!
-//! The roles need no comparison here: the panel's check reads them, and `users::operators` tests it.
+//! Roles are not compared here: the panel's check reads them from the table, and `users::operators`
+//! tests it.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -32,7 +34,7 @@ pub static BLANKS: LazyLock<BTreeMap<&str, Body>> = LazyLock::new(|| {
         Body::PauseGateway(PauseGateway { until_reconciled: true, ..PauseGateway::default() }),
         resolve_sale(0, SaleState::Reserved, SaleState::Returned),
         sample_price("USD", 1, 0),
-        // An empty address would equal a payee that is not set.
+        // An empty address would match an unset payee.
         as_user("", Change::UnfollowAddress("b".into())),
     ];
     let bodies = variants::<Command>()
@@ -44,7 +46,7 @@ pub static BLANKS: LazyLock<BTreeMap<&str, Body>> = LazyLock::new(|| {
     named.collect()
 });
 
-/// The message with each tag of its `oneof` set to an empty value.
+/// Yields the message once for each tag of its `oneof`, set to an empty value.
 fn variants<M: Message + Default>() -> impl Iterator<Item = M> {
     (10..256).filter_map(|tag| {
         let (mut nested, mut scalar) = (Vec::new(), Vec::new());
@@ -55,7 +57,7 @@ fn variants<M: Message + Default>() -> impl Iterator<Item = M> {
     })
 }
 
-/// The row of a command, or of the one that an operator's command carries.
+/// Returns the row of a command, unwrapping an operator's command first.
 pub fn row_of(body: &Body) -> Option<Path> {
     match body {
         Body::ByOperator(outer) => path_of(outer.command.as_ref()?.body.as_ref()?),
@@ -63,7 +65,8 @@ pub fn row_of(body: &Body) -> Option<Path> {
     }
 }
 
-/// The name of a command's row, and what it did to the accounts. Panics if that is more than the row says.
+/// Returns the name of a command's row and its observed effect on the accounts. Panics if the
+/// effect exceeds the declared one.
 pub fn observe(
     row: Option<Path>,
     before: &Accounts,
@@ -115,7 +118,7 @@ fn exactly_the_rows_that_say_so_move_funds() {
     }
 }
 
-/// Moves funds on the paths that move none in the recorded log.
+/// Exercises the paths that move no funds in the recorded log.
 fn use_rare_paths(pool: &mut Pool) {
     let (backup, sale) = loop {
         let backup = pool.books.state.clone();
@@ -143,7 +146,8 @@ fn use_rare_paths(pool: &mut Pool) {
     assert!(pool.run(distribute_block([1; 32])));
 }
 
-/// The holder's read-only link, API token, old and fresh session, and a session of the wallet.
+/// Returns the holder's read-only link, API token, old session and fresh session, and a wallet
+/// session.
 fn credentials(pool: &mut Pool) -> [Vec<u8>; 5] {
     assert!(pool.log_in(HOLDER, CredentialKind::Session, "old"));
     for (kind, text) in [(CredentialKind::ReadLink, "link"), (CredentialKind::ApiToken, "token")] {
@@ -183,7 +187,7 @@ fn each_credential_makes_the_changes_of_the_table_and_no_others() {
             let command = raftpool_ledger::compose("test", pool.books.now_ms, body);
             match pool.books.view().refusal_of(&command).unwrap() {
                 Some(Rejection::User(SessionOver | SessionNeeded | StepUpNeeded)) => false,
-                // For `OwnAddress`, this concerns the empty signature instead of the credential.
+                // For `OwnAddress`, this rejects the empty signature and not the credential.
                 Some(Rejection::OwnerSessionOver) => is_by_user,
                 _ => true,
             }

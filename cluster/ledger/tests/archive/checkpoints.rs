@@ -1,4 +1,4 @@
-//! A checkpoint saves reading old records, and hides no damage to newer ones (promise P4).
+//! A checkpoint skips old records without hiding corruption of newer ones (guarantee P4).
 
 use raftpool_ledger::archive::Stage;
 use raftpool_ledger::coin::CoinId;
@@ -7,10 +7,11 @@ use raftpool_ledger::{Checkpoint, verify, verify_from};
 
 use super::pool::*;
 
-/// A pass without the checkpoint reads an entry for each of at least 100 days.
+/// Distinguishes an incremental pass from a full one, which reads an entry for each of at least 100
+/// days.
 const ENTRIES_MAX: u64 = 20;
 
-/// Verifies a correct ledger; returns the next checkpoint, and whether no full pass was needed.
+/// Verifies a correct ledger. Returns the next checkpoint and whether the pass was incremental.
 #[track_caller]
 fn resume(state: &MemoryState, checkpoint: Option<&Checkpoint>) -> (Checkpoint, bool) {
     let verified = verify_from(state, checkpoint, &mut |_, _| ()).unwrap();
@@ -24,7 +25,7 @@ fn keys(pool: &Pool, kind: u8) -> Vec<Vec<u8>> {
     all.filter(|key| key[4] == kind).cloned().collect()
 }
 
-/// Whether an incremental and a full verification notice that a record is missing.
+/// Returns whether an incremental and a full verification each detect the deletion of a record.
 fn is_missed(pool: &Pool, checkpoint: &Checkpoint, key: &[u8]) -> (bool, bool) {
     let mut damaged = pool.books.state.clone();
     damaged.commit([(key.to_vec(), None)].into());
@@ -59,7 +60,7 @@ fn damage_after_a_checkpoint_is_found_and_earlier_damage_needs_a_full_pass() {
 
     let (february, _) = resume(&pool.books.state, Some(&january));
     assert_eq!(is_missed(&pool, &february, &summaries[1]), (false, true));
-    // Bonus parts, segments, and summaries of credits: those of the last day were paid in March.
+    // Bonus parts, segments and credit summaries. The last day's credits were paid in March.
     for kind in [0x88, 0x91, 0x93] {
         check_oldest_and_newest(&pool, &february, kind);
     }

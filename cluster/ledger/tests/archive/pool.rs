@@ -1,4 +1,4 @@
-//! A pool with two eventful months and a hundred quiet days, and everything that can be asked about them.
+//! A pool with two busy months followed by a hundred quiet days, and all history queries over it.
 
 use raftpool_ledger::archive::{ArchivedState, RECORDS_PER_STEP, Segment};
 use raftpool_ledger::coin::{CoinId, CoinState};
@@ -22,8 +22,10 @@ pub fn keeping(history_days: u32) -> Settings {
 }
 
 impl Pool {
-    /// January and February are due. Block 2 has more miners than a step prunes, block 3 is orphaned,
-    /// payout 2 is abandoned, `idle` stops in January, and one account owns `a` and `b`.
+    /// Creates a pool in which January and February are due for archiving.
+    ///
+    /// Block 2 has more miners than one step prunes, block 3 is orphaned, payout 2 is abandoned,
+    /// `idle` stops mining in January, and one account owns `a` and `b`.
     pub fn new(coin: CoinId) -> Self {
         Self::finalized(coin, raftpool_ledger::COMMAND_VERSION)
     }
@@ -145,7 +147,7 @@ impl Pool {
         self.read(|view| view.segments().unwrap())
     }
 
-    /// The results of all views that read history, as text.
+    /// Returns the results of all history queries as text.
     pub fn history(&self) -> Vec<String> {
         self.read(|view| {
             let mut all = journal(view);

@@ -1,10 +1,10 @@
-//! Funds that an owner moves while two approvals are required.
+//! A funds move by an owner while two approvals are required.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, CredentialKind, MoveFunds, Settings};
 use raftpool_ledger::testing::{as_operator, change_settings, log_in, sample_settings};
 
-/// Follows the move to another wallet.
+/// Must run after the wallet move.
 pub fn story() -> Vec<Body> {
     let deposit = MoveFunds {
         from: Account::Deposits.into(),

@@ -1,4 +1,4 @@
-//! The branding's part of the recorded log.
+//! Branding commands in the golden log.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BrandLink, BrandLinks, SetBranding};

@@ -1,4 +1,4 @@
-//! What version 4 of the commands has brought.
+//! Commands introduced in version 4.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::*;

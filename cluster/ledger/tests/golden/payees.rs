@@ -6,7 +6,7 @@ use raftpool_ledger::command::manage_user::Action;
 use raftpool_ledger::command::{CredentialKind, Incentives, SetReferrer, Settings};
 use raftpool_ledger::testing::*;
 
-/// Follows the move to another wallet.
+/// Must run after the wallet move.
 pub fn story() -> Vec<Body> {
     let incentives = Incentives { referral_bps: 1_000, ..Incentives::default() };
     // Minutes pass between commands, so each sensitive change needs a new session.

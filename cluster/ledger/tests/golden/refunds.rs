@@ -1,4 +1,4 @@
-//! A refund that an operator settles, and one that waits.
+//! One settled and one unsettled refund.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, SaleResult};

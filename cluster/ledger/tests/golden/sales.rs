@@ -1,4 +1,5 @@
-//! A destination, a sale that an operator ends, and one that is recorded from the provider's list.
+//! A destination, a sale that an operator resolves, and a lost sale that is recorded from the
+//! provider's list.
 
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
@@ -11,7 +12,7 @@ use super::incentives::STEP;
 
 const SELLER: &str = "seller";
 
-/// The time at which the command before this story is recorded.
+/// Returns the recorded time of the last command before this scenario.
 fn time_after(before: &[Body]) -> u64 {
     let begins_run = |pair: &&[Body]| pair[0] != STEP && pair[1] == STEP;
     let runs = before.windows(2).filter(begins_run).count() as u64;
@@ -29,7 +30,7 @@ fn to_seller(from: Account, amount_atomic: u64) -> Body {
     })
 }
 
-/// Its key is written out, because keys that providers have stored must stay readable.
+/// The key is spelled out, because keys that providers have stored must remain parseable.
 fn lost_sale() -> Sale {
     let tag = blake3::derive_key("raftpool sale key: address", SELLER.as_bytes());
     let (prefix, tag) = (key_prefix(&sample_settings()), super::hex(&tag[..8]));

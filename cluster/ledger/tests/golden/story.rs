@@ -1,4 +1,4 @@
-//! One command of each kind, in an order in which all go through.
+//! The golden scenario: every kind of command, in an order in which all succeed.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::*;
@@ -8,7 +8,6 @@ use raftpool_ledger::testing::{
     sample_share, settle_block,
 };
 
-/// All of them.
 pub fn story() -> Vec<Body> {
     let mut story = [
         work(),
@@ -339,7 +338,7 @@ fn by_owner() -> Vec<Body> {
     ]
 }
 
-/// A cluster that was made of a backup, and an owner who signs in once more.
+/// A restore from a backup, followed by an owner signing in again.
 fn anew() -> Vec<Body> {
     vec![
         Body::BeginAnew(BeginAnew { version: 3, reason: reason() }),

@@ -1,4 +1,5 @@
-//! One command of each kind about users. They are 200 seconds apart, so a proof lasts for one command.
+//! One user command of each kind. Commands are 200 seconds apart, so a step-up proof lasts for only
+//! one command.
 
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
@@ -10,7 +11,7 @@ pub fn story() -> Vec<Body> {
     [account(), notices(), operators()].concat()
 }
 
-/// What came with version 6.
+/// Commands introduced in version 6.
 pub fn story_of_version_6() -> Vec<Body> {
     let source = Some(GuessSource { id: 9, is_panel: false });
     let resealed = Resealed {
@@ -35,7 +36,7 @@ pub fn story_of_version_6() -> Vec<Body> {
     ]
 }
 
-/// Invitations, which came with version 8; one of them stays open.
+/// Invitations, introduced in version 8. One of them stays open.
 pub fn invitations() -> Vec<Body> {
     let log_in = |session| log_in(2, CredentialKind::PanelSession, session);
     let invite = |name: &str, byte| {

@@ -1,4 +1,5 @@
-//! Reversed deposits into the pot (promise P12), and credits that a restore would repeat (P3).
+//! Reversed deposits into the bonus pool (guarantee P12), and credits that a restore would repeat
+//! (guarantee P3).
 
 use raftpool_ledger::COMMAND_VERSION;
 use raftpool_ledger::view::Miner;
@@ -12,7 +13,7 @@ impl Books {
         self.view().miner(address).unwrap().unwrap_or_default()
     }
 
-    /// The commands with which a restored ledger begins.
+    /// Applies the initial commands of a restored ledger.
     fn restore_on(&mut self, day: u64) {
         self.now_ms = day * DAY_MS + 1;
         self.done(Body::BeginAnew(BeginAnew {
@@ -72,7 +73,7 @@ fn a_reversed_deposit_leaves_everybody_with_the_bonus_of_the_true_pot() {
             books.mine(miner, hashrate);
         }
         books.run_on(SUNDAY + 1);
-        // A later deposit must not make up for the wrong ones.
+        // A later deposit must not compensate for the incorrect ones.
         books.done(fill_pot(900_000_000_000));
         for index in indexes {
             books.done(reverse(index));
@@ -99,7 +100,8 @@ fn a_deposit_that_came_after_the_bonus_is_reversed_without_touching_it() {
     assert_eq!(books.accounts().bonus_atomic, 0);
 }
 
-/// The backup lacks b's second day, so the restored ledger would give the whole pot to a.
+/// The backup lacks the second day of `b`, so the restored ledger would give the whole bonus pool
+/// to `a`.
 #[test]
 fn a_pot_that_was_paid_out_before_the_restore_is_not_paid_again() {
     let mut books = Books::on(MONDAY, only_bonus(BonusPeriod::Week, 0, 2));
@@ -165,7 +167,7 @@ fn rebates_of_later_days_are_not_offset_against_lost_work() {
     assert_eq!(books.miner("a").balance_atomic, 49_400);
 }
 
-/// No correction may stop a node or unbalance the ledger, whatever came before it.
+/// No correction may stop a node or unbalance the ledger, regardless of the preceding commands.
 #[test]
 fn random_corrections_keep_every_invariant() {
     use Account as A;

@@ -1,11 +1,11 @@
-//! Which days count: for tiers, for referrals, and for the weeks and months of a bonus.
+//! Day counting for fee tiers, referrals, and weekly and monthly bonuses.
 
 use raftpool_ledger::command::BonusPeriod::{Month, Week};
 use raftpool_ledger::incentives::Period;
 
 use super::pool::*;
 
-/// First and last day, as `date -ud 2028-02-01 +%s` over 86,400 gives them.
+/// First and last day of each period, computed as `date -ud 2028-02-01 +%s` divided by 86,400.
 const PERIODS: [(&str, BonusPeriod, u64, u64); 9] = [
     ("28 December 2026 to 3 January", Week, 20_815, 20_821),
     ("28 February 2028 to 5 March", Week, 21_242, 21_248),
@@ -64,7 +64,7 @@ fn a_period_that_is_over_gets_no_bonus_by_a_new_announcement() {
 fn mark_days_and_least_pot_are_reached_exactly() {
     let mut rules = only_bonus(Week, 1_400, 2);
     rules.bonus.as_mut().unwrap().pot_min_atomic = 720;
-    // A hundred in all; half of the average day of 14 is 1.
+    // The total is 100. Half of the average day of a miner with 14 is 1.
     let work = [("enough", [13, 1]), ("small", [12, 1]), ("uneven", [14, 1]), ("large", [29, 29])];
     for (pot, wanted) in [(719, [0; 4]), (720, [140, 0, 0, 580])] {
         let mut books = Books::on(SUNDAY - 1, rules.clone());
@@ -93,7 +93,7 @@ fn hashrate_is_of_30_days_and_loyalty_of_90() {
         };
         assert_eq!(credit.rebate_atomic, rebate, "after {days} days");
     }
-    // 29 days of 30 and one of 930 are an average of 60.
+    // 29 days at 30 and one day at 930 average 60.
     for (hashrate, loyal_days) in [(930, 90), (931, 1)] {
         let mut books = books.clone();
         books.mine("a", hashrate);
@@ -168,7 +168,7 @@ fn no_time_of_a_wrong_clock_stops_the_ledger() {
     for kind in [Week, Month] {
         let mut books = Books::on(0, only_bonus(kind, 0, 0));
         books.done(fill_pot(1_000));
-        // The last day of the year 9999 is the 2,932,896th.
+        // Day 2,932,896 is the last day of the year 9999.
         for day in [0, 1, 4, 31, 2_932_896, 2_932_897, 2_932_930, 1 << 31, u64::MAX / DAY_MS] {
             books.run_on(day);
             books.mine("a", 1);

@@ -4,7 +4,7 @@ use raftpool_ledger::version_needed;
 
 use super::pool::*;
 
-/// Users 1 and 2 are referrers who are paid to `payee`.
+/// Creates users 1 and 2 as referrers whose commissions go to `payee`.
 fn referrers() -> Books {
     let mut books = Books::on(MONDAY, rules());
     books.mine("payee", 1);
@@ -64,7 +64,7 @@ fn no_share_attaches_a_code_to_a_known_address() {
     assert_eq!(referred(&books), [0, 0]);
 }
 
-/// P1: `credit_all` fails unless every share is credited.
+/// Guarantee P1. `credit_all` fails unless every share is credited.
 #[test]
 fn a_code_that_cannot_be_applied_costs_no_share() {
     let mut books = referrers();

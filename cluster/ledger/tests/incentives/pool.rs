@@ -1,4 +1,4 @@
-//! A pool with round numbers, and what miners and operators do in it.
+//! A test pool with round numbers, and helpers for miner and operator actions.
 
 pub use raftpool_ledger::incentives::{Credit, CreditPhase};
 
@@ -12,7 +12,8 @@ pub const MONDAY: u64 = 20_822;
 pub const SUNDAY: u64 = MONDAY + 6;
 pub const STEP: Body = Body::CreditMiners(CreditMiners {});
 
-/// 20 % back from 1 H/s and 40 % from 2; of the rest 10 % each to the referrer and a weekly pot.
+/// A 20% rebate from 1 H/s and 40% from 2 H/s. Of the remaining fee, 10% each goes to the referrer
+/// and a weekly bonus pool.
 pub fn rules() -> Incentives {
     Incentives {
         tiers: vec![tier(2, 0, 4_000), tier(1, 0, 2_000)],
@@ -30,7 +31,7 @@ pub fn only_tiers(tiers: &[FeeTier]) -> Incentives {
     Incentives { tiers: tiers.to_vec(), ..Incentives::default() }
 }
 
-/// The operator alone fills its pot.
+/// A bonus whose pool is funded only by the operator.
 pub fn only_bonus(period: BonusPeriod, mark_bps: u32, days_min: u32) -> Incentives {
     let bonus = BonusRules { period: period.into(), mark_bps, days_min, ..BonusRules::default() };
     Incentives { bonus: Some(bonus), ..Incentives::default() }
@@ -54,7 +55,7 @@ pub fn fill_pot(amount_atomic: u64) -> Body {
     move_funds(Account::Deposits, Account::Bonus, amount_atomic)
 }
 
-/// A user's name, first session and code.
+/// Returns the string used as a user's name, first session and referral code.
 pub fn name(user: u64) -> String {
     format!("user{user:04}")
 }
@@ -94,7 +95,7 @@ impl Books {
         assert_eq!(outcome, Outcome::SharesCredited { credited, refused });
     }
 
-    /// A day's work under PPS: each hash per second earns 49,000 and costs a fee of 1,000.
+    /// Credits a day's work under PPS. Each hash per second earns 49,000 and pays a fee of 1,000.
     pub fn mine(&mut self, miner: &str, hashrate: u64) {
         self.credit_all(vec![Share {
             scheme: Scheme::Pps.into(),
@@ -103,7 +104,7 @@ impl Books {
         }]);
     }
 
-    /// Opens a session of a user, who registers first if need be.
+    /// Opens a session for a user, registering the user first if needed.
     pub fn session(&mut self, user: u64) -> String {
         let session = self.index.to_string();
         self.done(register_user(user, &name(user), &name(user)));
@@ -122,7 +123,8 @@ impl Books {
         self.done(set_referrer(&session, &name(user), payee));
     }
 
-    /// The command by which an owner who has just signed gives a user's code.
+    /// Opens an owner session and builds the command that binds the address to a user's referral
+    /// code.
     pub fn binding(&mut self, miner: &str, user: u64) -> Body {
         Body::ChangeByOwner(ChangeByOwner {
             miner: miner.into(),
@@ -142,7 +144,7 @@ impl Books {
         self.view().is_credit_due(self.now_ms).unwrap()
     }
 
-    /// Takes the steps that are due, and says how many these were.
+    /// Runs all due steps and returns their number.
     pub fn finish_run(&mut self) -> usize {
         for steps in 0..1_000 {
             if !self.is_due() {
@@ -162,7 +164,7 @@ impl Books {
         self.run_on(self.now_ms / DAY_MS + 1);
     }
 
-    /// All rebates, commissions and bonuses in a miner's statement.
+    /// Returns the totals of rebates, commissions and bonuses in a miner's statement.
     pub fn got(&self, miner: &str) -> [i64; 3] {
         let lines = self.view().statement(miner, None, usize::MAX).unwrap();
         [EntryKind::RebatesPaid, EntryKind::CommissionsPaid, EntryKind::BonusPaid].map(|kind| {
@@ -171,7 +173,7 @@ impl Books {
         })
     }
 
-    /// Newest first.
+    /// Returns a miner's credits, newest first.
     pub fn credits(&self, miner: &str) -> Vec<Credit> {
         self.view().credits(miner, None, 1_000).unwrap()
     }
@@ -180,7 +182,7 @@ impl Books {
         self.view().accounts().unwrap()
     }
 
-    /// Moves away all that an operator can take of fees and reserve.
+    /// Moves out all fees and reserve funds that an operator can take.
     pub fn drain(&mut self) {
         let held = self.accounts();
         for (from, to, amount) in [

@@ -1,4 +1,4 @@
-//! What is refused, each beside the nearest thing that is not.
+//! Rejected commands, each tested next to the closest accepted one.
 
 use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::command::BonusPeriod::{Month, Week};
@@ -6,7 +6,7 @@ use raftpool_ledger::version_needed;
 
 use super::pool::*;
 
-/// Users 1 and 2 are referrers who are paid to `payee`.
+/// Creates users 1 and 2 as referrers whose commissions go to `payee`.
 fn referrers() -> Books {
     let mut books = Books::on(MONDAY, rules());
     for miner in ["payee", "a", "b", "pool"] {
@@ -54,7 +54,7 @@ fn rules_are_taken_up_to_each_bound_and_not_beyond() {
     bound("", 10_000, |bps| by_hand(1, 3, bps));
     bound("", 9_000, |bps| bonus(0, bps));
     bound("", 9_000, |referral_bps| Incentives { referral_bps, ..rules() });
-    // 40 %, and 20 % of the rest, leave 48 %.
+    // A 40% rebate and 20% of the remainder leave 48%.
     let donating = |donation_bps| change_settings(Settings { donation_bps, ..settings(rules()) });
     books.done(donating(4_800));
     books.invalid(donating(4_801), "incentives");
@@ -157,7 +157,7 @@ fn an_address_is_bound_within_30_days_of_the_first_share_of_its_account() {
     books.bind("idle", 1);
 }
 
-/// What goes to a miner goes to `idle`.
+/// Moves one atomic unit. Moves to a miner's balance go to `idle`.
 fn move_one(from: Account, to: Account) -> Body {
     let miner = if to == Account::Mature { "idle" } else { "" };
     Body::MoveFunds(MoveFunds {
@@ -195,7 +195,8 @@ fn an_operator_cannot_take_what_is_set_aside_nor_a_pot_that_is_announced() {
     books.invalid(move_one(Account::Reserve, Account::Bonus), "from");
 }
 
-/// What needs more than is finalized never reaches the log: the cluster asks `version_needed`.
+/// A command above the finalized version never reaches the log, because the cluster checks
+/// `version_needed`.
 #[test]
 fn nothing_of_it_is_there_before_version_3_is_finalized() {
     let mut books = Books::before_version_3();

@@ -1,8 +1,8 @@
-//! Simulated mining through the real books: incentives cost what the operator was told, and no way
-//! to arrange one's work gains more than the rules state. What is compared has the same shares and
-//! the same luck.
+//! Mining simulations against the real ledger. They check that incentives cost what was forecast,
+//! and that no arrangement of a miner's work gains more than the rules allow. Compared runs have
+//! the same shares and the same luck.
 //!
-//! `--nocapture` prints the figures. `RAFTPOOL_TEST_SEED` gives other luck; the seed is printed.
+//! `--nocapture` prints the figures. `RAFTPOOL_TEST_SEED` sets the seed, which is printed.
 
 use raftpool_ledger::command::Scheme::{Fpps, Pplns, Pps, Solo};
 use raftpool_ledger::incentives::{Cost, Forecast};
@@ -11,17 +11,17 @@ use rand::{Rng, SeedableRng};
 
 use super::pool::*;
 
-/// What a block pays besides fees, and its fees.
+/// Block reward, excluding transaction fees.
 const BLOCK: u64 = 1_000_000_000;
 const FEES: u64 = BLOCK / 8;
-/// Shares of a rig on a day.
+/// Shares per rig per day.
 const ROUNDS: u64 = 4;
-/// 10,000 H/s find eight blocks a day.
+/// Network difficulty at which 10,000 H/s finds eight blocks a day.
 const NETWORK: u64 = 10_000 * 86_400 / 8;
-/// Days of work before anything is counted; the next one is a Monday.
+/// Days of mining before measurement starts. The following day is a Monday.
 const PAST_DAYS: u64 = 63;
 
-/// Address and hashes per second: 0 stands for the least share that there is.
+/// An address and its hashrate in H/s. A hashrate of 0 submits shares of the minimum difficulty.
 type Rig = (&'static str, u64);
 
 fn offer() -> Incentives {
@@ -38,7 +38,8 @@ fn offer() -> Incentives {
     }
 }
 
-/// Who is in every pool. Two are at the edge of a tier, and one comes every third day.
+/// Returns the rigs that mine in every simulation. Two are at a tier boundary, and one mines every
+/// third day.
 fn regulars(day: u64) -> Vec<Rig> {
     let mut rigs = vec![
         ("large", 2_500),
@@ -57,14 +58,15 @@ fn regulars(day: u64) -> Vec<Rig> {
 struct Simulation {
     books: Books,
     random: StdRng,
-    /// The rigs take them in turn.
+    /// Assigned to the rigs round-robin.
     schemes: Vec<Scheme>,
-    /// Further rigs by day.
+    /// Returns the additional rigs for a given day.
     own: fn(u64) -> Vec<Rig>,
 }
 
 impl Simulation {
-    /// A pool with a past and incentives off; `arrange` comes after the first day's work.
+    /// Creates a pool with mining history and incentives disabled. `arrange` runs after the first
+    /// day's shares.
     fn new(schemes: &[Scheme], own: fn(u64) -> Vec<Rig>, arrange: impl Fn(&mut Books)) -> Self {
         let mut pool = Self {
             books: Books::on(MONDAY, Incentives::default()),
@@ -98,7 +100,7 @@ impl Simulation {
         pool
     }
 
-    /// One of each rig, whose speed varies by a fifth.
+    /// Returns one share per rig, with the hashrate varied by up to 20%.
     fn shares(&mut self) -> Vec<Share> {
         let day = self.books.now_ms / DAY_MS - MONDAY;
         let rigs = regulars(day).into_iter().chain((self.own)(day));
@@ -113,7 +115,8 @@ impl Simulation {
         rigs.zip(self.schemes.iter().cycle()).map(share).collect()
     }
 
-    /// Each share solves a block as often as its difficulty says.
+    /// Mines for `days` days. Each share solves a block with a probability proportional to its
+    /// difficulty.
     fn mine(&mut self, days: u64) {
         for _ in 0..days {
             for _ in 0..ROUNDS {
@@ -131,7 +134,7 @@ impl Simulation {
         }
     }
 
-    /// All that is the operator's.
+    /// Returns the sum of the accounts that belong to the operator.
     fn wealth(&self) -> u128 {
         let accounts = self.books.accounts();
         accounts.pool_fees_atomic() + accounts.reserve_atomic + accounts.rounding_atomic
@@ -147,8 +150,9 @@ fn seed() -> u64 {
     std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap())
 }
 
-/// Each of six months is mined without incentives, forecast, and mined again with them. The income
-/// falls by the forecast within `replayed`, and by that of the month before within `following`.
+/// Mines each of six months without incentives, forecasts their cost, and mines the month again
+/// with them. The drop in income must match that month's forecast within `replayed`, and the
+/// previous month's within `following`.
 fn check_forecast(schemes: &[Scheme], replayed: f64, following: f64) {
     let mut pool = Simulation::new(schemes, |_| Vec::new(), |_| {});
     let (mut told, mut fell) = (Vec::new(), Vec::new());
@@ -181,7 +185,7 @@ fn check_forecast(schemes: &[Scheme], replayed: f64, following: f64) {
     assert!((in_all - 1.0).abs() < replayed / 2.0);
 }
 
-/// Two months of 211 blocks differ by 8 % in luck; this is four times that.
+/// Four times the 8% by which luck differs between two months of 211 blocks.
 const LUCK: f64 = 0.33;
 
 #[test]
@@ -189,13 +193,13 @@ fn income_falls_by_the_forecast_under_pplns() {
     check_forecast(&[Pplns], 0.02, LUCK);
 }
 
-/// The forecast goes by work, the fees by who was lucky.
+/// The forecast is based on work, whereas the fees depend on who finds blocks.
 #[test]
 fn income_falls_by_the_forecast_under_solo() {
     check_forecast(&[Solo], 0.08, LUCK);
 }
 
-/// What differs between months is who is above the edge of a tier.
+/// Months differ only in which miners are above a tier boundary.
 #[test]
 fn income_falls_by_the_forecast_under_pps_and_fpps() {
     check_forecast(&[Fpps], 0.001, 0.2);
@@ -208,12 +212,13 @@ fn income_falls_by_the_forecast_under_all_schemes_side_by_side() {
 }
 
 const OWN: [&str; 4] = ["x1", "x2", "x3", "x4"];
-/// The day of the rent, a Wednesday.
+/// The day on which hashrate is rented, a Wednesday.
 const RENTED_ON: u64 = PAST_DAYS + 2;
-/// In percent of the fees: what divisions may lose.
+/// Allowed loss from integer division, as a percentage of the fees.
 const ROUNDING: f64 = 0.001;
 
-/// Rebates, commissions and bonuses of a miner's four weeks, in percent of the fees that he paid.
+/// Returns a miner's rebates, commissions and bonuses over four weeks, as percentages of the fees
+/// paid.
 fn returns(
     what: &str,
     scheme: Scheme,
@@ -242,7 +247,8 @@ fn assert_near(found: [f64; 3], wanted: [f64; 3]) {
     assert!((0..3).all(is_near), "{found:?} is not {wanted:?}");
 }
 
-/// Four rigs of 300 H/s on so many addresses, and `x4` known to the pool.
+/// Returns four 300 H/s rigs spread over `addresses` addresses, plus a minimal rig that makes `x4`
+/// known to the pool.
 fn spread(addresses: usize) -> Vec<Rig> {
     (0..4).map(|rig| (OWN[rig % addresses], 300)).chain([("x4", 0)]).collect()
 }
@@ -255,7 +261,8 @@ fn splitting_joining_and_referring_oneself_gain_no_more_than_is_stated() {
         assert!(bonus > 3.0, "the control shares no bonus");
         assert_near(plain, [20.0, 0.0, bonus]);
 
-        // Both reach the mark. The rebate that they lose makes the pot a little larger.
+        // Both addresses reach the bonus threshold. Their smaller rebate slightly increases the
+        // bonus pool.
         let halves = returns("two addresses", scheme, |_| spread(2), |_| {});
         assert_near(halves, [15.0, 0.0, halves[2].clamp(bonus, bonus + 0.1)]);
         let quarters = returns("four addresses", scheme, |_| spread(4), |_| {});
@@ -267,7 +274,7 @@ fn splitting_joining_and_referring_oneself_gain_no_more_than_is_stated() {
         let refer_himself = |books: &mut Books| {
             books.refer(3, "x4");
             books.bind("x1", 3);
-            // A circle: commissions are no fees, and bring none.
+            // A referral cycle. Commissions are not fees, so they generate no further commissions.
             books.refer(4, "x1");
             books.bind("x4", 4);
         };
@@ -276,7 +283,8 @@ fn splitting_joining_and_referring_oneself_gain_no_more_than_is_stated() {
     }
 }
 
-/// More than the whole pool has, and six times what the best tier asks for.
+/// Returns the rented rigs, whose hashrate exceeds that of the rest of the pool and is six times
+/// the top tier's minimum.
 fn rented(day: u64) -> Vec<Rig> {
     vec![("x1", 4_000); if day == RENTED_ON { 4 } else { 0 }]
 }
@@ -297,7 +305,8 @@ fn renting_for_a_day_and_keeping_addresses_warm_gain_nothing() {
         let [rebate, ..] = returns("rents on top of his rigs", scheme, on_top, |_| {});
         assert!((rebate - 20.0).abs() < ROUNDING, "the tier of his own rigs");
 
-        // On an address of its own the rent leaves his rigs their steady days, and gets nothing itself.
+        // Renting on a separate address preserves the other rigs' active days, and the rented
+        // hashrate itself earns no incentives.
         let beside = |day| [vec![("x2", 300); 4], rented(day)].concat();
         let [rebate, _, bonus] = returns("rents beside his rigs", scheme, beside, |_| {});
         assert!(rebate < 20.0 && bonus > 0.0);

@@ -1,4 +1,4 @@
-//! A run of many steps, and other commands between any two of them.
+//! Tests of multi-step incentive runs, with other commands interleaved between the steps.
 
 use std::collections::BTreeSet;
 
@@ -15,12 +15,12 @@ fn miner(number: u64) -> String {
     format!("m{number}")
 }
 
-/// Who was brought by the user that is paid to the miner of the same number.
+/// Returns the address that `user` referred. The user's own payee is `miner(user)`.
 fn referred_by(user: u64) -> String {
     miner(REFERRERS + user)
 }
 
-/// Midnight after a Sunday on which everybody paid a fee of 30,000.
+/// Returns a ledger at the end of a Sunday on which every miner paid a fee of 30,000.
 fn crowd() -> Books {
     let mut books = Books::on(SUNDAY, rules());
     (1..=MINERS).for_each(|number| books.mine(&miner(number), 30));
@@ -32,7 +32,7 @@ fn crowd() -> Books {
     books
 }
 
-/// The books after each step of their run but the last.
+/// Returns a copy of the ledger after each step of its run except the last.
 fn gaps(mut books: Books) -> Vec<Books> {
     let mut gaps = Vec::new();
     for _ in 1..books.clone().finish_run() {
@@ -50,7 +50,8 @@ fn phase(books: &Books) -> CreditPhase {
     books.view().credit_run().unwrap().phase
 }
 
-/// 20 % of 30,000, and twice 10 % of the other 24,000.
+/// Checks for a rebate of 20% of 30,000, and a commission and a bonus of 10% each of the remaining
+/// 24,000.
 fn check_undisturbed(books: &Books) {
     for number in 1..=MINERS {
         let commission = if number <= REFERRERS { 2_400 } else { 0 };
@@ -157,7 +158,8 @@ fn an_address_that_changes_its_account_during_a_run_lifts_one_account_and_is_pai
             assert_eq!(books.got(&mover)[2], books.got("m2")[2]);
         }
     }
-    // Who goes over to an account that has had its turn stands alone that day.
+    // An address that moves to an account that was already processed counts on its own for that
+    // day.
     let possible = [[12_000, 12_000, 6_000], [6_000, 12_000, 12_000], [6_000; 3]];
     assert_eq!(lifted, possible.into());
 }
@@ -215,7 +217,8 @@ fn the_public_entries_of_rebates_do_not_tell_whose_fees_bring_a_commission() {
 
 const SHARERS: u64 = weights::MINERS_PER_STEP as u64 + 6;
 
-/// Midnight, and the last six miners of a block still wait. Each one's fee is 1,000.
+/// Returns a ledger at midnight in which the last six miners of a block are not yet credited. Each
+/// miner's fee is 1,000.
 fn half_handed_out(rules: Incentives) -> Books {
     let mut books = Books::on(MONDAY, rules);
     let share = |number| sample_share(&miner(number), 1, 1 << 20);

@@ -1,7 +1,7 @@
-//! Rebates, commissions and bonuses in the naive model, as docs/mining/incentives.md tells them.
+//! Naive model of rebates, commissions and bonuses, as specified in docs/mining/incentives.md.
 //!
-//! It keeps every day's work and every single fee, counts the calendar off day by day, and makes a
-//! whole run at once. `tests/incentives` has what happens between the steps of one.
+//! It stores every day's work and every fee, walks the calendar day by day, and performs a whole
+//! run at once. `tests/incentives` covers commands between the steps of a run.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,23 +12,22 @@ use raftpool_ledger::view::LedgerView;
 use super::people::People;
 use super::rules::DAY_MS;
 
-/// What the model knows of incentives.
 #[derive(Default)]
 pub struct GivingBack {
     rules: Option<Incentives>,
     pub people: People,
     pub pot: u64,
-    /// How often each case came up.
+    /// Number of occurrences of each case, for the coverage check.
     pub seen: BTreeMap<String, u64>,
-    /// By address and day.
+    /// Work by address and day.
     work: BTreeMap<String, BTreeMap<u64, u128>>,
-    /// What PPS and FPPS cost beyond whole units, in 2^-64.
+    /// Fractional PPS and FPPS fees by address, in 2^-64 atomic units.
     fractions: BTreeMap<String, u128>,
-    /// Those that no run has looked at.
+    /// Fees that no run has processed yet.
     fees: Vec<Fee>,
-    /// Of the newest run.
+    /// Credits from the latest run.
     credits: BTreeMap<String, Credit>,
-    /// The first day that had no run.
+    /// The first day that has had no run.
     next_day: u64,
     announced_on: u64,
 }
@@ -41,7 +40,7 @@ struct Fee {
     source: Account,
 }
 
-/// Where the money of a run goes, but for the pot's.
+/// The transfers of a run, excluding contributions to the bonus pool.
 #[derive(Default)]
 pub struct Run {
     pub credited: Vec<(String, u64)>,
@@ -49,7 +48,7 @@ pub struct Run {
 }
 
 impl GivingBack {
-    /// `None` is a refusal.
+    /// Applies new rules, or returns `None` if they are rejected.
     pub fn set_rules(&mut self, settings: &Settings, now_ms: u64) -> Option<()> {
         let rules = settings.incentives.as_deref().cloned();
         let new = rules.clone().unwrap_or_default();
@@ -93,7 +92,8 @@ impl GivingBack {
         *days.entry(now_ms / DAY_MS).or_default() += u128::from(work);
     }
 
-    /// The whole units of a fee in 2^-64, with what was carried on.
+    /// Adds `fee`, in 2^-64 atomic units, to the miner's carried fraction and returns the whole
+    /// units.
     pub fn carry(&mut self, miner: &str, fee: u128) -> u64 {
         let sum = self.fractions.entry(miner.into()).or_default();
         let whole = (*sum + fee) >> 64;
@@ -101,7 +101,7 @@ impl GivingBack {
         whole as u64
     }
 
-    /// Notes a fee of which `source` has kept so much, and says what is set aside of that.
+    /// Records a fee of which `source` retained `kept`, and returns the amount set aside from that.
     pub fn note_fee(
         &mut self,
         miner: &str,
@@ -126,7 +126,7 @@ impl GivingBack {
         set_aside
     }
 
-    /// What the books show of the newest run.
+    /// Asserts that the ledger's latest run matches the model.
     pub fn compare(&self, view: &LedgerView<'_>) {
         for miner in self.work.keys() {
             let newest = view.credits(miner, None, 1).unwrap().pop();
@@ -139,7 +139,7 @@ impl GivingBack {
         self.people.compare(view);
     }
 
-    /// Credits the day before `today`, unless that was done.
+    /// Credits the day before `today`, unless it was already credited.
     pub fn run(&mut self, today: u64, held: &BTreeSet<String>) -> Run {
         let mut run = Run::default();
         let days = self.next_day..today;
@@ -210,7 +210,7 @@ impl GivingBack {
         self.credits.insert(miner.into(), credit);
     }
 
-    /// A miner's credit of a day, with the tier and what it is found by.
+    /// Returns a miner's credit for `day`, with the rebate rate and the metrics that determine it.
     fn standing(&mut self, rules: &Incentives, miner: &str, day: u64) -> Credit {
         let together = self.people.counted_with(miner);
         let month: u128 = self.days(&together, day, 30).iter().sum();
@@ -236,7 +236,8 @@ impl GivingBack {
         }
     }
 
-    /// What the rules say, as far as what was set aside reaches.
+    /// Deducts `requested` from the remaining set-aside, capped at that remainder, and returns the
+    /// amount deducted.
     fn take(&mut self, case: &str, wanted: u64, left: &mut u64) -> u64 {
         let taken = wanted.min(*left);
         *left -= taken;
@@ -285,7 +286,8 @@ impl GivingBack {
         }
     }
 
-    /// The work of these addresses on each of so many days up to and with `last`.
+    /// Returns the combined work of `miners` for each of the `count` days up to and including
+    /// `last`.
     fn days(&self, miners: &[String], last: u64, count: u64) -> Vec<u128> {
         let known: Vec<_> = miners.iter().filter_map(|miner| self.work.get(miner)).collect();
         let on = |day| known.iter().filter_map(|days| days.get(&day)).sum();
@@ -293,7 +295,7 @@ impl GivingBack {
     }
 }
 
-/// The most that rules give of a fee, in ten-thousandths rounded up.
+/// Returns the largest part of a fee that `rules` can pay out, in basis points, rounded up.
 fn most_bps(rules: &Incentives) -> u32 {
     let tiers = rules.tiers.iter().map(|tier| &tier.rebate_bps);
     let rebates = tiers.chain(rules.address_rebates_bps.values()).chain(&[0]);
@@ -306,7 +308,7 @@ fn part(amount: u64, bps: u32) -> u64 {
     (u128::from(amount) * u128::from(bps) / 10_000) as u64
 }
 
-/// Those with work, and with at least half of the average of `sum` over `length` days.
+/// Counts the days whose work is nonzero and at least half of the daily average, `sum / length`.
 fn steady_days(days: &[u128], sum: u128, length: u64) -> u32 {
     let is_steady = |work: &&u128| **work > 0 && **work * 2 * u128::from(length) >= sum;
     days.iter().filter(is_steady).count() as u32

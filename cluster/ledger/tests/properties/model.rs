@@ -1,7 +1,8 @@
-//! The naive model: it keeps everything, and computes every answer from it with wide integers.
+//! A naive reference model of the ledger. It stores the full history and derives every result from
+//! it with wide integers.
 //!
-//! Work is laid out on a line in the order in which it came. The window is a stretch at the end
-//! of the line: it begins where the total minus the bound was at its largest so far.
+//! Work is laid out on a line in order of arrival. The window is a suffix of that line, starting at
+//! the highest value that the total minus the window size has had so far.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,10 +23,10 @@ use super::rules::{DAY_MS, Rules};
 
 const MAX_SUPPLY: u64 = 1_840_000_000_000_000;
 
-/// What the model says of a command; `None` is a refusal.
+/// The expected outcome of a command. `None` is a rejection.
 pub type Expected = Option<String>;
 
-/// An outcome as far as the model knows it.
+/// Reduces an outcome to the detail that the model predicts.
 pub fn summary(outcome: &Outcome) -> Expected {
     match outcome {
         Outcome::Rejected(_) => None,
@@ -43,7 +44,7 @@ pub struct Model {
     must_reconcile: bool,
     epochs: BTreeMap<u64, u64>,
     batches: BTreeSet<(u64, u64, u64)>,
-    /// Every piece of PPLNS work: whose, and how much.
+    /// The miner and score of all PPLNS work, in order of arrival.
     line: Vec<(String, u128)>,
     window_start: u128,
     work: BTreeMap<String, u128>,
@@ -51,19 +52,19 @@ pub struct Model {
     miners: BTreeMap<String, Money>,
     accounts: Sums,
     till: Till,
-    /// First topoheight and fees of each published sample of the network's blocks.
+    /// First topoheight and fees of each published network sample.
     samples: Vec<(u64, u64)>,
     payouts: Vec<Payout>,
     transactions: BTreeMap<Vec<u8>, usize>,
-    /// Hash, worker and end by address and id.
+    /// Hash, worker and expiry, keyed by address and token ID.
     tokens: BTreeMap<(String, Vec<u8>), Token>,
     guarded: BTreeSet<String>,
     time_ms: u64,
-    /// When each worker's ban is over, also when that is past.
+    /// Ban expiry by worker, including expired bans.
     bans: BTreeMap<(String, String), u64>,
     rules: Rules,
     pub incentives: GivingBack,
-    /// 0 before the first.
+    /// 0 until a version is finalized.
     finalized_version: u32,
 }
 
@@ -74,7 +75,7 @@ struct Booked {
     scheme: Scheme,
     difficulty: u64,
     score: u128,
-    /// Both in 2^-64 of an atomic unit.
+    /// `payment` and `fee` are in 2^-64 atomic units.
     payment: u128,
     fee: u128,
 }
@@ -85,11 +86,10 @@ struct Money {
     in_flight: u64,
     paid: u64,
     network_fees: u64,
-    /// What paid work earned beyond whole units, in 2^-64.
+    /// Fractional PPS and FPPS earnings, in 2^-64 atomic units.
     fraction: u128,
 }
 
-/// The pool's accounts.
 #[derive(Default, Debug, PartialEq)]
 struct Sums {
     income: u64,
@@ -103,7 +103,8 @@ struct Sums {
     network_fees_pool: u64,
 }
 
-/// What shares of PPS and FPPS said last, and whether they are paid.
+/// The block reward and income from the latest PPS or FPPS share, and whether the reserve is
+/// exhausted.
 #[derive(Default)]
 struct Till {
     is_exhausted: bool,
@@ -123,7 +124,7 @@ struct Block {
     is_forgotten: bool,
     height: u64,
     heights_late: u32,
-    /// What a settled one paid.
+    /// The amount received, once the block is settled.
     paid: Option<u64>,
 }
 
@@ -134,7 +135,7 @@ struct Payout {
     end: Option<End>,
     needs_approval: bool,
     is_approved: bool,
-    /// What the pool set aside for the fee, by the scheme it came from, in the order it is spent.
+    /// The pool's fee budget by source scheme, in spending order.
     pool_budget: Vec<(i32, u64)>,
     reserved_at_ms: u64,
 }
@@ -272,7 +273,7 @@ impl Model {
         Some("Done".into())
     }
 
-    /// What an operator decides about payouts.
+    /// Applies an operator's approval, rejection or abandonment of a payout.
     fn decide(&mut self, body: &Body) -> Expected {
         match body {
             Body::ApprovePayout(approve) => {
@@ -384,7 +385,7 @@ impl Model {
         Some(format!("credited {}, refused {refused}", accepted.len()))
     }
 
-    /// Samples of ten blocks each, one behind the other.
+    /// Accepts consecutive samples of ten blocks each.
     fn publish(&mut self, sample: &PublishNetworkSample) -> Expected {
         let known = (sample.first_topoheight, sample.fees_atomic);
         let last = self.samples.last().copied();
@@ -405,7 +406,7 @@ impl Model {
         counted.iter().sum::<u64>().checked_div(blocks).unwrap_or(0)
     }
 
-    /// What comes of the shares of one command.
+    /// Returns the accepted shares of one command, with their schemes and payments.
     fn assign(&mut self, shares: &[Share], is_finder: bool) -> Vec<Booked> {
         let settings = self.settings.clone().unwrap();
         let is_offered = |scheme| match scheme {
@@ -474,7 +475,7 @@ impl Model {
         accepted
     }
 
-    /// A share in order, before its scheme is decided.
+    /// Validates a share and returns it with its requested scheme, before any fallback to PPLNS.
     fn check(&self, share: &Share) -> Option<Booked> {
         let listener = Scheme::try_from(share.listener_scheme).ok()?;
         let scheme = match share.scheme {
@@ -786,7 +787,7 @@ impl Model {
                 (product / u128::from(budget)) as u64
             }
         };
-        // What no division can give goes to the first ones that bore something.
+        // The rounding remainder goes to the first payees that bore part of the fee.
         let mut left = budget - fee - payout.payees.iter().map(floor).sum::<u64>();
         for payee in &payout.payees {
             let extra = u64::from(left > 0 && floor(payee) < part(payee));
@@ -815,7 +816,8 @@ impl Model {
         Some("Done".into())
     }
 
-    /// Books an executed transaction once; `None` is a refusal, before anything is changed.
+    /// Records an executed transaction at most once. Returns `None`, without changing anything, if
+    /// it is rejected.
     fn find_spend(&mut self, spend: &ExecutedSpend) -> Option<()> {
         let owner = self.transactions.get(&spend.tx_hash).copied();
         let is_it = |end: &End| matches!(end, End::Confirmed(hash) if *hash == spend.tx_hash);
@@ -934,7 +936,7 @@ impl Model {
         payout.end = Some(end);
     }
 
-    /// Everything the model knows against what the read model answers.
+    /// Asserts that the ledger view matches the entire model.
     pub fn compare(&self, view: &LedgerView<'_>) {
         let window = self.window();
         let miners = view.miners(None, 1_000).unwrap();
@@ -983,7 +985,8 @@ impl Model {
         assert_eq!(payable, expected);
     }
 
-    /// Balances and accounts alone, which takes no longer as a story grows.
+    /// Compares only balances and accounts, so the cost does not grow with the length of the
+    /// scenario.
     pub fn compare_money(&self, view: &LedgerView<'_>) {
         for miner in view.miners(None, 1_000).unwrap() {
             let address = &miner.address;
@@ -1117,7 +1120,7 @@ impl Sums {
         self.income + self.deposits + self.reconciled
     }
 
-    /// Takes from the fees of the schemes, in this order.
+    /// Draws `amount` from the schemes' fee accounts in a fixed order.
     fn draw(&mut self, amount: u64) -> Vec<(i32, u64)> {
         let mut left = amount;
         let mut parts = Vec::new();
@@ -1133,7 +1136,7 @@ impl Sums {
         parts
     }
 
-    /// Spends some of what was drawn, the first parts first, and gives the rest back.
+    /// Spends `spent` from the drawn `parts` in order, and refunds the remainder.
     fn spend(&mut self, parts: &[(i32, u64)], spent: u64) {
         let mut left = spent;
         for (scheme, part) in parts {
@@ -1147,7 +1150,7 @@ impl Sums {
 }
 
 impl Block {
-    /// The fee, and who gets what of the rest.
+    /// Returns the pool fee and each miner's part of the remainder.
     fn split(&self, amount: u64) -> (u64, Vec<(String, u64)>) {
         let fee = u128::from(amount) * u128::from(self.fee_bps) / 10_000;
         let shared = amount - fee as u64;

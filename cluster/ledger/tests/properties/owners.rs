@@ -1,4 +1,4 @@
-//! Owners in the naive model: every session ever opened, and what was changed with it.
+//! Naive model of address owners: all sessions ever opened, and the changes made through them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,15 +7,14 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ChangeByOwner, CloseOwnerSession, OpenOwnerSession};
 use raftpool_ledger::view::LedgerView;
 
-/// Address, hash and challenge (a byte that stands for all of its bytes).
+/// Address, session hash and challenge. The latter two are represented by their first byte.
 type Session = (String, u8, u8);
 
-/// What owners did.
 #[derive(Default)]
 pub struct Owners {
-    /// When each session ends; 0 when it was closed before.
+    /// Expiry of each session, or 0 if it was closed early.
     sessions: BTreeMap<Session, u64>,
-    /// When the challenge of each session may be used again.
+    /// The time from which each session's challenge may be reused.
     used: BTreeMap<Session, u64>,
     hidden: BTreeSet<String>,
 }
@@ -65,7 +64,7 @@ impl Owners {
         Some("Done".into())
     }
 
-    /// Of everybody.
+    /// Ends all sessions of all addresses.
     pub fn end_all(&mut self) {
         self.sessions.values_mut().for_each(|until_ms| *until_ms = 0);
     }
@@ -78,7 +77,7 @@ impl Owners {
         Some(session.clone())
     }
 
-    /// Whether the owner may change something now.
+    /// Returns whether `change` names a session that is open at `now_ms`.
     pub fn may_change(&self, change: &ChangeByOwner, now_ms: u64) -> bool {
         self.open_one(&change.miner, &change.session_hash, now_ms).is_some()
     }
@@ -99,7 +98,7 @@ impl Owners {
     }
 }
 
-/// Sessions and changes of few addresses, so that many meet.
+/// Generates session commands and changes over few addresses, so that they often interact.
 pub fn commands() -> impl Strategy<Value = Body> {
     let miner = || prop_oneof![4 => Just("a"), 1 => Just("ab"), 1 => Just("nobody")];
     let threshold =
@@ -110,7 +109,7 @@ pub fn commands() -> impl Strategy<Value = Body> {
         2 => (miner(), 1_u8..4, 1_u8..12, 0_u64..4_000_000).prop_map(|(miner, hash, challenge, time_ms)| {
             Body::OpenOwnerSession(OpenOwnerSession {
                 miner: miner.into(),
-                // A session and a challenge belong together, but for those who use one again.
+                // The hash is derived from the challenge; `hash` varies to produce challenge reuse.
                 session_hash: vec![hash * 16 + challenge; 32],
                 challenge: vec![challenge; 16],
                 expires_at_ms: time_ms,

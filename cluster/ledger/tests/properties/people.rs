@@ -1,5 +1,7 @@
-//! Accounts of people in the naive model, as far as money depends on them: who owns which address,
-//! and who has brought whom. The stories log in before each change, so sessions have no age here.
+//! Naive model of user accounts, limited to the parts that affect funds: address ownership and
+//! referrals.
+//!
+//! The scenarios log in before each change, so sessions never expire here.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,16 +14,16 @@ use raftpool_ledger::view::LedgerView;
 use super::owners::Owners;
 use super::rules::DAY_MS;
 
-/// Everybody with an account, and every address with work.
+/// All user accounts, and all addresses that have submitted work.
 #[derive(Default)]
 pub struct People {
     pub are_referrals_offered: bool,
     pub first_share_ms: BTreeMap<String, u64>,
     users: BTreeMap<u64, User>,
     sessions: BTreeMap<Vec<u8>, u64>,
-    /// Referrer and day of the binding, by address.
+    /// Referrer and day of the referral, by address.
     bound: BTreeMap<String, (u64, u64)>,
-    /// What each address has brought its referrer.
+    /// Total commission that each address has generated for its referrer.
     brought: BTreeMap<String, u64>,
 }
 
@@ -35,7 +37,7 @@ struct User {
 }
 
 impl People {
-    /// `None` is a refusal.
+    /// Applies a command, or returns `None` if it is rejected.
     pub fn apply(&mut self, body: &Body, owners: &mut Owners, now_ms: u64) -> Option<()> {
         match body {
             Body::RegisterUser(new) => drop(self.users.insert(new.user_id, User::default())),
@@ -96,7 +98,8 @@ impl People {
         Some(())
     }
 
-    /// What came of it, as a case to be counted.
+    /// Applies a referral code to `miner`. Both variants of the result name the case for the
+    /// coverage check.
     pub fn bind(
         &mut self,
         miner: &str,
@@ -125,7 +128,7 @@ impl People {
         }
     }
 
-    /// The address and the others of its account.
+    /// Returns `miner` and the other addresses that its account owns.
     pub fn counted_with(&self, miner: &str) -> Vec<String> {
         match self.users.values().find(|user| user.owned.contains(miner)) {
             Some(user) => user.owned.iter().cloned().collect(),
@@ -133,7 +136,8 @@ impl People {
         }
     }
 
-    /// Who gets a commission of a miner's fees of a day, or why nobody does.
+    /// Returns the address that receives the commission on `miner`'s fees for `day`, or the reason
+    /// why there is none.
     pub fn payee_for(&self, miner: &str, day: u64) -> Result<String, &'static str> {
         let (id, bound_on) = self.bound.get(miner).ok_or("no commission: not bound")?;
         match self.users.get(id) {

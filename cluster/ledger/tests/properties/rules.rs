@@ -1,4 +1,4 @@
-//! The rules of payouts in the naive model: who is held, who wants what, and what a day took.
+//! Naive model of the payout rules: holds, miner preferences and the daily limit.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,19 +14,19 @@ use super::owners::Owners;
 
 pub const DAY_MS: u64 = 86_400_000;
 
-/// What the books hold beside money.
+/// The ledger's payout state other than funds.
 #[derive(Default)]
 pub struct Rules {
     pub held: BTreeSet<String>,
     /// Threshold and scheme by address.
     preferences: BTreeMap<String, (u64, Scheme)>,
-    /// Debits by day, without what was released on it.
+    /// Debits by day of reservation, excluding released payouts.
     days: BTreeMap<u64, u64>,
     pub owners: Owners,
 }
 
 impl Rules {
-    /// What comes of a command that moves no money.
+    /// Applies a command that moves no funds.
     pub fn apply(
         &mut self,
         body: &Body,
@@ -36,7 +36,7 @@ impl Rules {
         match body {
             Body::HoldAddress(hold) => self.hold(hold, is_known(&hold.miner)),
             Body::SetMinerPreferences(own) => self.prefer(own, is_known(&own.miner), settings),
-            // No story has it: it has tests of its own.
+            // No scenario generates the remaining commands; they have their own tests.
             _ => None,
         }
     }
@@ -74,7 +74,7 @@ impl Rules {
         Some("Done".into())
     }
 
-    /// What owners asked for of it; what they did not name stays.
+    /// Applies an owner's change. Omitted fields keep their values.
     pub fn change(
         &mut self,
         command: &ChangeByOwner,
@@ -100,7 +100,7 @@ impl Rules {
         Some("Done".into())
     }
 
-    /// The scheme of shares that name none.
+    /// Returns the scheme for shares that do not specify one.
     pub fn scheme(&self, miner: &str, listener: Scheme, settings: &Settings) -> Scheme {
         let own = self.preferences.get(miner).map(|(_, scheme)| *scheme);
         for scheme in [own.unwrap_or_default(), listener] {
@@ -118,7 +118,8 @@ impl Rules {
         settings.default_scheme()
     }
 
-    /// Whether a reservation fits, as far as money in single accounts does not say so.
+    /// Returns whether a reservation satisfies the daily limit, the fee rules and the holds. Miner
+    /// balances are not checked.
     pub fn allow(
         &self,
         command: &ReservePayout,
@@ -156,13 +157,13 @@ impl Rules {
         self.days.get(&(now_ms / DAY_MS)).copied().unwrap_or(0)
     }
 
-    /// Whether a miner with this balance may be paid when the pool's threshold is 1.
+    /// Returns whether a miner with this balance is payable when the pool's threshold is 1.
     pub fn is_payable(&self, address: &str, balance: u64) -> bool {
         let own = self.preferences.get(address).map_or(0, |(own, _)| *own);
         balance > 0 && balance >= own && !self.held.contains(address)
     }
 
-    /// Everything this knows against what the read model answers.
+    /// Asserts that the ledger view matches the model.
     pub fn compare(&self, view: &LedgerView<'_>, now_ms: u64) {
         let held = view.holds(None, 1_000).unwrap();
         let held: BTreeSet<_> = held.into_iter().map(|hold| hold.miner).collect();
@@ -181,7 +182,7 @@ fn miner() -> impl Strategy<Value = String> {
     (0_usize..5).prop_map(|number| ["a", "ab", "b", "c", "nobody"][number].to_owned())
 }
 
-/// Holds and preferences.
+/// Generates hold and preference commands.
 pub fn commands() -> impl Strategy<Value = Body> {
     let threshold = prop_oneof![Just(0), 900_u64..60_000];
     prop_oneof![
@@ -200,7 +201,7 @@ pub fn commands() -> impl Strategy<Value = Body> {
     ]
 }
 
-/// Changes the settings that are about payouts; mostly to none of these rules.
+/// Generates the payout settings: daily limit, approval threshold and network fee payer.
 pub fn settings() -> impl Strategy<Value = Settings> {
     let limit = prop_oneof![2 => Just(0_u64), 1 => 5_000_u64..100_000];
     let above = prop_oneof![1 => Just(None), 1 => (0_u64..3_000).prop_map(Some)];

@@ -1,5 +1,5 @@
-//! Random steps of sales against a naive model, in coins of 8 and 12 decimals and in currencies with and
-//! without cents. Every step is proposed twice.
+//! Property test of sales against a naive model, for coins with 8 and 12 decimals and currencies
+//! with and without cents. Each sale command is proposed twice.
 
 use proptest::prelude::*;
 use raftpool_ledger::command::{SaleResult as Told, SaleState as State};
@@ -18,7 +18,7 @@ enum Step {
     Pause(bool),
     Withdraw,
     Reserve(usize),
-    /// The first number counts back from the newest sale.
+    /// In this and the following variants, the first number counts back from the newest sale.
     Approve(usize),
     Attempt(usize),
     Note(usize, Told),
@@ -47,7 +47,8 @@ fn step() -> impl Strategy<Value = Step> {
 
 #[derive(Default)]
 struct Seller {
-    /// Balance minus debt is this minus the sales that are not returned.
+    /// Total credited. Subtracting the sales that were not returned gives the balance minus the
+    /// debt.
     credited: u64,
     has_been_paid: bool,
     returns: u32,
@@ -77,10 +78,10 @@ fn is_back(state: State) -> bool {
     state == State::Returned
 }
 
-/// The terms are those of `sample_gateway`, with a daily limit of 50,000.
+/// Uses the terms of `sample_gateway`, with a daily limit of 50,000.
 #[derive(Default)]
 struct Model {
-    /// Atomic units of a coin, times the billionths in a minor unit.
+    /// Atomic units per coin, multiplied by the billionths of a currency unit per minor unit.
     scale: u128,
     now_ms: u64,
     price: (u64, u64),
@@ -111,7 +112,7 @@ impl Model {
             && (seller.next_ms..self.price.1).contains(&now_ms)
             && !self.sales.iter().any(is_open);
         if is_possible {
-            // The fewest coins that are worth that much.
+            // The smallest amount of coins that is worth `gross`.
             let value = u128::from(gross) * self.scale;
             let amount = (value / rate..).find(|it| it * rate >= value).unwrap() as u64;
             self.sales.push(Sale {
@@ -226,7 +227,7 @@ impl Model {
         }
     }
 
-    /// The command of a step, and whether it succeeds.
+    /// Applies a step, and returns its command and whether that is expected to succeed.
     fn apply(&mut self, step: &Step) -> Option<(Body, bool)> {
         let count = self.sales.len();
         let find = |back: usize| Some((count.checked_sub(back + 1)?, (count - back) as u64));

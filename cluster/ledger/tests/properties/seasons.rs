@@ -1,6 +1,6 @@
-//! Random stories that last months, with incentives, against the naive model.
+//! Random scenarios that span months with incentives enabled, checked against the naive model.
 //!
-//! `RAFTPOOL_TEST_SEED` gives other stories; the seed of each is printed.
+//! `RAFTPOOL_TEST_SEED` selects other scenarios. Each scenario's seed is printed.
 
 use std::collections::BTreeMap;
 
@@ -23,14 +23,14 @@ use super::rules::DAY_MS;
 use super::steps::{self, Step};
 
 const STORIES: u64 = 250;
-/// Random commands of a story, without the further steps of its runs.
+/// Random commands per scenario, excluding the additional steps of incentive runs.
 const COMMANDS: usize = 400;
-/// Half a hash per second for 30 days: multiples of it often meet a bound exactly.
+/// The work of 0.5 H/s over 30 days. Its multiples often hit a threshold exactly.
 const WORK: u64 = 15 * 86_400;
-/// The later ones begin to work as the story goes on.
+/// The later addresses start mining as the scenario progresses.
 const MINERS: [&str; 9] = ["a", "ab", "b", "c", "pool", "d", "e", "f", "g"];
 
-/// What must come up how often, or the agreement would say little.
+/// The minimum number of occurrences of each case for the comparison to be meaningful.
 const CASES: [(&str, u64); 33] = [
     ("fee: PPLNS", 1_000),
     ("fee: SOLO", 300),
@@ -101,7 +101,7 @@ struct Story {
     commands: usize,
     users: [u64; 3],
     maturing: Vec<[u8; 32]>,
-    /// Steps of the short stories: payouts, moved funds, preferences and the network's fees.
+    /// Steps from the short scenarios: payouts, fund moves, preferences and network samples.
     others: Vec<Step>,
 }
 
@@ -123,7 +123,7 @@ impl Story {
             others: steps::steps(150).new_tree(&mut runner).unwrap().current(),
         };
         let users = story.users.map(register);
-        // The model has the rules of this version.
+        // The model implements the rules of this version.
         let finalize =
             Body::FinalizeVersion(FinalizeVersion { version: 3, reason: "test".into(), term: 1 });
         for body in steps::prologue().into_iter().chain([finalize]).chain(users) {
@@ -173,14 +173,15 @@ impl Story {
         }
     }
 
-    /// An overdrawn account is an error of `apply`, and an overflow in the model.
+    /// Applies a command to both the ledger and the model. An overdrawn account shows up as an
+    /// error in the ledger and as an overflow in the model.
     fn apply(&mut self, body: Body) {
         let is_run = matches!(body, Body::CreditMiners(_));
         let command = compose("test", self.now_ms, body);
         let outcome = self.log.append(&mut self.state, 1, command.clone());
         assert_eq!(summary(&outcome), self.model.apply(1, &command), "{command:?}: {outcome:?}");
         if is_run {
-            // With so few miners each phase is one step; what is left over must do nothing.
+            // With so few miners, each phase takes one step. Any extra steps must be no-ops.
             for _ in 0..3 {
                 self.log.append(&mut self.state, 1, command.clone());
             }
@@ -209,7 +210,7 @@ impl Story {
         };
         let any_ms = self.below(DAY_MS);
         self.now_ms = (self.now_ms / DAY_MS + days) * DAY_MS + self.pick([0, any_ms, DAY_MS - 1]);
-        // Who is bound between midnight and the run brings nothing of the day before.
+        // A referral made between midnight and the run earns no commission for the previous day.
         if self.below(8) == 0 {
             self.bind(self.users[0]);
         }
@@ -300,7 +301,7 @@ impl Story {
         }
     }
 
-    /// Often all that an account holds: a run must not count on any of it.
+    /// Moves funds, often an account's entire balance, since a run must not depend on them.
     fn move_funds(&mut self) {
         use Account::*;
         let (from, to) = self.pick([
@@ -363,7 +364,7 @@ impl Story {
         }
     }
 
-    /// An earlier command once more, as after a lost answer.
+    /// Repeats an earlier command, as after a lost response.
     fn repeat(&mut self) {
         let earlier = self.below(self.fresh()) as usize;
         let body = self.log.entries[earlier].1.body.clone().unwrap();
@@ -378,7 +379,7 @@ impl Story {
         session
     }
 
-    /// Opens a session of an address's owner, and returns its hash.
+    /// Opens an owner session for `miner` and returns its hash.
     fn sign(&mut self, miner: &str) -> Vec<u8> {
         let byte = self.fresh() as u8;
         self.apply(Body::OpenOwnerSession(OpenOwnerSession {
@@ -395,7 +396,7 @@ impl Story {
         MINERS[self.random.random_range(0..known)].into()
     }
 
-    /// A number that no earlier command had.
+    /// Returns a number that no earlier command has used.
     fn fresh(&self) -> u64 {
         self.log.entries.len() as u64
     }
@@ -413,7 +414,7 @@ impl Story {
     }
 }
 
-/// Of a user, and its code.
+/// Returns a user's name, which is also its referral code.
 fn name(user: u64) -> String {
     format!("user{user:04}")
 }

@@ -1,4 +1,4 @@
-//! Random commands over few names, so that they meet each other often.
+//! Strategies for random commands. They use few distinct names, so that commands often interact.
 
 use proptest::prelude::*;
 use raftpool_ledger::command::command::Body;
@@ -18,20 +18,21 @@ use raftpool_ledger::view::LedgerView;
 
 use super::{owners, rules};
 
-/// One step of a random story.
+/// One step of a random scenario.
 #[derive(Debug, Clone)]
 pub enum Step {
     /// A new command.
     Command(Body),
-    /// A command around the open payout, or the next one.
+    /// A command for the open payout or the next one.
     Payout(PayoutStep),
-    /// An earlier command once more, as after a lost answer.
+    /// A repeat of an earlier command, as after a lost response.
     Repeat(usize),
-    /// Another leader.
+    /// A leader change.
     NewTerm,
 }
 
-/// A command that mostly fits the state it meets; the skews make it miss.
+/// A payout command that is resolved against the current state. It is usually valid; the skews make
+/// it invalid.
 #[derive(Debug, Clone)]
 pub struct PayoutStep {
     verb: Verb,
@@ -54,13 +55,13 @@ enum Verb {
 }
 
 impl PayoutStep {
-    /// The command, for the state it will meet.
+    /// Builds the command for the state in `view`.
     pub fn resolve(&self, view: &LedgerView<'_>, term: u64) -> Body {
         let open = view.open_payout().unwrap().map(|payout| payout.id);
         let next = view.next_payout_id().unwrap();
         let term = term - self.term_skew.min(term);
         let payout_id = open.unwrap_or(next - 1) + self.id_skew;
-        // Names differ between payouts most of the time.
+        // Hashes usually differ between payouts.
         let tx_hash = vec![self.tx + 4 * payout_id as u8; 32];
         let settings = view.settings().unwrap().unwrap();
         let is_borne_by_pool = is_fee_borne_by_pool(&settings);
@@ -101,7 +102,7 @@ impl PayoutStep {
             }
             Verb::Reject => Body::RejectPayout(RejectPayout { payout_id, reason: "test".into() }),
             Verb::Reconcile { .. } => self.reconcile(view, tx_hash),
-            // Payouts must be paused for it: the first such step sees to that.
+            // Abandoning requires paused payouts, so pause them first.
             Verb::Abandon if view.payouts_paused().unwrap().is_none() && self.tx == 2 => {
                 pause(true)
             }
@@ -123,7 +124,7 @@ impl PayoutStep {
         let Verb::Reconcile { payees, nonce_skew, stable_height } = &self.verb else {
             unreachable!("only for reconciliations");
         };
-        // Payouts must be paused for it: the first such step sees to that.
+        // Reconciling requires paused payouts, so pause them first.
         if view.payouts_paused().unwrap().is_none() && self.tx > 0 {
             return Body::PausePayouts(PausePayouts {
                 paused: true,
@@ -161,7 +162,7 @@ impl PayoutStep {
     }
 }
 
-/// A payee who is debited a part of the balance in percent, mostly.
+/// Returns a payee who is debited `percent` percent of the balance.
 fn resolve_payee(
     view: &LedgerView<'_>,
     (address, percent, fee): &(String, u64, u64),
@@ -169,18 +170,18 @@ fn resolve_payee(
 ) -> Payee {
     let balance = view.miner(address).unwrap().map_or(0, |miner| miner.balance_atomic);
     let debit_atomic = (u128::from(balance) * u128::from(*percent) / 100) as u64;
-    // A little skew remains, to be refused.
+    // Occasionally leave a nonzero fee, to provoke a rejection.
     let fee = if is_borne_by_pool { fee / 55 } else { *fee };
     let transfer_atomic = debit_atomic.saturating_sub(fee);
     Payee { address: address.clone(), debit_atomic, transfer_atomic }
 }
 
-/// The settings every story begins with: all schemes are offered.
+/// Returns the initial settings of every scenario, which offer all schemes.
 pub fn first_settings() -> Body {
     change_settings(Settings { pps_offered: true, fpps_offered: true, ..sample_settings() })
 }
 
-/// What every story begins with: four miners with money.
+/// Returns the commands that start every scenario. They fund four miners and the reserve.
 pub fn prologue() -> [Body; 5] {
     let miners = ["a", "ab", "b", "c"];
     let shares = miners.iter().map(|miner| sample_share(miner, 25, 100)).collect();
@@ -193,7 +194,7 @@ pub fn prologue() -> [Body; 5] {
     ]
 }
 
-/// Commands that change nothing when they are applied again in the same order.
+/// Returns whether `command` changes nothing when the log is applied again in the same order.
 pub fn is_idempotent(command: &Command) -> bool {
     match &command.body {
         Some(Body::ChangeSettings(_)) => *command.body.as_ref().unwrap() == first_settings(),
@@ -202,7 +203,7 @@ pub fn is_idempotent(command: &Command) -> bool {
     }
 }
 
-/// Up to `length` steps.
+/// Generates fewer than `length` steps.
 pub fn steps(length: usize) -> impl Strategy<Value = Vec<Step>> {
     prop::collection::vec(step(), 1..length)
 }
@@ -363,17 +364,17 @@ fn payout_step() -> impl Strategy<Value = PayoutStep> {
 fn token() -> impl Strategy<Value = Body> {
     let make = (0_u8..3, 0_u8..2, 0_usize..3).prop_map(|(name, twist, end)| {
         let mut token_hash = vec![name; 32];
-        // The same id with another hash, which must never pass for the other.
+        // Two hashes can share an ID, and must never be mistaken for each other.
         token_hash[31] = twist;
         MakeToken {
             token_hash,
-            // The ledger's time begins at 1,000.
+            // Ledger time starts at 1,000.
             expires_at_ms: [0, 1, 1 << 60][end],
             worker: ["", "w", ""][end].into(),
             ..MakeToken::default()
         }
     });
-    // Fewer names than elsewhere, so that what is revoked was mostly made.
+    // Use fewer addresses than elsewhere, so that revoked tokens usually exist.
     let miner = || prop_oneof![3 => Just("a".to_owned()), 1 => Just("ab".to_owned())];
     prop_oneof![
         4 => (miner(), make).prop_map(|(miner, make)| Body::MakeToken(MakeToken { miner, ..make })),
@@ -440,7 +441,7 @@ fn funds() -> impl Strategy<Value = Body> {
         3 => prop::sample::select(INNER),
     ];
     let amount = prop_oneof![1 => Just(0_u64), 8 => 1_u64..2_000, 2 => 1_u64..300_000];
-    // Only miners who have worked: others would appear from nowhere in the model.
+    // Credit only miners who have submitted work, because the model does not create others.
     (from, to, amount, 0_usize..4).prop_map(|(from, to, amount_atomic, name)| {
         let miner = match to {
             Account::Mature => ["a", "b", "c", "pool"][name].to_owned(),

@@ -1,6 +1,6 @@
-//! The words of the stories about rebates, referrals and bonuses.
+//! Script commands for rebates, referrals and bonuses.
 //!
-//! Accounts are numbers; they register, log in and sign without a word.
+//! Accounts are identified by number. They register, log in and sign implicitly.
 
 use std::fmt::Write;
 
@@ -16,8 +16,12 @@ use raftpool_ledger::view::LedgerView;
 use super::{Result, Words, World, hash, number};
 
 impl World {
-    /// `credit`: one step of the daily run. `own a account=1`. `referrer a account=1`: the account's
-    /// commissions go to `a`. `bind a account=1`: the account has brought `a`.
+    /// Parses an incentive command:
+    ///
+    /// - `credit` performs one step of the daily run.
+    /// - `own a account=1` makes the account the owner of `a`.
+    /// - `referrer a account=1` directs the account's commissions to `a`.
+    /// - `bind a account=1` records that the account referred `a`.
     pub(super) fn incentive_command(&mut self, verb: &str, words: &Words<'_>) -> Result<Body> {
         if verb == "credit" {
             return Ok(Body::CreditMiners(CreditMiners {}));
@@ -57,8 +61,9 @@ impl World {
     }
 }
 
-/// Of a line of settings: `tiers=hashrate:days:rebate,…`, `referral=`, and `bonus=week` or `month`
-/// with `mark=`, `days=` and `pot=`, the pot's part of the fees.
+/// Parses the incentive fields of a `settings` line: `tiers=hashrate:days:rebate,…`, `referral=`,
+/// and `bonus=week` or `month` with `mark=`, `days=` and `pot=` (the bonus pool's part of the
+/// fees).
 pub(super) fn rules(words: &Words<'_>) -> Result<Option<Box<Incentives>>> {
     let tiers = words.text("tiers", "").split_terminator(',').map(tier);
     let mut rules = Incentives {
@@ -88,7 +93,7 @@ fn tier(text: &str) -> Result<FeeTier> {
     Ok(FeeTier { hashrate_min: part()?, days_min: part()? as u32, rebate_bps: part()? as u32 })
 }
 
-/// Of the newest run.
+/// Formats the credits of the latest run.
 pub(super) fn credits(view: &LedgerView<'_>) -> String {
     let (mut text, day) = (String::new(), view.credit_run().unwrap().day);
     for miner in view.miners(None, 100).unwrap() {

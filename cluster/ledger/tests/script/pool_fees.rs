@@ -30,7 +30,8 @@ pub(super) fn recipients(words: &Words<'_>) -> Result<BTreeMap<String, u32>> {
     Ok(recipients)
 }
 
-/// One line per day. Pages of a single command must add up to the same net income.
+/// Formats one line per day, and checks that paging one command at a time yields the same net
+/// income.
 pub(super) fn income(view: &LedgerView<'_>) -> String {
     let (mut paged, mut next) = (BTreeMap::<u64, i128>::new(), Some(0));
     while let Some(index) = next {

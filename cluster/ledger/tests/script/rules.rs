@@ -1,4 +1,4 @@
-//! The words of the stories about the rules of payouts: approvals, holds, preferences, limits.
+//! Script commands for the payout rules: approvals, holds, preferences and limits.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
@@ -8,7 +8,7 @@ use raftpool_ledger::command::{
 
 use super::{Result, Words, number};
 
-/// The command of a line; none when the verb is none of these.
+/// Parses a command, or returns `None` if `verb` does not belong to this module.
 pub(super) fn command(verb: &str, words: &Words<'_>) -> Option<Result<Body>> {
     let is_known =
         ["approve", "reject", "abandon", "reconcile", "hold", "unhold", "prefer"].contains(&verb);
@@ -26,7 +26,8 @@ fn build(verb: &str, words: &Words<'_>) -> Result<Body> {
             reason,
             keeps_nonce: words.number("keeps", 0)? > 0,
         }),
-        // The transaction's name and the payees, or nothing but the end.
+        // Takes a transaction name and payees, or no positional arguments if there is no spend to
+        // record.
         "reconcile" => Body::ReconcilePayouts(ReconcilePayouts {
             spend: match words.name(0) {
                 Ok(tx) => Some(ExecutedSpend {
@@ -58,7 +59,7 @@ fn build(verb: &str, words: &Words<'_>) -> Result<Body> {
     })
 }
 
-/// Whom a transaction paid how much: `address:amount`.
+/// Parses a transaction's payees, each written as `address:amount`.
 fn paid_to(words: &Words<'_>) -> Result<Vec<PaidTo>> {
     let paid = |word: &&str| {
         let (address, amount) = word.split_once(':').ok_or("want address:amount")?;
@@ -67,7 +68,7 @@ fn paid_to(words: &Words<'_>) -> Result<Vec<PaidTo>> {
     words.names.iter().skip(1).map(paid).collect()
 }
 
-/// The settings among a line's words that are about payouts.
+/// Applies the payout fields of a `settings` line.
 pub(super) fn set(settings: &mut Settings, words: &Words<'_>) -> Result<()> {
     settings.payout_daily_limit_atomic = words.number("daily", 0)?;
     let above = words.fields.get("approval");

@@ -1,9 +1,9 @@
-//! The words of the stories about sales.
+//! Script commands for sales.
 //!
-//! `gateway CURRENCY` offers the sample terms, `price CURRENCY NANO` sets the price, and
-//! `destination MINER` gives an address that account 1 owns a PayPal destination, for which
-//! `consent MINER` has the wallet sign. `sell MINER`, `attempt N`,
-//! `note RESULT`, `settle-refund MINOR ACCOUNT` and `resolve FROM TO` take the sale as `id=`.
+//! `gateway CURRENCY` offers the sample terms, and `price CURRENCY NANO` sets the price.
+//! `destination MINER` sets a PayPal destination for an address that account 1 owns, and `consent
+//! MINER` signs it with the wallet. `sell MINER`, `attempt N`, `note RESULT`, `settle-refund MINOR
+//! ACCOUNT` and `resolve FROM TO` take the sale ID as `id=`.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
@@ -55,7 +55,7 @@ fn state(name: &str) -> Result<SaleState> {
     Ok(SaleState::from_str_name(&name).ok_or("no such state")?)
 }
 
-/// Every sale, and the accounts that sales change.
+/// Formats all sales and the accounts that they affect.
 pub(super) fn show(view: &LedgerView<'_>) -> String {
     let mut lines = Vec::new();
     for sale in view.sales(None, 100).unwrap().into_iter().rev() {

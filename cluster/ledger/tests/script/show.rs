@@ -1,4 +1,4 @@
-//! What the stories print.
+//! Formatting of script output.
 
 use std::fmt::Write;
 
@@ -10,7 +10,7 @@ use raftpool_ledger::{Outcome, SCORE_OF_A_BLOCK};
 
 use super::{Result, Words, World, hash, incentives, number};
 
-/// An outcome as one or more lines.
+/// Formats an outcome as one or more lines.
 pub(super) fn outcome(outcome: &Outcome) -> String {
     match outcome {
         Outcome::SharesCredited { credited, refused } => {
@@ -25,7 +25,7 @@ pub(super) fn outcome(outcome: &Outcome) -> String {
     }
 }
 
-/// A score in blocks, rounded to the nearest ten-thousandth.
+/// Formats a score in blocks, rounded to four decimal places.
 fn blocks(score: u128) -> String {
     let score = (score * 10_000 + SCORE_OF_A_BLOCK / 2) / SCORE_OF_A_BLOCK;
     format!("{}.{:04}", score / 10_000, score % 10_000)
@@ -156,7 +156,7 @@ fn accounts(view: &LedgerView<'_>) -> String {
     text
 }
 
-/// The journal from its beginning, an entry a line, its lines below.
+/// Formats the journal from the start, with each entry's lines indented below it.
 fn journal(view: &LedgerView<'_>) -> String {
     let mut text = String::new();
     let amounts = |amounts: &std::collections::BTreeMap<Account, i64>| {

@@ -1,4 +1,4 @@
-//! Registration, addresses, credentials, and the end of an account.
+//! Tests of registration, addresses, credentials and account deletion.
 
 use raftpool_ledger::users::{credential_id, user_name};
 use raftpool_ledger::version_needed;
@@ -152,7 +152,7 @@ fn what_guards_an_account_takes_a_session_with_a_recent_proof() {
     }
     books.refused(as_user("token", Change::StepUp(books.password())), SessionNeeded);
     books.refused(follow_address("link", "b"), SessionNeeded);
-    // A token that has used up the day can still be ended.
+    // A token that has reached the daily limit can still be revoked.
     assert_eq!(books.room_for(|_, _| follow_address("token", "b")), 1_999);
     books.done(change(Change::EndCredential(credential_id(&hash("token")))));
     books.refused(follow_address("token", "b"), SessionOver);
@@ -186,7 +186,7 @@ fn a_deleted_user_leaves_nothing_but_totals() {
     books.done(manage_user(1, Action::Unlock(true)));
     assert_eq!(books.view().user_totals().unwrap().sealing_keys[&1], 1);
     books.done(change(Change::DeleteUser(true)));
-    // For so long its last notification is kept.
+    // Wait until the user's last notification expires.
     books.now_ms += raftpool_ledger::notices::KEPT_MS;
     books.sweep();
     let pairs = books.state.pairs();

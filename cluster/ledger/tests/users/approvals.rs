@@ -1,4 +1,4 @@
-//! Two approvals mean two people, and what else binds operators.
+//! Tests that two approvals require two people, and of other restrictions on operators.
 
 use raftpool_ledger::users::DELAY_MS;
 
@@ -12,7 +12,8 @@ fn settings(above_atomic: u64) -> Settings {
     }
 }
 
-/// The owner `ann` (10) and the cashier `bob` (11), whose sessions have their names.
+/// Returns a ledger with the owner `ann` (ID 10) and the cashier `bob` (ID 11). Their sessions are
+/// named after them.
 fn staffed(version: u32, above_atomic: u64) -> Books {
     let mut books = Books::of_version(version);
     books.done(change_settings(settings(above_atomic)));
@@ -32,7 +33,7 @@ fn approve() -> Body {
     Body::ApprovePayout(ApprovePayout { payout_id: 1, reason: "test".into() })
 }
 
-/// Pays 2,000 unless that needs approval.
+/// Pays 2,000 unless the payout needs approval. Returns whether it was paid.
 fn is_paid(books: &mut Books, payout_id: u64) -> bool {
     books.reserve(payout_id);
     books.is_done(sign_payout(payout_id))
@@ -73,7 +74,7 @@ fn one_owner_cannot_redirect_fees_while_two_approvals_are_required() {
     let mut books = staffed(8, 3_000);
     assert!(!act(&mut books, "ann", paying("ann")));
     books.done(paying("company"));
-    // Payouts now count together.
+    // Payouts now count cumulatively towards the approval threshold.
     assert!(is_paid(&mut books, 1) && !is_paid(&mut books, 2));
     assert!(!act(&mut books, "ann", paying("ann")));
     assert!(act(&mut books, "ann", paying("company")));

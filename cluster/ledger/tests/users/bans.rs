@@ -1,4 +1,4 @@
-//! Bans that operators impose on workers, addresses and networks.
+//! Tests of operator bans on workers, addresses and networks.
 
 use raftpool_ledger::bans::{BROAD_BANS_MAX, BanTarget};
 use raftpool_ledger::view;

@@ -1,4 +1,4 @@
-//! Books with a clock, and the commands that several subjects need.
+//! A test ledger with a clock, and command builders that several test modules share.
 
 pub use raftpool_ledger::UserRejection::*;
 pub use raftpool_ledger::command::by_user::Change;
@@ -25,12 +25,12 @@ pub struct Books {
     pub now_ms: u64,
     pub author: String,
     pub index: u64,
-    /// The coin that commands name.
+    /// The coin that commands apply to.
     pub coin: CoinId,
 }
 
 impl Books {
-    /// With work of the miners `a` and `b`.
+    /// Creates a ledger with no finalized version and with work from miners `a` and `b`.
     pub fn before_version_3() -> Self {
         let mut books = Self {
             state: MemoryState::default(),
@@ -45,12 +45,12 @@ impl Books {
         books
     }
 
-    /// User 1, `farm`, has the session `s` and follows `a`.
+    /// Creates a ledger in which user 1, `farm`, has the session `s` and follows `a`.
     pub fn new() -> Self {
         Self::of_version(raftpool_ledger::COMMAND_VERSION)
     }
 
-    /// The same under the rules of a command version.
+    /// Like `new`, but finalized at the given command version.
     pub fn of_version(version: u32) -> Self {
         let mut books = Self::before_version_3();
         books.done(Body::FinalizeVersion(FinalizeVersion {
@@ -63,7 +63,7 @@ impl Books {
         books
     }
 
-    /// And has contact 1.
+    /// Like `new`, but user 1 also has the confirmed contact 1.
     pub fn with_contact(channel: Channel) -> Self {
         let mut books = Self::new();
         books.done(add_contact("s", 1, channel, b"first"));
@@ -71,7 +71,8 @@ impl Books {
         books
     }
 
-    /// User 1 has had mailbox 1 and the wallet of `a` for three days, and `a` gets its commissions.
+    /// Creates a ledger in which user 1 has had email contact 1 and owned `a` for three days. `a`
+    /// receives the user's commissions.
     pub fn established(version: u32) -> Self {
         let mut books = Self::of_version(version);
         let incentives = Incentives { referral_bps: 1_000, ..Incentives::default() };
@@ -87,7 +88,7 @@ impl Books {
         books
     }
 
-    /// Lets the ledger's time pass too.
+    /// Advances the clock, and applies a sweep so that ledger time advances too.
     pub fn pass(&mut self, time_ms: u64) {
         self.now_ms += time_ms;
         self.done(sweep());
@@ -97,7 +98,7 @@ impl Books {
         self.run(body) == Outcome::Done
     }
 
-    /// Opens a session of user 1 with its present password.
+    /// Opens a session for user 1 with the current password.
     pub fn log_in(&mut self, session: &str) {
         self.done(Body::LogIn(LogIn {
             user_id: 1,
@@ -106,7 +107,7 @@ impl Books {
         }));
     }
 
-    /// A reset of user 1 that was asked for at this version of its secrets.
+    /// Applies a password reset for user 1 that was requested at `secrets_version`.
     pub fn reset(&mut self, secrets_version: u64, by: reset_password::By) -> Outcome {
         self.run(Body::ResetPassword(ResetPassword {
             user_id: 1,
@@ -126,7 +127,7 @@ impl Books {
         self.view().referrer(1).unwrap().unwrap_or_default().payee
     }
 
-    /// The security events that a contact of user 1 was told since a time.
+    /// Returns the security events queued for a contact of user 1 since `since_ms`, oldest first.
     pub fn warnings(&self, contact_id: u64, since_ms: u64) -> Vec<SecurityEvent> {
         let notices = self.notices().into_iter().rev().filter(|it| it.contact_id == contact_id);
         let facts = notices.flat_map(|it| it.facts).filter(|it| it.time_ms >= since_ms);
@@ -163,7 +164,7 @@ impl Books {
         }
     }
 
-    /// How many of the commands numbered from 100 on go through before a bound refuses one.
+    /// Applies commands numbered from 100, and returns how many succeed before a limit rejects one.
     #[track_caller]
     pub fn room_for(&mut self, mut body: impl FnMut(&mut Self, u64) -> Body) -> u64 {
         for count in 0..3_000 {
@@ -191,7 +192,7 @@ impl Books {
         self.view().authenticate(&hash(credential), self.now_ms).unwrap().is_some()
     }
 
-    /// The present password of user 1.
+    /// Returns a proof of user 1's current password.
     pub fn password(&self) -> Proof {
         Proof {
             secrets_version: self.user().secrets_version,
@@ -200,12 +201,12 @@ impl Books {
         }
     }
 
-    /// Those of user 1, newest first.
+    /// Returns user 1's notifications, newest first.
     pub fn notices(&self) -> Vec<Notice> {
         self.view().user_notices(1, None, usize::MAX).unwrap()
     }
 
-    /// Registers one more user, whose session is its name.
+    /// Registers another user and returns the user's name, which is also the session.
     pub fn join(&mut self, id: u64) -> String {
         let name = format!("user{id}");
         self.done(register_user(id, &name, &name));
@@ -219,7 +220,7 @@ impl Books {
         assert!(matches!(outcome, Outcome::SharesCredited { .. }), "{outcome:?}");
     }
 
-    /// What a signature of the wallet gives.
+    /// Opens an owner session, as a wallet signature would, and returns the proof of ownership.
     pub fn sign(&mut self, miner: &str) -> AddressProof {
         let session = hash(&self.index.to_string());
         self.done(Body::OpenOwnerSession(OpenOwnerSession {
@@ -236,7 +237,7 @@ impl Books {
         self.done(as_user(session, Change::OwnAddress(proof)));
     }
 
-    /// Reserves a payout of 2,000 to `a`, of which 1,990 arrive.
+    /// Reserves a payout that debits `a` by 2,000 and transfers 1,990.
     pub fn reserve(&mut self, payout_id: u64) {
         let share = Share { scheme: Scheme::Solo.into(), ..sample_share("a", 1, 100) };
         let block = [payout_id as u8; 32];
@@ -253,7 +254,7 @@ impl Books {
         }));
     }
 
-    /// Sweeps until nothing is due; how many steps that took.
+    /// Sweeps until nothing is due, and returns the number of steps.
     pub fn sweep(&mut self) -> u32 {
         let mut steps = 0;
         while self.view().is_sweep_due(self.now_ms).unwrap() {
@@ -277,7 +278,7 @@ pub fn hash(text: &str) -> Vec<u8> {
     credential_hash(text).to_vec()
 }
 
-/// By the first session of user 1.
+/// Wraps `change` in a command from user 1's first session.
 pub fn change(change: Change) -> Body {
     as_user("s", change)
 }
@@ -302,7 +303,7 @@ pub fn change_terms(session: &str, miner: &str) -> ChangeByOwner {
     }
 }
 
-/// Asserts that something bad happens under the rules of version 5, and no longer does.
+/// Asserts that a flaw occurs under command version 5 but not under version 6.
 #[track_caller]
 pub fn is_fixed(happens: impl Fn(u32) -> bool) {
     assert_eq!([5, 6].map(happens), [true, false]);
@@ -332,7 +333,7 @@ pub fn sign_payout(payout_id: u64) -> Body {
     })
 }
 
-/// Of user 1, about a worker of `a`, whose name is the key.
+/// Returns a finding for user 1 about a worker of `a`, keyed by the worker's name.
 pub fn finding(kind: NoticeKind, worker: &str) -> Finding {
     let fact = Fact {
         kind: kind.into(),
@@ -357,7 +358,7 @@ pub fn silent(worker: &str) -> Body {
     raise(vec![finding(NoticeKind::WorkerSilent, worker)])
 }
 
-/// For a minute, in a pool of four SMS a day.
+/// Claims a notification for one minute, with a pool-wide limit of four SMS a day.
 pub fn claim(notice_id: u64, claim_id: u64) -> Body {
     Body::ClaimNotices(ClaimNotices {
         term: 1,
@@ -368,7 +369,7 @@ pub fn claim(notice_id: u64, claim_id: u64) -> Body {
     })
 }
 
-/// What is tried again is due at once.
+/// Reports a delivery result. A retry is due immediately.
 pub fn note(notice_id: u64, claim_id: u64, delivery: Delivery) -> Body {
     let result =
         NoticeResult { notice_id, claim_id, delivery: delivery.into(), ..NoticeResult::default() };

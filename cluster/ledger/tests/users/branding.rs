@@ -1,4 +1,4 @@
-//! The pool's branding: what it accepts, and what it leaves in the audit log.
+//! Tests of the validation and auditing of the pool's branding.
 
 use raftpool_ledger::branding::{LOGO_BYTES_MAX, headline_of};
 use raftpool_ledger::coin::CoinId;

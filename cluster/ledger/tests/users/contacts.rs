@@ -1,4 +1,4 @@
-//! Who is told, and of what.
+//! Tests of contacts and notification rules.
 
 use raftpool_ledger::notices::switch;
 

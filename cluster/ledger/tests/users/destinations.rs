@@ -1,4 +1,4 @@
-//! Promise P13: only the wallet of an address redirects its income.
+//! Tests of guarantee P13: only an address's wallet can redirect its income.
 
 use prost::Message;
 use raftpool_ledger::command::Provider::Paypal;
@@ -11,7 +11,8 @@ use raftpool_ledger::{ACCESS_VERSION, version_needed};
 use super::books::*;
 use super::sales::credit;
 
-/// Account 1 owns `a`, which has 15 coins at 1 USD each. Session `t` has just set destination 7.
+/// Returns a ledger in which account 1 owns `a`, which has 15 coins at 1 USD each. Session `t` has
+/// just set destination 7.
 fn requested(version: u32) -> Books {
     let mut ledger = Books::established(version);
     ledger.done(change_settings(Settings {
@@ -25,7 +26,7 @@ fn requested(version: u32) -> Books {
     ledger
 }
 
-/// The same once the destination is in effect, with the fresh session `u`.
+/// Like `requested`, but with the destination in effect and a fresh session `u`.
 fn in_effect(version: u32) -> Books {
     let mut ledger = requested(version);
     if version >= ACCESS_VERSION {
@@ -45,7 +46,7 @@ fn is_paid_on_chain(ledger: &Books) -> bool {
     payable.iter().any(|it| it.0 == "a")
 }
 
-/// A signature for destination 7 over another challenge.
+/// Returns a signature for destination 7 over the given challenge.
 fn signature(challenge: u8) -> Body {
     Body::SignDestination(SignDestination {
         miner: "a".into(),
@@ -76,7 +77,7 @@ fn claim_all(ledger: &mut Books, sms_per_day_max: u64) {
     }));
 }
 
-/// The notifications that name an event, newest first.
+/// Returns the notifications that contain `event`, newest first.
 fn notifications(ledger: &Books, event: Event) -> Vec<Notice> {
     let mut all = ledger.notices();
     all.retain(|it| it.facts.iter().any(|fact| fact.security() == event));
@@ -245,7 +246,7 @@ fn many_inherited_destinations_are_reviewed_in_steps_and_each_once() {
     ledger.done(finalize_version(1));
     let kept = |ledger: &Books| notifications(ledger, Event::DestinationKept).len();
     assert_eq!(kept(&ledger), REVIEWED_MAX);
-    // The last one is replaced before the review reaches it.
+    // Replace the last destination before the review reaches it.
     ledger.log_in("u");
     ledger.done(sample_destination("u", "m9", Paypal, 8));
     assert_eq!(ledger.sweep(), 2);

@@ -1,11 +1,11 @@
-//! Groups, private names, and workers out of sight.
+//! Tests of worker groups, private worker names and cleared workers.
 
 use raftpool_ledger::command::change_workers::Place;
 use raftpool_ledger::view::UserWorker;
 
 use super::books::*;
 
-/// Something of each worker of `a`, in order of name.
+/// Returns `part` of each worker of `a`, ordered by worker name.
 fn seen<T>(books: &Books, part: fn(UserWorker) -> T) -> Vec<T> {
     let workers = books.view().user_workers(&books.user(), "a", None, 99).unwrap();
     workers.into_iter().map(part).collect()

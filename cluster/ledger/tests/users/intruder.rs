@@ -1,5 +1,6 @@
-//! Whatever an intruder does with a stolen password or session, the owner is notified; and if the owner
-//! secures the account within the delay, the intruder keeps no access and is paid nothing.
+//! Randomized test of an intruder with a stolen password or session. The owner is notified of every
+//! sensitive change. If the owner secures the account within the delay, the intruder retains no
+//! access and is paid nothing.
 
 use raftpool_ledger::ACCESS_VERSION;
 use raftpool_ledger::users::DELAY_MS;
@@ -10,19 +11,19 @@ use reset_password::By;
 
 use super::books::*;
 
-/// The intruder's address, and the ids of his contacts.
+/// The intruder's address. `CONTACTS` holds the IDs of the intruder's contacts.
 const THEIRS: &str = "b";
 const CONTACTS: [u64; 2] = [2, 3];
 
 struct Intrusion {
     books: Books,
     random: StdRng,
-    /// Every credential that he has had; the last session comes first.
+    /// Every credential that the intruder has held, starting with the latest session.
     held: Vec<String>,
 }
 
 impl Intrusion {
-    /// He knows every factor that the account has, since he has set them.
+    /// Logs in with every factor on the account, all of which the intruder added.
     fn log_in(&mut self) {
         let (user, session) = (self.books.user(), format!("session {}", self.books.index));
         let totp_step = if user.sealed_totp.is_empty() { 0 } else { user.totp_step + 1 };
@@ -39,7 +40,7 @@ impl Intrusion {
         self.held.insert(0, session);
     }
 
-    /// Whether it went through and is sensitive.
+    /// Performs a random action, and returns whether it was sensitive and succeeded.
     fn act(&mut self) -> bool {
         let (session, fresh) = (self.held[0].clone(), self.books.index.to_string());
         let id = *CONTACTS.choose(&mut self.random).unwrap();
@@ -82,7 +83,7 @@ impl Intrusion {
         self.books.is_done(body)
     }
 
-    /// Adds the holder's methods again, and returns the ID of her email address.
+    /// Restores the account holder's recovery methods, and returns the ID of the email contact.
     fn add_removed_methods(&mut self) -> u64 {
         let ledger = &mut self.books;
         ledger.log_in("holder");
@@ -135,7 +136,8 @@ fn intrude(seed: u64, version: u32) {
         assert_ne!(it.books.payee(), THEIRS, "seed {seed}");
     }
     it.books.pass(began_ms + DELAY_MS - 1 - it.books.now_ms);
-    // The mail was asked for before the intruder changed anything, and the owner has no factor of his.
+    // The reset email was requested before the intruder changed anything, and the owner has none of
+    // the intruder's factors.
     let secured = match it.random.random() {
         true => it.books.reset(0, By::ContactId(1)),
         false => it.books.reset_by_wallet("a"),

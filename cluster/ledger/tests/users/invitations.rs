@@ -1,11 +1,12 @@
-//! Invitations of operators.
+//! Tests of operator invitations.
 
 use raftpool_ledger::operators::{INVITATION_TIME_MS, INVITATIONS_MAX};
 use raftpool_ledger::users::DELAY_MS;
 
 use super::books::*;
 
-/// The owner `ann` (10) has invited the cashier `carl` with the secret `link`.
+/// Returns a ledger in which the owner `ann` (ID 10) has invited the cashier `carl` with the secret
+/// `link`.
 fn invited() -> Books {
     let mut books = Books::new();
     books.done(create_user(10, "ann", Role::Owner));

@@ -1,4 +1,4 @@
-//! Sessions, factors, locks and forgotten passwords.
+//! Tests of sessions, second factors, lockouts and password resets.
 
 use raftpool_ledger::command::reset_password::By;
 use raftpool_ledger::users::password_locked_until_ms;
@@ -13,7 +13,7 @@ fn enter(session: &str, proof: Proof) -> Body {
     })
 }
 
-/// Step 10 is used, and `rescue` is a recovery code.
+/// Returns a ledger with TOTP enabled, step 10 already used, and `rescue` as a recovery code.
 fn with_totp() -> Books {
     let mut books = Books::with_contact(Channel::Email);
     let recovery_codes = Some(RecoveryCodes { hashes: vec![hash("rescue")] });
@@ -56,7 +56,7 @@ fn a_code_used_on_two_nodes_opens_one_session() {
     for (session, proof) in [("one", code(&books, 11)), ("two", rescue(&books))] {
         books.refused(enter(session, Proof { has_password: false, ..proof.clone() }), ProofRefused);
         books.done(enter(session, proof.clone()));
-        // Its answer was lost.
+        // A retry after a lost response succeeds.
         books.done(enter(session, proof.clone()));
         books.refused(enter("other", proof), ProofRefused);
     }

@@ -1,4 +1,5 @@
-//! Funds that one owner moves stay subject to approval until they are paid (promise P13).
+//! Tests that funds moved by a single owner remain subject to approval until they are paid
+//! (guarantee P13).
 
 use raftpool_ledger::ACCESS_VERSION;
 use raftpool_ledger::command::Account::{Bonus, Deposits, FeesPplns, Mature};
@@ -21,8 +22,8 @@ pub fn two_approvals() -> Settings {
     }
 }
 
-/// The owner `ann` (10), the cashier `bob` (11), and the miner `b` with 160 coins. Nobody has changed
-/// who is paid for a day.
+/// Returns a ledger with the owner `ann` (ID 10), the cashier `bob` (ID 11), and the miner `b` with
+/// 160 coins. No operator has influenced payouts for a day.
 pub fn staffed(version: u32, settings: Settings) -> Books {
     let mut pool = Books::established(version);
     pool.done(change_settings(settings));
@@ -33,7 +34,7 @@ pub fn staffed(version: u32, settings: Settings) -> Books {
     pool
 }
 
-/// Gives a command in the panel, in a new session.
+/// Runs a command as operator `id` in a new panel session.
 pub fn act(pool: &mut Books, id: u64, body: Body) -> Outcome {
     let session = format!("panel {}", pool.index);
     pool.done(log_in(id, CredentialKind::PanelSession, &session));
@@ -48,12 +49,12 @@ pub fn by_owner(pool: &mut Books, body: Body) {
     assert_eq!(act(pool, 10, body), Outcome::Done);
 }
 
-/// The results under the released rules and under the present ones.
+/// Runs `scenario` under the command version before `ACCESS_VERSION`, and under `ACCESS_VERSION`.
 pub fn before_and_after<T>(scenario: impl Fn(u32) -> T) -> [T; 2] {
     [ACCESS_VERSION - 1, ACCESS_VERSION].map(scenario)
 }
 
-/// Has `a` paid through PayPal at 1 USD a coin, in sales of at most 9.80 USD.
+/// Sets up `a` to be paid through PayPal at 1 USD per coin, in sales of at most 9.80 USD.
 pub fn sell_through_paypal(pool: &mut Books) {
     let mut settings = pool.view().settings().unwrap().unwrap();
     let terms = settings.gateway.as_mut().unwrap();
@@ -109,7 +110,7 @@ fn cancel(pool: &mut Books, payout_id: u64) {
     by_owner(pool, Body::ReleasePayout(release));
 }
 
-/// Pays unless that needs approval; the owner then cancels the payout.
+/// Sends a payout and returns `true`, unless it needs approval, in which case the owner cancels it.
 fn is_paid(pool: &mut Books, miner: &str, amount_atomic: u64) -> bool {
     let (payout_id, waits) = reserve(pool, miner, amount_atomic);
     match waits {
@@ -119,7 +120,8 @@ fn is_paid(pool: &mut Books, miner: &str, amount_atomic: u64) -> bool {
     !waits
 }
 
-/// Sells from `a` unless that needs approval; the owner then rejects the sale.
+/// Completes a sale from `a` and returns `true`, unless it needs approval, in which case the owner
+/// rejects it.
 fn is_sold(pool: &mut Books) -> bool {
     let id = pool.view().next_sale_id().unwrap();
     pool.done(reserve_sale(id, "a"));
@@ -133,7 +135,8 @@ fn is_sold(pool: &mut Books) -> bool {
     !waits
 }
 
-/// How many payouts of the limit, up to `most`, an address gets today without approval.
+/// Attempts the given number of payouts of `LIMIT` to `miner`, and returns how many are paid
+/// without approval.
 fn payouts(pool: &mut Books, miner: &str, most: usize) -> usize {
     (0..most).filter(|_| is_paid(pool, miner, LIMIT)).count()
 }

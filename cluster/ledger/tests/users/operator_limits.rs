@@ -1,4 +1,4 @@
-//! What one operator account cannot change on its own (promise P13).
+//! Tests of the changes that a single operator account cannot make on its own (guarantee P13).
 
 use raftpool_ledger::ACCESS_VERSION;
 use raftpool_ledger::coin::CoinId;
@@ -25,7 +25,7 @@ fn limited() -> Settings {
     Settings { payout_daily_limit_atomic: 30 * COIN, donation_bps: 100, ..two_approvals() }
 }
 
-/// A pool whose second coin alone requires two approvals.
+/// Returns a pool in which only the second coin requires two approvals.
 fn with_strict_second_coin(version: u32) -> Books {
     let mut pool = staffed(version, sample_settings());
     let settings = Settings {

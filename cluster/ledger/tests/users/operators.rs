@@ -1,4 +1,4 @@
-//! Roles, and payouts that two must approve.
+//! Tests of roles and of payouts that need two approvals.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,8 @@ const SUPPORT: u64 = 12;
 const CASHIER: u64 = 13;
 const OWNER: u64 = 14;
 
-/// One operator of each role, which is its name and its session as well.
+/// Returns a ledger with one operator per role. The role's name is also the operator's name and
+/// session.
 fn staffed() -> Books {
     let mut books = Books::new();
     for (role, id) in ROLES.into_iter().zip(10..).skip(1) {
@@ -40,7 +41,8 @@ fn approve() -> Body {
     Body::ApprovePayout(ApprovePayout { payout_id: 1, reason: "test".into() })
 }
 
-/// Every command with empty fields, and those whose role hangs on a field, with the least role.
+/// Returns commands with the minimum role that they require: every command with empty fields, plus
+/// the variants whose role depends on a field.
 fn table() -> Vec<(Body, Option<Role>)> {
     let (support, cashier, owner) = (Some(Role::Support), Some(Role::Cashier), Some(Role::Owner));
     let empty = (10..256).filter_map(|tag| {
@@ -210,7 +212,7 @@ fn a_payout_that_wants_two_approvals_is_signed_only_after_those_of_two_operators
         ..sample_settings()
     }));
     books.reserve(1);
-    // What held at the reservation counts.
+    // The settings at the time of the reservation apply.
     books.done(change_settings(sample_settings()));
     assert_eq!(act(&mut books, "cashier", approve()), Outcome::Done);
     assert_eq!(act(&mut books, "cashier", approve()), no(ApprovedBefore));

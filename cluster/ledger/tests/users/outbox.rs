@@ -1,4 +1,4 @@
-//! From a fact to a notice, and what becomes of that.
+//! Tests of the notification outbox: queuing, batching, delivery and expiry.
 
 use prost::Message;
 use raftpool_ledger::notices::NOTICES_MAX;
@@ -9,7 +9,7 @@ fn due(books: &Books) -> Vec<Notice> {
     books.view().due_notices(books.now_ms, 999).unwrap()
 }
 
-/// Works off what is due; of which kinds it was.
+/// Claims all due notifications, reports `delivery` for each, and returns their kinds.
 fn send(books: &mut Books, delivery: Delivery) -> Vec<NoticeKind> {
     books.sweep();
     let due = due(books);
@@ -171,7 +171,7 @@ fn what_is_put_off_gathers_what_comes_meanwhile() {
 
 #[test]
 fn beyond_the_days_bound_there_is_one_notice_for_the_rest_and_still_room_for_security() {
-    // The confirmation was one of the pool's four SMS.
+    // The confirmation code used one of the pool's four daily SMS.
     for (channel, bound, sent) in [(Channel::Email, 20, 20), (Channel::Sms, 5, 3)] {
         let mut books = Books::with_contact(channel);
         for number in 0..bound + 7 {

@@ -1,4 +1,4 @@
-//! Promise P13: a password alone does not redirect referral commissions.
+//! Tests of guarantee P13: a password alone cannot redirect referral commissions.
 
 use raftpool_ledger::users::DELAY_MS;
 use raftpool_ledger::{ACCESS_VERSION, version_needed};
@@ -7,7 +7,7 @@ use super::books::*;
 
 const RELEASED: u32 = ACCESS_VERSION - 1;
 
-/// With a new session, as anyone with the password can.
+/// Applies `change` in a new session, as anyone with the password could.
 fn as_holder(ledger: &mut Books, change: Change) {
     let session = ledger.index.to_string();
     ledger.log_in(&session);
@@ -38,7 +38,7 @@ fn payee_after_delay(ledger: &mut Books) -> String {
     ledger.payee()
 }
 
-/// The account tracks `a` and has no referral code yet.
+/// Returns a ledger whose account follows `a` and has no referral code yet.
 fn without_code(version: u32) -> Books {
     let mut ledger = Books::of_version(version);
     let incentives = Incentives { referral_bps: 1_000, ..Incentives::default() };
@@ -49,7 +49,7 @@ fn without_code(version: u32) -> Books {
     ledger
 }
 
-/// A referred miner finds a block; returns the address that gets the commission.
+/// Settles a block found by a referred miner, and returns the address that receives the commission.
 fn earn(ledger: &mut Books) -> String {
     let share = Share {
         scheme: Scheme::Solo.into(),

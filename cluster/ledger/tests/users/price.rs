@@ -1,4 +1,4 @@
-//! The coin's price: an expired or held price is never the current one.
+//! Tests of the coin's price. An expired or held price is never the current price.
 
 use raftpool_ledger::{ACCESS_VERSION, view};
 
@@ -14,7 +14,7 @@ fn set(action: PriceAction, price: Price) -> Body {
     Body::SetPrice(SetPrice { action: action.into(), price: Some(price), reason: "test".into() })
 }
 
-/// Applies an action a minute later, and returns its price.
+/// Advances the clock by a minute, applies `action`, and returns the price that it used.
 fn act(books: &mut Books, action: PriceAction, price_nano: u64) -> Price {
     books.now_ms += MINUTE_MS;
     let price = usd(price_nano, books.now_ms);
@@ -198,7 +198,8 @@ fn a_manual_price_is_compared_with_a_live_feed_and_otherwise_with_the_latest_pri
     assert_eq!(reference(&ledger, "USD"), Some(50));
 }
 
-/// `a` has a balance, and a PayPal destination in effect under terms in USD.
+/// Returns a ledger in which `a` has a balance and an active PayPal destination, with sale terms in
+/// USD.
 fn with_seller() -> Books {
     let mut ledger = Books::established(raftpool_ledger::COMMAND_VERSION);
     ledger.done(change_settings(Settings {
@@ -243,7 +244,7 @@ fn a_seller_is_paid_on_chain_while_the_price_is_in_another_currency() {
     assert!(!is_paid_on_chain(&ledger));
 }
 
-/// A ledger in which the owner `ann` is logged in to the panel.
+/// Returns a ledger in which the owner `ann` is logged in to the panel.
 fn with_owner(version: u32) -> Books {
     let mut books = Books::of_version(version);
     books.done(create_user(10, "ann", Role::Owner));
@@ -270,7 +271,7 @@ fn an_owner_sets_a_price_in_the_panel_from_version_12_and_never_reports_one() {
     assert_eq!(current(&books), None);
 }
 
-/// P13
+/// Guarantee P13.
 #[test]
 fn while_two_approvals_are_required_the_price_changes_only_on_the_command_line() {
     let two = |above_atomic, settings| Settings {

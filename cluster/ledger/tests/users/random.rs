@@ -1,4 +1,5 @@
-//! Random commands of a few users, among them repeated and damaged ones, with a full scan after each.
+//! Applies random commands from a few users, including duplicate and corrupted ones, and verifies
+//! the entire state after each.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -135,7 +136,8 @@ impl Story {
         ])
     }
 
-    /// The same kind of command with one wrong byte, if that can be read.
+    /// Returns `body` with one byte corrupted, or unchanged if the result does not decode to the
+    /// same kind of command.
     fn damaged(&mut self, body: Body) -> Body {
         let mut bytes = Vec::new();
         body.encode(&mut bytes);
@@ -146,7 +148,7 @@ impl Story {
     }
 }
 
-/// Names of the commands that went through.
+/// Runs one scenario, and returns the names of the commands that succeeded.
 fn tell(seed: u64) -> BTreeSet<&'static str> {
     println!("seed {seed}");
     let mut story = Story {
@@ -191,6 +193,6 @@ fn tell(seed: u64) -> BTreeSet<&'static str> {
 fn random_commands_keep_every_index_right_an_owner_in_place_and_money_untouched() {
     let seed: u64 = std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap());
     let done = BTreeSet::from_iter((seed..seed + 5).flat_map(tell));
-    // The fifteen about users, and the restore.
+    // The fifteen user commands, plus the restore.
     assert_eq!(done.len(), 16, "{done:?}");
 }

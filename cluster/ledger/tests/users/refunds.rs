@@ -1,4 +1,4 @@
-//! Payments that come back, and attempts that had no effect.
+//! Tests of refunded payments and of attempts that had no effect.
 
 use raftpool_ledger::ACCESS_VERSION;
 use raftpool_ledger::command::SaleState as State;
@@ -8,10 +8,10 @@ use super::books::*;
 use super::sales::credit;
 
 const COIN: u64 = 100_000_000;
-/// What 15 coins pay at 1 USD each, after the spread and the fee.
+/// The proceeds of 15 coins at 1 USD each, after the spread and the fee.
 const NET_MINOR: u64 = 1_431;
 
-/// Sale 1 has the 15 coins of `a`, and its first attempt is committed.
+/// Returns a ledger in which sale 1 holds the 15 coins of `a` and its first attempt is committed.
 fn sending(version: u32) -> Books {
     let mut books = Books::established(version);
     books.done(change_settings(Settings {
@@ -41,7 +41,7 @@ fn sale(books: &Books) -> Sale {
     books.view().sale(1).unwrap().unwrap()
 }
 
-/// The miner's balance, and what the pool owes without having it.
+/// Returns the miner's balance and the pool's uncovered liabilities.
 fn balance_and_uncovered(books: &Books) -> (u64, u128) {
     let view = books.view();
     let balance_atomic = view.miner("a").unwrap().unwrap().balance_atomic;

@@ -1,4 +1,4 @@
-//! A ledger whose time a wrong clock has moved ahead.
+//! Tests of rewinding a ledger whose time was advanced by an incorrect clock.
 
 use prost::encoding::encode_varint;
 
@@ -18,7 +18,7 @@ fn credit_until_done(books: &mut Books) {
     }
 }
 
-/// A block of `a`, whose fee is 1,000.
+/// Settles a block found by `a`, with a fee of 1,000.
 fn earn(books: &mut Books) {
     let mut hash = [0xee; 32];
     hash[..8].copy_from_slice(&books.index.to_be_bytes());
@@ -27,8 +27,8 @@ fn earn(books: &mut Books) {
     books.done(settle_block(hash, 10_000, books.index));
 }
 
-/// Half of every fee is given back. The ledger has work, a credit, a payout, a session and a ban of the
-/// future.
+/// Returns a ledger with work, a credit, a payout, a session and a ban dated in the future. Half of
+/// every fee is rebated.
 fn affected() -> Books {
     let mut books = Books::with_contact(Channel::Email);
     books.now_ms = NOW_MS;
@@ -99,7 +99,7 @@ fn after_a_rewind_every_fee_gets_one_rebate_also_when_the_wrong_day_comes() {
     }
     books.now_ms += DAY_MS;
     credit_until_done(&mut books);
-    // Seven blocks, each with 9,000 and a rebate of 500.
+    // Seven blocks, each paying 9,000 plus a rebate of 500.
     let miner = books.view().miner("a").unwrap().unwrap();
     assert_eq!(miner.earned_atomic, 7 * 9_500);
 }

@@ -1,4 +1,5 @@
-//! Destinations, approvals and restores of sales (promise P3: never paid in both fiat and coins).
+//! Tests of destinations, approvals and restores for sales (guarantee P3: never paid in both fiat
+//! and coins).
 
 use raftpool_ledger::command::Provider::{Paypal, Stripe};
 use raftpool_ledger::command::SaleState as State;
@@ -20,7 +21,8 @@ pub fn credit(miner: &str, amount_atomic: u64) -> Body {
     })
 }
 
-/// `a` has 15 coins at 1 USD each and a pending destination, set by session `t`.
+/// Returns a ledger in which `a` has 15 coins at 1 USD each and a pending destination, set by
+/// session `t`.
 fn pending(settings: Settings) -> Books {
     pending_in(raftpool_ledger::COMMAND_VERSION, settings)
 }
@@ -79,7 +81,7 @@ fn restore(books: &mut Books) {
     restore_with(books, raftpool_ledger::COMMAND_VERSION);
 }
 
-/// A restore by a binary that knows this command version.
+/// Simulates a restore by a binary that supports command version `version`.
 fn restore_with(books: &mut Books, version: u32) {
     books.now_ms += HOUR_MS;
     books.done(Body::BeginAnew(BeginAnew { version, reason: "test".into() }));
@@ -247,7 +249,7 @@ fn a_sale_that_a_restore_lost_is_not_paid_again_and_its_key_is_not_reused() {
     reconcile_and_resume(&mut restored);
     assert_eq!(obstacle(&restored), Some(NoSale::BelowMinimum));
 
-    // The same ID, address and amount are still another payment.
+    // A sale with the same ID, address and amount is still a different payment.
     reconcile_and_resume(&mut unrecorded);
     unrecorded.done(credit("a", 3 * COIN));
     unrecorded.done(reserve_sale(1, "a"));
@@ -266,7 +268,7 @@ fn a_sale_that_was_open_in_the_backup_is_never_sent_again() {
     assert_eq!(sale(&listed, 1).state(), State::Paid);
     assert_eq!(balance_and_debt(&listed), (0, 0));
 
-    // In the lost period it was returned instead, and the coins were paid on chain.
+    // Alternatively, the sale was returned during the lost period and the coins were paid on chain.
     pause_until_reconciled(&mut books);
     reconcile_payment(&mut books, "a", 15 * COIN);
     reconcile_and_resume(&mut books);
@@ -300,7 +302,8 @@ fn a_rewind_does_not_prolong_the_life_of_a_key() {
     assert_eq!(sale(&books, 1).state(), State::Unknown);
 }
 
-/// A backup of the first version with sales, in which the destination of `a` is in effect.
+/// Returns a backup from the first version that supports sales, with the destination of `a` in
+/// effect.
 fn older_backup() -> Books {
     let mut books = pending_in(SALES_VERSION, sample_settings());
     books.pass(DELAY_MS);

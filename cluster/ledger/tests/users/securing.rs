@@ -1,4 +1,5 @@
-//! What securing an account reverts, and what it must not restore. Each fault is also shown at version 11.
+//! Tests of the changes that securing an account reverts, and of those that it must not restore.
+//! Each flaw is also demonstrated at command version 11.
 
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::users::DELAY_MS;
@@ -29,7 +30,8 @@ fn resets_by_mail(ledger: &mut Books, contact_id: u64) -> bool {
 
 type Reset = fn(&mut Books) -> bool;
 
-/// How each recovery method of [`Books::established`] is removed, and how it resets the password.
+/// Returns, for each recovery method of [`TestLedger::established`], the change that removes it and
+/// a password reset that uses it.
 fn methods() -> [(Change, Reset); 2] {
     [
         (Change::UnfollowAddress("a".into()), |ledger| resets_by_wallet(ledger, "a")),
@@ -140,7 +142,7 @@ fn an_intruders_wallet_from_the_first_hour_does_not_survive_securing() {
     assert!(resets_by_wallet(&mut ledger, "a"));
 }
 
-/// The threshold, the scheme, the token requirement and the tokens' labels.
+/// The threshold, the scheme, whether tokens are required, and the token labels.
 type Terms = (u64, Scheme, bool, Vec<String>);
 
 fn terms(ledger: &Books, miner: &str) -> Terms {
@@ -152,7 +154,7 @@ fn terms(ledger: &Books, miner: &str) -> Terms {
     })
 }
 
-/// Sets a threshold, requires tokens, and creates the token with this label.
+/// Returns a change that sets a threshold, requires tokens, and creates a token with `label`.
 fn new_terms(miner: &str, threshold_atomic: u64, label: &str) -> ChangeByOwner {
     let token = MakeToken {
         miner: miner.into(),
@@ -167,8 +169,8 @@ fn new_terms(miner: &str, threshold_atomic: u64, label: &str) -> ChangeByOwner {
     }
 }
 
-/// The account has owned `a` in the first coin and `x` in the second for days. Each has a threshold and
-/// the token `rig`, which is not required.
+/// Returns a ledger whose account has owned `a` in the first coin and `x` in the second for days.
+/// Each address has a threshold and the optional token `rig`.
 fn with_terms(version: u32) -> Books {
     let mut ledger = Books::established(version);
     ledger.done(add_coin(sample_coin(), sample_coin_settings()));
@@ -243,7 +245,7 @@ fn securing_keeps_what_the_wallet_has_set_since() {
             ..ChangeByOwner::default()
         }));
         secure(&mut ledger);
-        // An evicted account changes nothing.
+        // Securing an evicted account reverts nothing.
         let (threshold_atomic, _, is_token_required, _) = terms(&ledger, "a");
         assert_eq!((threshold_atomic, is_token_required), (700_000, evicts_account));
     }

@@ -1,4 +1,5 @@
-//! The policy for sensitive changes. Each weakness is shown under the earlier rules too.
+//! Tests of the policy for sensitive changes. Each weakness is also demonstrated under the earlier
+//! rules.
 
 use raftpool_ledger::users::{DELAY_MS, password_locked_until_ms};
 use reset_password::By;

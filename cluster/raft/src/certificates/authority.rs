@@ -1,4 +1,4 @@
-//! Making certificates.
+//! The cluster's certificate authority (CA).
 
 use std::fs::{self, File, OpenOptions};
 use std::io::Write;
@@ -15,25 +15,25 @@ use super::error::CertificateError;
 use super::name::PeerName;
 use super::{AUTHORITY_CERTIFICATE, AUTHORITY_KEY, NODE_CERTIFICATE, NODE_KEY};
 
-/// Certificates are valid a little before they are made: clocks differ.
+/// Certificates are backdated by this much to allow for clock skew.
 const BACKDATED: Duration = Duration::hours(1);
 const AUTHORITY_VALID: Duration = Duration::days(3_650);
 const COMMON_NAME: &str = "raftpool cluster ";
 
-/// What a node's certificate says beside whose it is.
+/// Options for issuing a node certificate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CertificateTerms {
-    /// Further names for the node, for other programs; the cluster itself asks for none of them.
+    /// Additional names for use by other programs. The cluster itself does not check them.
     pub dns_names: Vec<String>,
-    /// For how many days it is good, from now on.
+    /// Validity period in days, starting now.
     pub days: u32,
 }
 
 impl CertificateTerms {
-    /// Days for which certificates are good unless something else is said. The cluster renews them when
-    /// a third has passed, if a member keeps the authority.
+    /// Default validity in days. If a member holds the CA key, the cluster renews certificates
+    /// after a third of their lifetime.
     pub const DAYS: u32 = 90;
-    /// Longest time that can be asked for.
+    /// Maximum validity in days.
     pub const DAYS_MAX: u32 = 398;
 }
 
@@ -43,7 +43,7 @@ impl Default for CertificateTerms {
     }
 }
 
-/// Signs the certificates of one cluster's nodes. Whoever has its key can be any node.
+/// Signs the node certificates of one cluster. Anyone with its key can impersonate any node.
 pub struct CertificateAuthority {
     cluster_id: [u8; 16],
     certificate: String,
@@ -52,10 +52,11 @@ pub struct CertificateAuthority {
 }
 
 impl CertificateAuthority {
-    /// Makes the authority of a cluster: `ca.pem`, and `ca.key`, which only its owner can read.
+    /// Creates a cluster's CA as `ca.pem` and `ca.key`. Only the file's owner can read the key.
     ///
     /// # Errors
-    /// When there is one already, or the files cannot be written.
+    ///
+    /// Fails if a CA already exists in `directory` or the files cannot be written.
     pub fn create(
         directory: &Path,
         cluster_id: [u8; 16],
@@ -83,10 +84,11 @@ impl CertificateAuthority {
         Self::load(directory)
     }
 
-    /// Opens an authority that was made before.
+    /// Loads an existing CA.
     ///
     /// # Errors
-    /// When its files cannot be read, or are not those of a cluster's authority.
+    ///
+    /// Fails if the files cannot be read or do not belong to a cluster CA.
     pub fn load(directory: &Path) -> Result<Self, CertificateError> {
         let path = directory.join(AUTHORITY_CERTIFICATE);
         let certificate =
@@ -104,15 +106,12 @@ impl CertificateAuthority {
         Ok(Self { cluster_id, certificate, key, issuer })
     }
 
-    /// The cluster whose nodes it names.
     pub fn cluster_id(&self) -> [u8; 16] {
         self.cluster_id
     }
 
-    /// As [`issue_with`](Self::issue_with), on the usual terms and with further DNS names.
-    ///
-    /// # Errors
-    /// As there.
+    /// Like [`issue_with`](Self::issue_with), with the default validity and the given additional
+    /// DNS names.
     pub fn issue(
         &self,
         directory: &Path,
@@ -125,12 +124,14 @@ impl CertificateAuthority {
         self.issue_with(directory, node_id, &terms, now_ms)
     }
 
-    /// Makes a node's certificate and key, and puts them into `directory` with the authority's
-    /// certificate: `node.pem`, `node.key` (which only its owner can read) and `ca.pem`. What was
-    /// there before is replaced; running nodes take it up by themselves.
+    /// Creates a node's certificate and key, and writes `node.pem`, `node.key` (readable only by
+    /// its owner) and `ca.pem` to `directory`.
+    ///
+    /// Existing files are replaced, and a running node reloads them automatically.
     ///
     /// # Errors
-    /// When a name is no DNS name, or a file cannot be written.
+    ///
+    /// Fails if a name is not a valid DNS name or a file cannot be written.
     pub fn issue_with(
         &self,
         directory: &Path,
@@ -147,16 +148,15 @@ impl CertificateAuthority {
         put(AUTHORITY_CERTIFICATE, &self.certificate, 0o644)
     }
 
-    /// Puts the authority's key beside a node's certificate, so that the node renews certificates.
-    ///
-    /// # Errors
-    /// When the file cannot be written.
+    /// Writes the CA key next to a node's certificate, so that the node can sign renewals.
     pub fn share_key(&self, directory: &Path) -> Result<(), CertificateError> {
         write(&directory.join(AUTHORITY_KEY), self.key.as_bytes(), 0o600)
     }
 
-    /// Makes a certificate, as PEM, for a node that has made its key itself and shows only the public
-    /// one, as DER. `dns_names` are those that its certificate had before.
+    /// Signs a certificate for a key that the node generated itself, and returns it as PEM.
+    ///
+    /// `public_key` is DER-encoded, and `dns_names` are the additional names of the node's previous
+    /// certificate.
     pub(crate) fn renew(
         &self,
         node_id: u64,
@@ -209,7 +209,7 @@ fn validity(now_ms: u64, valid: Duration) -> (OffsetDateTime, OffsetDateTime) {
     (now.saturating_sub(BACKDATED), now.saturating_add(valid))
 }
 
-/// The cluster in an authority's name.
+/// Parses the cluster ID from a CA certificate's common name.
 fn cluster_of(certificate: &str) -> Option<[u8; 16]> {
     let (_, pem) = x509_parser::pem::parse_x509_pem(certificate.as_bytes()).ok()?;
     let certificate = pem.parse_x509().ok()?;
@@ -223,8 +223,11 @@ fn create_directory(path: &Path) -> Result<(), CertificateError> {
     fs::create_dir_all(path).map_err(CertificateError::file("create directory", path))
 }
 
-/// Makes `path` hold `content`, all or nothing. It keeps the owner and the group's access of the file
-/// that it replaces; a new one gets the owner of its directory. Others get no more than `mode` says.
+/// Atomically replaces the file at `path` with `content`.
+///
+/// The owner and group read access are copied from the replaced file, or else from the node key
+/// next to it. Without either, the file gets the directory's owner. All other permissions come from
+/// `mode`.
 pub(super) fn write(path: &Path, content: &[u8], mode: u32) -> Result<(), CertificateError> {
     let temporary = path.with_extension("tmp");
     match fs::remove_file(&temporary) {
@@ -244,7 +247,8 @@ pub(super) fn write(path: &Path, content: &[u8], mode: u32) -> Result<(), Certif
     fs::rename(&temporary, path).map_err(CertificateError::file("rename to", path))
 }
 
-/// Without this, a file that root writes would lock the node's user out.
+/// Copies ownership and group read access to `file`. Otherwise, a file written by root would be
+/// unreadable to the node's user.
 fn adopt_owner(file: &File, path: &Path, mode: u32) -> std::io::Result<()> {
     let replaced = fs::metadata(path).ok();
     let beside = || fs::metadata(path.with_file_name(NODE_KEY)).ok();
@@ -256,7 +260,7 @@ fn adopt_owner(file: &File, path: &Path, mode: u32) -> std::io::Result<()> {
     let own = file.metadata()?;
     if (own.uid(), own.gid()) != (model.uid(), model.gid()) {
         match fchown(file, Some(model.uid()), Some(model.gid())) {
-            // Only root may give a file away, and only root's files are a problem.
+            // Only root can change a file's owner, and only root-owned files cause a problem.
             Err(_) if own.uid() != 0 => return Ok(()),
             changed => changed?,
         }

@@ -1,4 +1,4 @@
-//! The name in a node's certificate.
+//! Node names in certificates.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -9,17 +9,15 @@ use x509_parser::prelude::{FromDer, X509Certificate};
 
 const DOMAIN: &str = "raftpool.internal";
 
-/// Whom a certificate is for.
+/// The node and cluster that a certificate identifies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct PeerName {
-    /// The cluster.
     pub cluster_id: [u8; 16],
-    /// The node.
     pub node_id: u64,
 }
 
 impl PeerName {
-    /// The name a certificate gives its owner; `None` when it gives none, or more than one.
+    /// Returns the certificate's node name, or `None` unless it has exactly one.
     pub(crate) fn of(certificate: &X509Certificate<'_>) -> Option<Self> {
         let names = certificate.subject_alternative_name().ok()??;
         let mut found = names.value.general_names.iter().filter_map(|name| match name {
@@ -32,13 +30,13 @@ impl PeerName {
         }
     }
 
-    /// The name that every node's certificate has beside its own, for callers that do not know
-    /// yet which node they will find at an address.
+    /// Returns the shared name that every node certificate also carries, for callers that do not
+    /// yet know which node is at an address.
     pub(crate) fn of_anybody(cluster_id: [u8; 16]) -> String {
         format!("any.{}.{DOMAIN}", hex::encode(cluster_id))
     }
 
-    /// Reads a name as [`Display`](fmt::Display) writes it, and nothing else.
+    /// Parses a name, accepting only the exact form that [`Display`](fmt::Display) produces.
     pub fn parse(text: &str) -> Option<Self> {
         let (node, rest) = text.strip_prefix("node-")?.split_once('.')?;
         let cluster = rest.strip_suffix(DOMAIN)?.strip_suffix('.')?;
@@ -46,28 +44,30 @@ impl PeerName {
             cluster_id: hex::decode(cluster).ok()?.try_into().ok()?,
             node_id: node.parse().ok()?,
         };
-        // One name, one spelling.
+        // Reject non-canonical spellings.
         (name.to_string() == text).then_some(name)
     }
 }
 
-/// What a peer's certificate says, which the authority has signed.
+/// The identity in a peer's CA-signed certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Shown {
     pub(crate) name: PeerName,
-    /// Since when it is valid, in milliseconds since the Unix epoch.
+    /// Start of validity, in milliseconds since the Unix epoch.
     pub(crate) from_ms: u64,
 }
 
 impl Shown {
-    /// Reads the first of the certificates that a peer has shown; `None` when it names no node.
+    /// Parses the leaf of a peer's certificate chain. Returns `None` if it does not identify a
+    /// node.
     pub(crate) fn by(certificates: Option<&[CertificateDer<'_>]>) -> Option<Self> {
         let (_, certificate) = X509Certificate::from_der(certificates?.first()?).ok()?;
         Some(Self { name: PeerName::of(&certificate)?, from_ms: valid_from_ms(&certificate) })
     }
 }
 
-/// What a certificate names beside the node, for other programs: hosts and IP addresses.
+/// Returns the certificate's additional host names and IP addresses, which are for use by other
+/// programs.
 pub(crate) fn further_names(certificate: &CertificateDer<'_>) -> Vec<String> {
     let Ok((_, certificate)) = X509Certificate::from_der(certificate) else {
         return Vec::new();
@@ -96,7 +96,7 @@ fn address_text(bytes: &[u8]) -> Option<String> {
     Some(address.to_string())
 }
 
-/// Since when a certificate is valid, in milliseconds since the Unix epoch.
+/// Returns the start of a certificate's validity, in milliseconds since the Unix epoch.
 pub(super) fn valid_from_ms(certificate: &X509Certificate<'_>) -> u64 {
     let seconds = certificate.validity().not_before.timestamp();
     u64::try_from(seconds).unwrap_or(0).saturating_mul(1_000)

@@ -1,4 +1,4 @@
-//! A node's certificates as it uses them, followed when the files change.
+//! Loads a node's certificates, and reloads them when the files change.
 
 use std::fs;
 use std::hash::{DefaultHasher, Hasher};
@@ -23,12 +23,12 @@ use super::{AUTHORITY_CERTIFICATE, NODE_CERTIFICATE, NODE_KEY, RENEWED, authorit
 use crate::Identity;
 use crate::monitor::every;
 
-/// How often the files are looked at.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Failed reloads in a row that are a problem: files are replaced one by one, and soon fit again.
+/// Consecutive reload failures that are not reported. Files are replaced one at a time, so they can
+/// briefly mismatch.
 const FAILURES_TOLERATED: u32 = 3;
 
-/// The certificates of one node. Connections made before a change keep what they began with.
+/// A node's current certificates. A reload does not affect existing connections.
 pub struct CertificateStore {
     source: Source,
     identity: Identity,
@@ -36,22 +36,21 @@ pub struct CertificateStore {
     reload_problem: ArcSwapOption<String>,
 }
 
-/// Where the certificates are.
+/// The locations of the certificate files.
 struct Source {
-    /// Where operators put them.
+    /// The directory that operators provision.
     directory: PathBuf,
-    /// Where the node puts the one it got by itself; it counts while it is the newer one.
+    /// The file with the automatically renewed certificate, which is used while it is the newer
+    /// one.
     renewed: Option<PathBuf>,
     clock: Option<Arc<dyn Clock>>,
 }
 
-/// One set of certificates.
+/// One loaded set of certificates.
 pub(crate) struct Material {
-    /// Rises with every change.
+    /// Incremented on every reload.
     pub(crate) generation: u64,
-    /// For the listener.
     pub(crate) server: Arc<ServerConfig>,
-    /// For connections to others.
     pub(crate) client: Arc<ClientConfig>,
     node_from_ms: u64,
     node_expires_at_ms: u64,
@@ -60,14 +59,17 @@ pub(crate) struct Material {
     stamp: Stamp,
 }
 
-/// Hashes of the files. Time and size would not tell that one was replaced: a renewed certificate is
-/// as long as the old one, and times are coarse, or fixed by whatever deploys the files.
+/// Hashes of the files' contents.
+///
+/// Modification time and size cannot detect a replacement: a renewed certificate has the same
+/// length as the old one, and timestamps can be coarse or fixed by the deployment tool.
 type Stamp = [Option<u64>; 4];
 
-/// Whom the certificate in a directory is for.
+/// Returns the name in the node certificate in `directory`.
 ///
 /// # Errors
-/// When there is none, or it names no node of a cluster.
+///
+/// Fails if the certificate is missing or does not identify a cluster node.
 pub fn certified_name(directory: &Path) -> Result<PeerName, CertificateError> {
     let path = directory.join(NODE_CERTIFICATE);
     let pem = fs::read(&path).map_err(CertificateError::file("read", &path))?;
@@ -76,20 +78,19 @@ pub fn certified_name(directory: &Path) -> Result<PeerName, CertificateError> {
 }
 
 impl CertificateStore {
-    /// Reads the certificates in a directory: `node.pem`, `node.key` and `ca.pem`.
+    /// Loads `node.pem`, `node.key` and `ca.pem` from `directory`.
     ///
     /// # Errors
-    /// When one is missing or unusable, or they are those of another node or cluster.
+    ///
+    /// Fails if a file is missing or invalid, or the certificate belongs to another node or
+    /// cluster.
     pub fn open(directory: &Path, identity: Identity) -> Result<Self, CertificateError> {
         let source = Source { directory: directory.into(), renewed: None, clock: None };
         Self::open_source(source, identity)
     }
 
-    /// As `open`, with the certificate that the node may have renewed by itself in its data directory,
-    /// and the clock by which peers' certificates are judged.
-    ///
-    /// # Errors
-    /// As [`CertificateStore::open`].
+    /// Like [`open`](Self::open), but also considers a renewed certificate in `data_directory`, and
+    /// validates peers' certificates against `clock`.
     pub fn open_renewed(
         directory: &Path,
         data_directory: &Path,
@@ -114,12 +115,12 @@ impl CertificateStore {
         })
     }
 
-    /// Why the files are not used, when that has lasted.
+    /// Returns the reload error, if reloading has been failing persistently.
     pub fn reload_problem(&self) -> Option<String> {
         self.reload_problem.load().as_deref().cloned()
     }
 
-    /// Keeps a new certificate and its key, both as PEM; it is taken up like any other.
+    /// Saves a renewed certificate and its key, both as PEM. The next reload picks them up.
     pub(crate) fn keep(&self, certificate: &str, key: &str) -> Result<(), CertificateError> {
         let Some(renewed) = &self.source.renewed else {
             return Ok(());
@@ -127,27 +128,27 @@ impl CertificateStore {
         authority::write(renewed, format!("{certificate}{key}").as_bytes(), 0o600)
     }
 
-    /// When this node's certificate expires, in milliseconds since the Unix epoch.
+    /// Returns the expiry of this node's certificate, in milliseconds since the Unix epoch.
     pub fn node_expires_at_ms(&self) -> u64 {
         self.current.load().node_expires_at_ms
     }
 
-    /// Since when this node's certificate is valid, in milliseconds since the Unix epoch.
+    /// Returns the start of the node certificate's validity, in milliseconds since the Unix epoch.
     pub fn node_from_ms(&self) -> u64 {
         self.current.load().node_from_ms
     }
 
-    /// The names that this node's certificate has for other programs.
+    /// Returns the node certificate's additional names, which are for use by other programs.
     pub fn dns_names(&self) -> Vec<String> {
         self.current.load().dns_names.clone()
     }
 
-    /// When the first of the trusted authorities expires, in milliseconds since the Unix epoch.
+    /// Returns the earliest expiry of the trusted CAs, in milliseconds since the Unix epoch.
     pub fn authority_expires_at_ms(&self) -> u64 {
         self.current.load().authority_expires_at_ms
     }
 
-    /// How often certificates were taken up, the start included.
+    /// Returns how many times certificates have been loaded, including at startup.
     pub fn generation(&self) -> u64 {
         self.current.load().generation
     }
@@ -156,10 +157,11 @@ impl CertificateStore {
         self.current.load_full()
     }
 
-    /// Takes up files that have changed. Returns whether it did.
+    /// Reloads the files if they have changed, and returns whether it did.
     ///
     /// # Errors
-    /// As [`CertificateStore::open`]; the certificates in use stay in use then.
+    ///
+    /// Fails like [`CertificateStore::open`]. The current certificates then remain in use.
     pub fn reload(&self) -> Result<bool, CertificateError> {
         let current = self.current.load();
         if self.source.stamp() == current.stamp {
@@ -170,7 +172,7 @@ impl CertificateStore {
         Ok(true)
     }
 
-    /// Looks at the files for ever.
+    /// Polls the files for changes indefinitely.
     pub(crate) async fn follow(self: Arc<Self>) {
         let mut interval = every(POLL_INTERVAL);
         let mut failures: u32 = 0;
@@ -208,7 +210,7 @@ impl Material {
         identity: Identity,
         generation: u64,
     ) -> Result<Self, CertificateError> {
-        // Before the files are read: a change in between is then seen by the next look.
+        // Hash the files before reading them, so that the next poll detects a change in between.
         let stamp = source.stamp();
         let directory = &source.directory;
         let read = |name: &str| {
@@ -308,8 +310,8 @@ impl Source {
         })
     }
 
-    /// The certificate that the node renewed by itself, and its key, when it is newer than the one that
-    /// operators gave it and of an authority that they trust. Anything else is as good as none.
+    /// Returns the renewed certificate and its key if it is newer than the provisioned one and
+    /// signed by a trusted CA. Any other renewed certificate is ignored.
     fn renewed(
         &self,
         identity: Identity,
@@ -436,7 +438,7 @@ mod tests {
         let days = (store.node_expires_at_ms() - NOW_MS) / DAY_MS;
         assert_eq!(days, 30 + 90);
         assert_eq!(store.dns_names(), names);
-        // After a restart too, and until somebody gives a newer one.
+        // The renewed certificate survives a restart, and is used until a newer one is provisioned.
         let again = CertificateStore::open_renewed(&given, &data, IDENTITY, None).unwrap();
         assert_eq!(again.node_from_ms(), store.node_from_ms());
         own.issue(&given, 7, &[], NOW_MS + 40 * DAY_MS).unwrap();

@@ -1,4 +1,4 @@
-//! The TLS configuration of connections between nodes.
+//! TLS configuration for connections between nodes.
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,7 +12,8 @@ use tokio_rustls::rustls::time_provider::{DefaultTimeProvider, TimeProvider};
 use tokio_rustls::rustls::version::TLS13;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore, ServerConfig};
 
-/// For both ends: TLS 1.3 with certificates of one of the authorities on either side, or no connection.
+/// Builds the server and client configurations. Both require TLS 1.3 and a peer certificate from a
+/// trusted CA.
 pub(super) fn tls_configs(
     chain: &[CertificateDer<'static>],
     key: &PrivateKeyDer<'static>,
@@ -45,7 +46,8 @@ pub(super) fn tls_configs(
     Ok((server, client))
 }
 
-/// A host whose clock jumps would otherwise take every peer's certificate for expired.
+/// Supplies the time for certificate validation from a [`Clock`]. Otherwise, a host whose clock
+/// jumps would consider every peer's certificate expired.
 struct ClockTime(Arc<dyn Clock>);
 
 impl TimeProvider for ClockTime {

@@ -1,4 +1,4 @@
-//! What speaks against a change of the membership.
+//! Preconditions for membership changes.
 
 use std::collections::BTreeSet;
 
@@ -6,16 +6,17 @@ use super::{Result, refused};
 use crate::membership::Member;
 use crate::network::peer;
 
-/// Whether a node that is no member has a log that this cluster did not give it. A leader that was
-/// cut off while it added the node has filled the log of one that does not vote; the next leader
-/// corrects that as any other follower's.
+/// Returns whether a non-member has a log that did not come from this cluster.
+///
+/// A leader that was partitioned while adding the node may have replicated entries to it as a
+/// learner. The next leader repairs that log like any other follower's.
 pub(super) fn has_own_log(node_id: u64, status: &peer::StatusResponse) -> bool {
     let mut members = status.members.iter();
     let votes = members.any(|member| member.node_id == node_id && member.is_voter);
     status.is_initialized && (votes || status.members.is_empty())
 }
 
-/// Refuses a vote for a node that the cluster would have to wait for.
+/// Rejects the promotion of a node that the cluster would have to wait for.
 pub(super) fn check_caught_up(member: &Member) -> Result {
     let node_id = member.node_id;
     if !member.is_heard() {
@@ -42,7 +43,7 @@ pub(super) fn check_two(voters: &BTreeSet<u64>, is_forced: bool) -> Result {
     )
 }
 
-/// Refuses voters of which no majority answers.
+/// Rejects a voter set in which no majority is responsive.
 pub(super) fn check_majority(members: &[Member], voters: &BTreeSet<u64>) -> Result {
     let silent: Vec<_> = members
         .iter()
@@ -74,10 +75,11 @@ mod tests {
             ..peer::StatusResponse::default()
         };
         assert!(!has_own_log(4, &status(false, &[])));
-        // It has founded a cluster, or voted before it knew of any.
+        // The node bootstrapped a cluster, or voted before it knew any membership.
         assert!(has_own_log(4, &status(true, &[member(4, true)])));
         assert!(has_own_log(4, &status(true, &[])));
-        // A leader has begun to add it, and got as far as its own entry or not.
+        // A leader started adding the node, and may or may not have replicated the entry that adds
+        // it.
         let others = [member(1, true), member(2, true), member(4, false)];
         assert!(!has_own_log(4, &status(true, &others)));
         assert!(!has_own_log(4, &status(true, &others[..2])));

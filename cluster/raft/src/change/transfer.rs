@@ -1,4 +1,4 @@
-//! Handing over leadership.
+//! Leadership transfer.
 
 use std::time::Duration;
 
@@ -8,18 +8,19 @@ use super::{Result, refused};
 use crate::leader::ChangeError;
 use crate::node::RaftNode;
 
-/// For a new leader to take over.
+/// Time allowed for the new leader to take over.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3);
-/// A node may be so many entries behind when it is asked to lead: they arrive within a moment.
+/// Maximum lag of a transfer target, in entries. This many replicate almost immediately.
 const HEIR_LAG_MAX: u64 = 100;
-/// How long a node that is further behind is waited for.
+/// Time allowed for a target with more lag to catch up.
 const HEIR_PATIENCE: Duration = Duration::from_secs(2);
-/// Between two looks at it.
 const HEIR_INTERVAL: Duration = Duration::from_millis(20);
 
 impl RaftNode {
-    /// Hands leadership over to the voter that has the most, when this node leads and there is
-    /// one. Returns whether another node leads now; otherwise the others elect one in their time.
+    /// Transfers leadership to the most up-to-date responsive voter, if this node is the leader.
+    ///
+    /// Returns `false` if there is no such voter or the transfer fails. The other nodes then elect
+    /// a leader after their usual timeout.
     pub async fn hand_over(&self) -> bool {
         if !self.leads() {
             return true;
@@ -30,13 +31,14 @@ impl RaftNode {
         }
     }
 
-    /// Whether this node may ask for votes when it hears of no leader. It votes for others either
-    /// way, and takes over when it is told to.
+    /// Sets whether this node starts an election when it loses contact with the leader. Either way,
+    /// it votes for others and accepts leadership transfers.
     pub fn stand_for_election(&self, may_stand: bool) {
         self.raft.runtime_config().elect(may_stand);
     }
 
-    /// When this node is the one to leave, has another one lead, which will do the rest.
+    /// If this node is the one leaving, transfers leadership and returns a retryable error, so that
+    /// the new leader completes the change.
     pub(super) async fn hand_over_before_leaving(&self, leaving: u64) -> Result {
         if leaving != self.config.identity.node_id {
             return Ok(());
@@ -49,7 +51,7 @@ impl RaftNode {
         Err(ChangeError::NotLed(reason))
     }
 
-    /// Has another voter lead.
+    /// Transfers leadership to the voter `to`.
     pub(super) async fn transfer_here(&self, to: u64) -> Result {
         let own_id = self.config.identity.node_id;
         if to == own_id && self.leads() {
@@ -68,8 +70,8 @@ impl RaftNode {
         }
     }
 
-    /// Waits until a node has what this one has, or nearly: from the moment it is asked to lead, nobody
-    /// does until it has caught up.
+    /// Waits until `to` has nearly caught up. Once a transfer starts, the cluster has no leader
+    /// until the target has the whole log.
     async fn wait_for_heir(&self, to: u64) -> Result {
         let deadline = Instant::now() + HEIR_PATIENCE;
         loop {
@@ -97,7 +99,7 @@ impl RaftNode {
         }
     }
 
-    /// The voter that could take over best.
+    /// Returns the responsive voter with the highest matched index, excluding this node.
     fn heir(&self) -> Option<u64> {
         let own_id = self.config.identity.node_id;
         let members = self.members_here().into_iter();

@@ -1,4 +1,4 @@
-//! What follows from the digests that nodes have told: a function of them and of the voters.
+//! Decides which nodes have diverged, based only on the reported digests and the voter set.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,22 +6,21 @@ use raftpool_store::Checkpoint;
 
 pub(super) type Digest = [u8; 32];
 
-/// Digests kept of each peer; the newest ones are compared, older ones say nothing more.
+/// Maximum digests kept per peer. Older ones add no information.
 const KEPT_MAX: usize = 256;
 
 /// A difference between two ledgers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Finding {
-    /// More than half of the voters agree on another digest than this node's.
+    /// A majority of voters agree on a digest other than this node's.
     OwnIsWrong { index: u64, own: Digest, theirs: Digest, nodes: Vec<u64> },
-    /// A peer differs from this node, with which more than half of the voters agree.
+    /// A peer differs from this node, and a majority of voters agree with this node.
     PeerIsWrong(Difference),
-    /// A peer differs from this node, and no digest is known to be that of more than half of the
-    /// voters.
+    /// A peer differs from this node, and no digest has a known majority of voters.
     Undecided(Difference),
 }
 
-/// What this node and a peer have at an index.
+/// The digests of this node and a peer at one index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Difference {
     pub(super) node_id: u64,
@@ -30,38 +29,38 @@ pub(super) struct Difference {
     pub(super) theirs: Digest,
 }
 
-/// What one round of asking has shown.
+/// The result of one comparison round.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Judgement {
-    /// Differences that were not told before.
+    /// Differences that were not reported before.
     pub(super) findings: Vec<Finding>,
-    /// Newest index at which all who answered agree with this node.
+    /// Highest index at which all responding peers agree with this node.
     pub(super) agreed_index: Option<u64>,
-    /// Newest index at which more than half of the voters agree with this node.
+    /// Highest index at which a majority of voters agree with this node.
     pub(super) confirmed_index: Option<u64>,
 }
 
-/// Everybody's digests, and what was already told of them.
+/// The peers' digests, and the differences that were already reported.
 #[derive(Debug, Default)]
 pub(super) struct Comparison {
-    /// What peers have told, by node and index.
+    /// Digests by node and index.
     told_by: BTreeMap<u64, BTreeMap<u64, Digest>>,
-    /// Newest index at which a difference to a peer was reported.
+    /// Highest index at which a difference was reported, by peer.
     reported: BTreeMap<u64, u64>,
-    /// Peers that differed without a majority in the round before. Such a difference is reported
-    /// when it is seen again: the others may only not have been heard yet.
+    /// Peers that differed without a majority in the previous round. Such a difference is reported
+    /// only when it is seen again, because the other voters may just not have responded yet.
     suspected: BTreeSet<u64>,
 }
 
-/// Of one index: who has which digest.
+/// The nodes grouped by their digest at one index.
 struct Groups {
     own: Digest,
     by_digest: BTreeMap<Digest, Vec<u64>>,
 }
 
 impl Comparison {
-    /// Takes up what the members other than this node have answered in one round (`None`: no
-    /// answer) and judges it against this node's own checkpoints.
+    /// Records one round of responses from the other members and evaluates them against this node's
+    /// checkpoints. `None` means that a member did not respond.
     pub(super) fn judge(
         &mut self,
         own_id: u64,
@@ -69,7 +68,7 @@ impl Comparison {
         own: &[Checkpoint],
         answers: BTreeMap<u64, Option<Vec<Checkpoint>>>,
     ) -> Judgement {
-        // Who is no member any more has no say.
+        // Discard the digests of former members.
         self.told_by.retain(|node, _| answers.contains_key(node));
         let answered: Vec<u64> =
             answers.iter().filter_map(|(node, answer)| answer.as_ref().map(|_| *node)).collect();
@@ -136,13 +135,13 @@ impl Comparison {
         !answered.is_empty() && answered.iter().all(agrees)
     }
 
-    /// The newest difference to each peer, unless it was reported before.
+    /// Returns the latest difference with each peer, unless it was already reported.
     fn unreported(
         &mut self,
         decided: &BTreeMap<u64, Difference>,
         mut undecided: BTreeMap<u64, Difference>,
     ) -> Vec<Finding> {
-        // What is decided at one index is decided for good: digests never meet again.
+        // A decision at one index is final, because digests never converge again.
         undecided.retain(|node, _| !decided.contains_key(node));
         let suspected = std::mem::take(&mut self.suspected);
         self.suspected = undecided.keys().copied().collect();
@@ -164,7 +163,7 @@ impl Comparison {
 }
 
 impl Groups {
-    /// The digest that more than half of the voters have, and all who have it.
+    /// Returns the digest that a majority of voters have, and all nodes that have it.
     fn majority(&self, voters: &BTreeSet<u64>) -> Option<(Digest, Vec<u64>)> {
         self.by_digest.iter().find_map(|(digest, nodes)| {
             let votes = nodes.iter().filter(|node| voters.contains(node)).count();

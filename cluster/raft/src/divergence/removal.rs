@@ -1,4 +1,4 @@
-//! Whether a node was removed, from what it and its peers know of the members.
+//! Detects a node's removal from the membership that it or a peer knows.
 
 use std::collections::BTreeSet;
 
@@ -8,20 +8,18 @@ use raftpool_store::TypeConfig;
 use crate::change::ids_up_to;
 use crate::network::peer;
 
-/// The members as one node knows them.
+/// One node's view of the membership.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct MembersKnown {
-    /// Index of the entry that made them the members; 0 when there is none.
+    /// Index of the membership entry, or 0 if there is none.
     index: u64,
-    /// Newest index the node has applied.
     applied_index: u64,
-    /// The largest node id that was ever a member's.
+    /// The highest ID that any member has ever had.
     ids_up_to: u64,
     ids: BTreeSet<u64>,
 }
 
 impl MembersKnown {
-    /// What this node knows.
     pub(crate) fn here(metrics: &RaftMetrics<TypeConfig>) -> Self {
         let stored = &metrics.membership_config;
         let nodes = || stored.membership().nodes();
@@ -33,7 +31,6 @@ impl MembersKnown {
         }
     }
 
-    /// What a peer has told.
     pub(crate) fn told(status: &peer::StatusResponse) -> Self {
         Self {
             index: status.members_index,
@@ -43,11 +40,11 @@ impl MembersKnown {
         }
     }
 
-    /// The entry by which, or before which, a node was removed.
+    /// Returns the index of an entry at or before which `node_id` was removed.
     ///
-    /// Ids are given in ascending order and never again, so one that is missing although it, or a
-    /// larger one, was a member's stays missing. Members that are not yet committed say nothing:
-    /// they may be taken back.
+    /// IDs are assigned in ascending order and never reused, so a missing ID that is at most
+    /// `ids_up_to` is missing permanently. An uncommitted membership proves nothing, because it may
+    /// be rolled back.
     pub(crate) fn removal_of(&self, node_id: u64) -> Option<u64> {
         let is_committed = self.index > 0 && self.applied_index >= self.index;
         let was_given = self.ids_up_to >= node_id;

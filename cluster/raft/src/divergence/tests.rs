@@ -13,7 +13,8 @@ fn at(index: u64, digest: [u8; 32]) -> Checkpoint {
     Checkpoint { index, digest }
 }
 
-/// Node 1 among voters 1 to `voters`, with a ledger that is good up to index 128.
+/// Node 1 among voters 1 to `voters`. Its digest is `GOOD` at index 64 and configurable at index
+/// 128.
 struct Bench {
     comparison: Comparison,
     voters: BTreeSet<u64>,
@@ -29,7 +30,7 @@ impl Bench {
         }
     }
 
-    /// A round in which the peers answer what they have at index 128, or nothing.
+    /// Runs a round in which each peer reports its digest at index 128 or does not respond.
     fn round(&mut self, answers: &[(u64, Option<[u8; 32]>)]) -> Judgement {
         let answers = answers.iter().map(|(node, digest)| {
             let answer = digest.map(|digest| vec![at(64, GOOD), at(128, digest)]);
@@ -64,7 +65,7 @@ fn node_that_differs_from_more_than_half_of_the_voters_is_wrong_at_once() {
     let judgement = bench.round(&[(2, Some(GOOD)), (3, Some(GOOD))]);
     let expected = Finding::OwnIsWrong { index: 128, own: BAD, theirs: GOOD, nodes: vec![2, 3] };
     assert_eq!(judgement.findings, [expected]);
-    // A learner is wrong as well, though it has no vote.
+    // A learner is flagged too, although it has no vote.
     let mut bench = Bench::new(3, BAD);
     bench.voters = BTreeSet::from([2, 3, 4]);
     let judgement = bench.round(&[(2, Some(GOOD)), (3, Some(GOOD)), (4, None)]);
@@ -102,13 +103,13 @@ fn without_a_majority_nobody_is_wrong_and_it_is_told_once() {
     let expected = [Finding::Undecided(difference(2, GOOD, BAD))];
     assert_eq!(bench.round(&answers).findings, expected);
     assert_eq!(bench.round(&answers).findings, []);
-    // Three that all differ are no majority either.
+    // Three different digests have no majority either.
     let mut bench = Bench::new(3, GOOD);
     let answers = [(2, Some(BAD)), (3, Some(WORSE))];
     bench.round(&answers);
     let findings = bench.round(&answers).findings;
     assert_eq!(findings.len(), 2, "{findings:?}");
-    // Nor is half of the voters.
+    // Exactly half of the voters is not a majority.
     let mut bench = Bench::new(4, BAD);
     let answers = [(2, Some(GOOD)), (3, Some(GOOD)), (4, Some(BAD))];
     bench.round(&answers);
@@ -123,7 +124,7 @@ fn voter_that_is_heard_later_decides() {
         let mut bench = Bench::new(3, GOOD);
         bench.round(&[(2, Some(BAD)), (3, None)]);
         bench.round(&[(2, Some(BAD)), (3, None)]);
-        // Node 2 does not answer now, but what it said stays true.
+        // Node 2 does not respond now, but its earlier digests still count.
         let judgement = bench.round(&[(2, None), (3, Some(third))]);
         assert_eq!(judgement.confirmed_index == Some(128), is_own_right);
         let is_wrong = matches!(judgement.findings[..], [Finding::OwnIsWrong { .. }]);
@@ -141,7 +142,7 @@ fn peer_that_is_ahead_or_behind_is_compared_where_both_have_been() {
     assert_eq!(judgement.findings, []);
     assert_eq!(judgement.agreed_index, None, "node 2 tells of 64 no more");
     assert_eq!(judgement.confirmed_index, Some(64));
-    // Nothing new from node 2, which was heard already.
+    // Node 2 does not respond, but its digest from the previous round still counts.
     let judgement = bench.round(&[(2, None), (3, Some(GOOD))]);
     assert!(matches!(judgement.findings[..], [Finding::OwnIsWrong { index: 128, .. }]));
 }

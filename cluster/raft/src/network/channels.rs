@@ -1,4 +1,4 @@
-//! One channel per peer and purpose, and calls with a deadline over it.
+//! Maintains one gRPC channel per peer and purpose, and makes calls with deadlines over them.
 
 use std::collections::HashMap;
 use std::io::ErrorKind;
@@ -26,51 +26,52 @@ use crate::certificates::{CertificateStore, PeerName, Shown};
 use crate::error::chain;
 use crate::roster::Roster;
 
-/// For a whole connection: looking the name up, TCP, TLS.
+/// Timeout for establishing a connection, including DNS, TCP and TLS.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(2_500);
 const KEEP_ALIVE: Duration = Duration::from_secs(1);
-/// A channel that missed a deadline is given up when nothing came over it for so long. A shorter
-/// time would cut off connections that are still being made, or wait for a slow disk.
+/// After a missed deadline, a channel is discarded if it has been idle this long. A shorter time
+/// would cut off connections that are still being established or are waiting for a slow disk.
 const SILENT_MAX: Duration = Duration::from_millis(500);
 
-/// What a channel is for. Each has its own, so that large messages do not delay small ones.
+/// The kind of traffic on a channel. Each kind has its own channel, so that large messages do not
+/// delay small ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Purpose {
-    /// Entries.
+    /// Log entries.
     Replication,
-    /// Heartbeats, votes, and the handing over of leadership.
+    /// Heartbeats, votes and leadership transfers.
     Control,
-    /// Snapshots.
     Snapshot,
-    /// What is asked of the leader, and of a node's state.
+    /// Requests forwarded to the leader, and status queries.
     Forward,
-    /// What the rest of the program asks of other nodes.
+    /// Application requests from other crates.
     Service,
 }
 
 impl Purpose {
-    /// Whether whoever calls must know if anything was sent at all.
+    /// Returns whether to connect before sending, because the caller must know whether the request
+    /// was sent at all.
     fn connects_first(self) -> bool {
         matches!(self, Self::Forward | Self::Service)
     }
 }
 
-/// There is no answer of another node.
+/// A failed call to another node.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AskError {
-    /// Nothing was sent.
+    /// The request was not sent.
     #[error("{0}")]
     NotSent(String),
-    /// The node refused.
+    /// The node rejected the request.
     #[error("{0}")]
     Refused(String),
-    /// It may have been carried out.
+    /// No response arrived. The request may have been executed.
     #[error("{0}")]
     NoAnswer(String),
 }
 
 impl AskError {
-    /// Nothing came back from a node at an address.
+    /// Creates a [`Self::NoResponse`] error for a peer.
     pub(super) fn silent((target, address): (u64, &str), reason: &str) -> Self {
         Self::NoAnswer(format!("no response from node {target} at {address}: {reason}"))
     }
@@ -86,10 +87,10 @@ impl<Q, A, M: AsyncFnOnce(&mut PeerClient<Channel>, Request<Q>) -> Answer<A>> Me
 
 pub(super) type Answer<A> = Result<Response<A>, Status>;
 
-/// The channels of one node.
+/// A node's channels to its peers.
 pub(crate) struct Channels {
     identity: Identity,
-    /// Tells this process from others with the same identity.
+    /// Distinguishes this process from others with the same identity.
     instance: u64,
     certificates: Arc<CertificateStore>,
     roster: Arc<Roster>,
@@ -102,15 +103,15 @@ type BoxError = Box<dyn std::error::Error + Send + Sync>;
 struct Slot {
     channel: Channel,
     address: String,
-    /// Of the certificates it was made with.
+    /// The certificate generation with which the channel was created.
     generation: u64,
-    /// When it was made, or something came over it.
+    /// When the channel was created or last received a response.
     heard_at: Instant,
-    /// Whether anything ever did: until then it may still be connecting.
+    /// Whether the channel has ever received a response. Until then, it may still be connecting.
     is_heard: bool,
 }
 
-/// A channel in use.
+/// A handle to a channel, for one call.
 pub(crate) struct Link {
     pub(crate) client: PeerClient<Channel>,
     target: u64,
@@ -137,7 +138,7 @@ impl Channels {
         }
     }
 
-    /// Calls a peer, for `deadline` at most.
+    /// Calls a peer, waiting at most `deadline`.
     pub(crate) async fn call<Q, A>(
         &self,
         (target, address): (u64, &str),
@@ -161,8 +162,10 @@ impl Channels {
         }
     }
 
-    /// The channel of a peer and purpose. Where the caller must know whether anything was sent, it
-    /// is connected when this returns; other channels connect when used.
+    /// Returns the channel for a peer and purpose, creating it if necessary.
+    ///
+    /// A new channel is connected before this returns if the caller must know whether a request was
+    /// sent. Other channels connect lazily.
     pub(crate) async fn link(
         &self,
         (target, address): (u64, &str),
@@ -206,7 +209,7 @@ impl Channels {
             }
             false => endpoint.connect_with_connector_lazy(connector),
         };
-        // Who was called as anybody is called by its id from now on.
+        // Do not cache the channel: later calls address the node by its ID.
         if target == ANYBODY {
             return Ok(link(channel));
         }
@@ -221,7 +224,8 @@ impl Channels {
         Ok(link(channel))
     }
 
-    /// Whether the host at a peer's address is up and nothing listens there.
+    /// Returns whether `address` refuses connections, which means that the host is up but nothing
+    /// is listening.
     pub(crate) async fn is_refused_by(&self, address: &str) -> bool {
         matches!(
             self.dialer.dial(address).await,
@@ -229,7 +233,7 @@ impl Channels {
         )
     }
 
-    /// What whoever is called must prove to be.
+    /// Returns the name that the target's certificate must have.
     fn name_of(&self, target: u64) -> String {
         let cluster_id = self.identity.cluster_id;
         match target {
@@ -238,8 +242,11 @@ impl Channels {
         }
     }
 
-    /// Connects to `address`, whatever the URI says, and to nobody who cannot prove to be `server`, or
-    /// does it with a certificate that was revoked: whoever took that could take the node's address too.
+    /// Returns a connector that dials `address`, ignoring the URI, and requires a certificate for
+    /// `server`.
+    ///
+    /// Revoked certificates are rejected too, because an attacker who stole one could also take
+    /// over the node's address.
     fn connector(
         &self,
         address: &str,
@@ -271,7 +278,8 @@ impl Channels {
         }
     }
 
-    /// What a status means, and whether the channel is still good.
+    /// Converts a failed call's status into an error, and discards the channel if the transport
+    /// failed.
     pub(crate) fn failed(&self, link: &Link, status: &Status) -> AskError {
         let peer = (link.target, link.address.as_str());
         if let Some(source) = std::error::Error::source(status) {
@@ -288,7 +296,7 @@ impl Channels {
         }
     }
 
-    /// The deadline passed without an answer.
+    /// Returns the error for a missed deadline, and discards the channel if it is idle.
     pub(crate) fn late(&self, link: &Link, deadline: Duration) -> AskError {
         self.discard(link, SILENT_MAX);
         let reason = format!("timed out after {} ms", deadline.as_millis());
@@ -299,12 +307,13 @@ impl Channels {
         self.identity
     }
 
-    /// Gives a channel up if it has been silent for so long; the next call makes another one.
+    /// Discards the channel if it has been idle for the given time. The next call creates a new
+    /// one.
     fn discard(&self, link: &Link, silent: Duration) {
         let mut slots = self.slots.lock();
         let key = (link.target, link.purpose);
         let is_same = |slot: &Slot| {
-            // Far away, a connection takes several deadlines of a heartbeat to be made.
+            // Over a high-latency link, connecting can take several heartbeat deadlines.
             let silent = match slot.is_heard || silent.is_zero() {
                 true => silent,
                 false => CONNECT_TIMEOUT,
@@ -320,7 +329,7 @@ impl Channels {
 }
 
 fn endpoint(name: &str) -> Result<Endpoint, tonic::transport::Error> {
-    // Without the "s", because the connector brings TLS along.
+    // The scheme is `http` because the connector provides TLS.
     Ok(Endpoint::from_shared(format!("http://{name}"))?
         .connect_timeout(CONNECT_TIMEOUT)
         .http2_keep_alive_interval(KEEP_ALIVE)

@@ -1,4 +1,4 @@
-//! What openraft sends through.
+//! Implements openraft's network traits for outgoing requests.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -17,13 +17,13 @@ use tonic::Status;
 use super::{Channels, Method, PeerClient, Purpose, convert, peer, snapshot};
 use crate::roster::Roster;
 
-/// A message with entries may take longer than a heartbeat.
+/// Minimum timeout for replicating entries, which can take longer than a heartbeat.
 const ENTRIES_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Makes clients for peers.
+/// Creates clients for peers.
 #[derive(Clone)]
 pub(crate) struct Network {
-    /// `None` in a node that runs alone.
+    /// `None` on a standalone node.
     pub(crate) channels: Option<Arc<Channels>>,
     pub(crate) snapshot_bytes_per_second: u64,
     pub(crate) roster: Arc<Roster>,
@@ -34,7 +34,7 @@ pub(crate) struct Client {
     network: Network,
     target: u64,
     address: String,
-    /// What entries and heartbeats go over.
+    /// The channel for `append_entries`, which carries both entries and heartbeats.
     purpose: Purpose,
 }
 
@@ -69,7 +69,7 @@ impl Client {
         })
     }
 
-    /// Where the peer is now: openraft keeps a client while the peer moves.
+    /// Returns the peer's current address. openraft keeps using a client after the peer moves.
     fn address(&self) -> String {
         self.network.roster.way_to(self.target, &self.address)
     }
@@ -83,7 +83,7 @@ impl Client {
     ) -> Result<A, Unreachable<TypeConfig>> {
         let (channels, address) = (self.channels()?, self.address());
         let call = channels.call((self.target, &address), purpose, deadline, message, method);
-        // Whatever the reason, openraft waits a little and tries again.
+        // Report every failure as unreachable, so that openraft backs off and retries.
         call.await.map_err(|error| Unreachable::new(&error))
     }
 }
@@ -119,7 +119,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
         convert::vote_response(&answer.await?).map_err(unreadable)
     }
 
-    // openraft's default would grant the vote in the peer's name.
+    // openraft's default implementation would grant the vote on the peer's behalf.
     async fn pre_vote(
         &mut self,
         request: VoteRequest<TypeConfig>,
@@ -169,7 +169,8 @@ impl RaftNetworkV2<TypeConfig> for Client {
         let answer = self.call(Purpose::Control, ttl, message, PeerClient::transfer_leader);
         match answer.await?.result {
             Some(peer::transfer_leader_response::Result::Accepted(_)) => Ok(Ok(())),
-            // Not as a refusal: openraft would want the peer's vote and log with it.
+            // Reported as unreachable, because openraft's rejection type requires the peer's vote
+            // and log position.
             Some(peer::transfer_leader_response::Result::Refused(reason)) => {
                 Err(Unreachable::from_string(reason).into())
             }

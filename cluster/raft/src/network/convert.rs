@@ -1,4 +1,4 @@
-//! Between openraft's messages and those on the wire.
+//! Conversions between openraft's types and the wire messages.
 
 use bytes::Bytes;
 use openraft::raft::{
@@ -14,7 +14,8 @@ use super::peer;
 use super::peer::append_entries_response::Result as AppendResult;
 use crate::membership::Member;
 
-/// What cannot be read was damaged on its way, or comes from a program that does not fit.
+/// Converts a decoding error into a status. The message was corrupted in transit or came from an
+/// incompatible binary.
 pub(super) fn unreadable(error: StoreError) -> Status {
     Status::invalid_argument(crate::error::chain(&error))
 }
@@ -173,10 +174,10 @@ pub(crate) fn member_of(message: peer::Member) -> Member {
     }
 }
 
-/// Checkpoints told at most; those who ask often miss none.
+/// Maximum number of checkpoints in a status response. Peers that poll frequently miss none.
 const CHECKPOINTS_MAX: usize = 64;
 
-/// The newest of a node's checkpoints, oldest first.
+/// Encodes the latest checkpoints, oldest first.
 pub(crate) fn checkpoint_messages(checkpoints: &[Checkpoint]) -> Vec<peer::Checkpoint> {
     let surplus = checkpoints.len().saturating_sub(CHECKPOINTS_MAX);
     let newest = checkpoints.iter().skip(surplus);
@@ -188,7 +189,7 @@ pub(crate) fn checkpoint_messages(checkpoints: &[Checkpoint]) -> Vec<peer::Check
         .collect()
 }
 
-/// The checkpoints a status tells; what is no digest is left out.
+/// Decodes the checkpoints in a status response, skipping malformed digests.
 pub(crate) fn checkpoints_of(status: &peer::StatusResponse) -> Vec<Checkpoint> {
     let told = status.checkpoints.iter();
     told.filter_map(|checkpoint| {

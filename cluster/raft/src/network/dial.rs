@@ -1,11 +1,12 @@
-//! From a peer's address to a TCP connection.
+//! Resolves a peer's address and opens a TCP connection to it.
 //!
-//! An address is `HOST:PORT`, where the host may be a name with A or AAAA records, or a service
-//! name such as `_raftpool._tcp.node-2.pool.example`, whose SRV records say host and port. Names
-//! are looked up again for every connection, so that a node that moves is found under its name.
-//! Whatever a name server or this host's files say is believed for two seconds, also "no such name",
-//! which zones let others remember for an hour. While a name leads nowhere, the address that answered
-//! last is tried.
+//! An address is either `HOST:PORT`, where the host may be a name with A or AAAA records, or a
+//! service name such as `_raftpool._tcp.node-2.pool.example`, whose SRV records give the host and
+//! port. Names are resolved for every connection, so a node that moves is found again.
+//!
+//! Results from DNS and the hosts file are cached for only two seconds. This includes negative
+//! responses, which zones may allow to be cached for an hour. While a name does not resolve, the
+//! last address that accepted a connection is used.
 
 use std::collections::HashMap;
 use std::io;
@@ -22,15 +23,14 @@ use parking_lot::Mutex;
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::Instant;
 
-/// For one address; a host that is there answers a first packet in this time.
+/// Timeout per IP address. A reachable host responds to the first packet within this time.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
-/// For a name.
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long answers and this host's files are believed. Many connections are made at once, so not
-/// each of them asks.
+/// How long DNS responses and the host's resolver files are cached. Connections are made in bursts,
+/// which then share one lookup.
 const BELIEVED_FOR: Duration = Duration::from_secs(2);
 
-/// Where a peer is, as operators write it.
+/// A peer's address as operators configure it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PeerAddress {
     host: String,
@@ -38,7 +38,7 @@ pub struct PeerAddress {
     port: Option<u16>,
 }
 
-/// A text is no address of a peer.
+/// A string that is not a valid peer address.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "invalid address `{text}`: expected a host and port (`node-2.pool.example:5078`) or a service \
@@ -76,7 +76,7 @@ impl FromStr for PeerAddress {
     }
 }
 
-/// Why there is no connection.
+/// An error in connecting to a peer.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum DialError {
     #[error(transparent)]
@@ -99,7 +99,7 @@ pub(crate) enum DialError {
     },
 }
 
-/// An address of a peer stands for nothing; the text says why.
+/// A peer's address could not be resolved.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot resolve {address}")]
 pub struct UnknownPeer {
@@ -108,11 +108,11 @@ pub struct UnknownPeer {
     source: DialError,
 }
 
-/// What a peer's address stands for now, by the system's name servers and hosts file, as a node
-/// would find it.
+/// Resolves a peer's address as a node would, using the system's name servers and hosts file.
 ///
 /// # Errors
-/// When it is no address, or has none.
+///
+/// Fails if the address is invalid or resolves to nothing.
 pub async fn look_up_peer(address: &str) -> Result<Vec<SocketAddr>, UnknownPeer> {
     let unknown = |source| UnknownPeer { address: address.to_owned(), source };
     let dialer = Dialer::new(None)
@@ -124,22 +124,24 @@ pub async fn look_up_peer(address: &str) -> Result<Vec<SocketAddr>, UnknownPeer>
     }
 }
 
-/// Makes a resolver from what this host's files say now.
+/// Creates a resolver from the current contents of the host's resolver files.
 type MakeResolver = Box<dyn Fn() -> Result<TokioResolver, NetError> + Send + Sync>;
 
-/// Makes connections.
+/// Opens TCP connections to peers.
 pub(crate) struct Dialer {
     make_resolver: MakeResolver,
-    /// And since when. It reads the files once, and remembers answers as long as zones let it.
+    /// The resolver and its creation time. A resolver reads the host's files only once and caches
+    /// responses for their full TTL, so it is replaced periodically.
     resolver: Mutex<(TokioResolver, Instant)>,
-    /// Where somebody answered last, for when name servers do not: whoever is there proves itself.
+    /// The last address that accepted a connection, by name, as a fallback when resolution fails.
+    /// This is safe because the peer must still authenticate.
     answered: Mutex<HashMap<String, SocketAddr>>,
     connect_from: Option<IpAddr>,
 }
 
 impl Dialer {
-    /// With the system's name servers and hosts file; without name servers there are only the
-    /// hosts file and plain addresses.
+    /// Creates a dialer that uses the system's name servers and hosts file. Without name servers,
+    /// only the hosts file and IP addresses work.
     pub(crate) fn new(connect_from: Option<IpAddr>) -> Result<Self, NetError> {
         if let Err(error) = TokioResolver::builder_tokio() {
             tracing::warn!(%error, "no name servers are configured; using only the hosts file");
@@ -163,7 +165,8 @@ impl Dialer {
         })
     }
 
-    /// One that believes nothing old. When the files cannot be read now, the last one goes on.
+    /// Returns the resolver, replacing it if it is older than `CACHE_TTL`. If the host's files
+    /// cannot be read, the previous resolver is kept.
     fn resolver(&self) -> TokioResolver {
         let mut resolver = self.resolver.lock();
         if resolver.1.elapsed() >= BELIEVED_FOR
@@ -174,7 +177,7 @@ impl Dialer {
         resolver.0.clone()
     }
 
-    /// Connects to the first address that answers.
+    /// Connects to the first resolved address that accepts a connection.
     pub(crate) async fn dial(&self, name: &str) -> Result<TcpStream, DialError> {
         let mut failure = DialError::NoAddress { name: name.to_owned() };
         let last = self.answered.lock().get(name).copied();
@@ -191,12 +194,12 @@ impl Dialer {
                 Err(source) => failure = DialError::Connect { address, source },
             }
         }
-        // The records may be old: the next try asks again.
+        // The records may be stale, so make the next attempt resolve again.
         self.resolver().clear_cache();
         Err(failure)
     }
 
-    /// What an address stands for now.
+    /// Parses and resolves an address.
     async fn look_up(&self, address: &str) -> Result<Vec<SocketAddr>, DialError> {
         let PeerAddress { host, port } = address.parse()?;
         match port {
@@ -213,7 +216,7 @@ impl Dialer {
         Ok(found.iter().map(|address| SocketAddr::new(address, port)).collect())
     }
 
-    /// Those of the service's hosts in order of priority; of equal priority, the heaviest first.
+    /// Resolves a service's hosts, ordered by priority and then by descending weight.
     async fn addresses_of_service(&self, name: &str) -> Result<Vec<SocketAddr>, DialError> {
         let found = within(name, self.resolver().lookup(name, RecordType::SRV)).await?;
         let mut services: Vec<_> = found
@@ -285,7 +288,7 @@ mod tests {
 
     type Zone = Arc<Mutex<Vec<(&'static str, RData)>>>;
 
-    /// A name server of one zone, on loopback.
+    /// Starts a name server for one zone on loopback.
     async fn name_server(zone: Zone) -> SocketAddr {
         let socket = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let address = socket.local_addr().unwrap();
@@ -310,7 +313,7 @@ mod tests {
                 for (name, data) in zone.lock().iter() {
                     let name = Name::from_ascii(name).unwrap();
                     if name == query.name && data.record_type() == query.query_type {
-                        // A time to live that nobody could wait for.
+                        // A TTL too long for any test to wait out.
                         answer.add_answer(Record::from_rdata(name, 86_400, data.clone()));
                     }
                 }
@@ -324,7 +327,7 @@ mod tests {
         dialer_with_hosts(name_server, connect_from, HostsFile::default())
     }
 
-    /// The lines of a hosts file.
+    /// The contents of a hosts file.
     type HostsFile = Arc<Mutex<String>>;
 
     fn dialer_with_hosts(
@@ -347,14 +350,14 @@ mod tests {
         Dialer::with(Box::new(make_resolver), connect_from).unwrap()
     }
 
-    /// Lets the clock go on without anybody waiting.
+    /// Advances the tokio clock without sleeping.
     async fn later(by: Duration) {
         tokio::time::pause();
         tokio::time::advance(by).await;
         tokio::time::resume();
     }
 
-    /// A listener that tells everybody who it is, and what address they come from.
+    /// Starts a listener that sends each client `greeting` followed by the client's IP address.
     async fn listener(ip: [u8; 4], greeting: u8) -> SocketAddr {
         let listener = TcpListener::bind((Ipv4Addr::from(ip), 0)).await.unwrap();
         let address = listener.local_addr().unwrap();
@@ -406,7 +409,7 @@ mod tests {
         point_to([127, 0, 0, 1]);
         let name = format!("node-2.pool.example:{}", before.port());
         assert_eq!(greeting_of(&dialer, &name).await.0, 1);
-        // The old records are remembered for a day, but nobody answers there any more.
+        // The old record is still cached, but nothing listens at that address any more.
         point_to([127, 0, 0, 9]);
         let gone = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let port = gone.local_addr().unwrap().port();
@@ -426,7 +429,7 @@ mod tests {
         let name = format!("node-4.pool.example:{}", address.port());
         dialer.dial(&name).await.unwrap_err();
         *zone.lock() = vec![("node-4.pool.example.", RData::A(A(Ipv4Addr::LOCALHOST)))];
-        // The zone lets others remember for a day that there is no such name.
+        // The zone allows negative responses to be cached for a day.
         later(BELIEVED_FOR).await;
         assert_eq!(greeting_of(&dialer, &name).await.0, 4);
     }

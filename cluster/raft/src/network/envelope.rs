@@ -1,4 +1,4 @@
-//! Who calls whom, in the metadata of every call.
+//! Request metadata that identifies the caller and the target of every call.
 
 use tonic::metadata::{AsciiMetadataValue, MetadataMap};
 use tonic::{Request, Status};
@@ -6,7 +6,7 @@ use tonic::{Request, Status};
 use crate::Identity;
 use crate::certificates::Shown;
 
-/// Version of what nodes say to each other. Nodes of different versions refuse each other.
+/// Version of the peer protocol. Nodes with different versions reject each other's requests.
 pub(crate) const PROTOCOL_VERSION: u32 = 1;
 
 const PROTOCOL: &str = "raftpool-protocol";
@@ -15,26 +15,26 @@ const FROM: &str = "raftpool-from";
 const TO: &str = "raftpool-to";
 const INSTANCE: &str = "raftpool-instance";
 
-/// Stands for the node at an address when the caller does not know which one that is.
+/// The target ID for a call to an address whose node ID is unknown.
 pub(crate) const ANYBODY: u64 = 0;
 
-/// The caller, as its certificate and the envelope say alike.
+/// An authenticated caller, whose envelope matches its certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Caller {
     pub(crate) node_id: u64,
-    /// Whether it knows whom it calls.
+    /// Whether the request names a specific target node.
     pub(crate) knows_callee: bool,
-    /// Since when its certificate is valid.
+    /// Start of the validity of the caller's certificate.
     pub(crate) certificate_from_ms: u64,
-    /// Tells its process from others; 0 when it does not say.
+    /// The caller's process instance, or 0 if it sent none.
     pub(crate) instance: u64,
 }
 
-/// Addresses a request of `from` to the node `to` of the same cluster.
+/// Adds the metadata for a request from `from` to node `to` in the same cluster.
 pub(crate) fn address<T>(request: &mut Request<T>, from: Identity, to: u64) {
     let metadata = request.metadata_mut();
     metadata.insert(PROTOCOL, PROTOCOL_VERSION.into());
-    // Hexadecimal digits are always a valid value.
+    // Hexadecimal digits are always a valid metadata value.
     if let Ok(cluster) = AsciiMetadataValue::try_from(hex::encode(from.cluster_id)) {
         metadata.insert(CLUSTER, cluster);
     }
@@ -42,12 +42,12 @@ pub(crate) fn address<T>(request: &mut Request<T>, from: Identity, to: u64) {
     metadata.insert(TO, to.into());
 }
 
-/// Says which process calls.
+/// Adds the caller's process instance to the metadata.
 pub(crate) fn sign<T>(request: &mut Request<T>, instance: u64) {
     request.metadata_mut().insert(INSTANCE, instance.into());
 }
 
-/// Checks what arrived at node `me` from whoever showed a certificate.
+/// Validates a request's metadata against the caller's certificate and this node's identity.
 pub(crate) fn check(
     metadata: &MetadataMap,
     certificate: Shown,
@@ -63,7 +63,7 @@ pub(crate) fn check(
         let value = text(key)?.parse::<u64>();
         value.map_err(|_| Status::failed_precondition(format!("`{key}` is not a number")))
     };
-    // Asked before all else: another version may say the rest in another way.
+    // Check the version first, because another version may encode the other fields differently.
     let protocol = number(PROTOCOL)?;
     if protocol != u64::from(PROTOCOL_VERSION) {
         return refused(format!(

@@ -1,4 +1,4 @@
-//! Who may call what.
+//! Authorizes incoming peer calls.
 //!
 //! | call | who |
 //! |---|---|
@@ -15,13 +15,13 @@ use crate::leader::ChangeError;
 use crate::node::RaftNode;
 use crate::roster::Standing;
 
-/// Lets calls in. It does not keep the node alive.
+/// Authorizes calls. It holds only a weak reference to the node.
 pub(super) struct Gate {
     node: Weak<RaftNode>,
 }
 
-/// The node and the member that calls it. Not led, when this node does not know who is a member: the
-/// leader does.
+/// The node and the calling member. The error is `ChangeError::NotLeader` if this node does not
+/// know the caller as a member, in which case the leader must decide.
 type Served = Result<(Arc<RaftNode>, Caller), ChangeError>;
 
 impl Gate {
@@ -29,7 +29,8 @@ impl Gate {
         Self { node: Arc::downgrade(node) }
     }
 
-    /// The node, and who calls it; also those who know only its address, or are no members any more.
+    /// Authorizes a status query, and returns the node and the caller. Former members and callers
+    /// that know only this node's address are allowed.
     pub(super) fn enter_to_look<T>(
         &self,
         request: &Request<T>,
@@ -45,7 +46,8 @@ impl Gate {
         Ok((node, caller))
     }
 
-    /// As `enter_to_look`, for those who know whom they call and may be members now or later.
+    /// Like `authorize_status`, but the caller must name its target and be a current or potential
+    /// member.
     pub(super) fn enter<T>(&self, request: &Request<T>) -> Result<(Arc<RaftNode>, Caller), Status> {
         let (node, caller) = self.enter_to_look(request)?;
         if !caller.knows_callee {
@@ -62,8 +64,8 @@ impl Gate {
         Ok((node, caller))
     }
 
-    /// As `enter`, for what only a node with a history, or one that is known to have none, may
-    /// answer.
+    /// Like `authorize_peer`, for consensus calls. This node may handle them only if it has its
+    /// Raft state or was admitted as a new node.
     pub(super) fn take_part<T>(
         &self,
         request: &Request<T>,
@@ -76,7 +78,8 @@ impl Gate {
                  that lost its data, remove node {id} and add the machine with a new ID"
             )));
         }
-        // A node that was added while this one was away may lead, and bring the entry that added it.
+        // A node that was added while this one was offline may be the leader and deliver the entry
+        // that added it, so unknown callers are allowed while no known leader is in contact.
         let is_unknown = node.roster.standing(caller.node_id) == Standing::Unknown;
         if is_unknown && let Some(leader) = node.known_leader() {
             let stranger = caller.node_id;
@@ -88,8 +91,8 @@ impl Gate {
         Ok((node, caller))
     }
 
-    /// As `enter`, for what only members may ask; `origin` is where it came from first, when it was
-    /// passed on.
+    /// Like `authorize_peer`, for calls that only members may make. `origin` is the node where a
+    /// forwarded request originated, or 0.
     pub(super) fn serve_member<T>(
         &self,
         request: &Request<T>,

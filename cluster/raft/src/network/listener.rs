@@ -1,4 +1,4 @@
-//! Where peers connect: mutual TLS, then gRPC.
+//! The peer listener: gRPC over mutual TLS.
 
 use std::io;
 use std::net::SocketAddr;
@@ -26,13 +26,13 @@ use super::{MESSAGE_BYTES_MAX, envelope};
 use crate::Identity;
 use crate::certificates::{CertificateStore, Shown, further_names};
 
-/// A connection that does not prove itself in this time is closed.
+/// A connection that does not complete the TLS handshake within this time is closed.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
-/// Connections at once; a peer needs four.
+/// Maximum number of concurrent connections. A peer needs one per `Purpose`.
 const CONNECTIONS_MAX: usize = 512;
 const CALLS_PER_CONNECTION_MAX: u32 = 4_096;
 const KEEP_ALIVE: Duration = Duration::from_secs(5);
-/// After a failed accept, which is mostly a lack of file descriptors.
+/// Delay after a failed accept, which is usually caused by a lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 /// A running listener.
@@ -42,7 +42,7 @@ pub(crate) struct Listener {
     tasks: Vec<JoinHandle<()>>,
 }
 
-/// Takes the address.
+/// Binds `address`, and returns the listener with its actual address.
 pub(crate) async fn bind(address: SocketAddr) -> io::Result<(TcpListener, SocketAddr)> {
     let listener = TcpListener::bind(address).await?;
     let address = listener.local_addr()?;
@@ -50,7 +50,7 @@ pub(crate) async fn bind(address: SocketAddr) -> io::Result<(TcpListener, Socket
 }
 
 impl Listener {
-    /// Answers peers from now on.
+    /// Starts serving peers.
     pub(crate) fn serve(
         (listener, address): (TcpListener, SocketAddr),
         identity: Identity,
@@ -72,12 +72,12 @@ impl Listener {
         Self { address, closing, tasks }
     }
 
-    /// Closes the listener and every connection. What is being answered is not finished.
+    /// Closes the listener and all connections, aborting requests in progress.
     pub(crate) async fn close(self) {
         self.closing.cancel();
         for task in self.tasks {
             task.abort();
-            // Ended either way; only now its handles are gone.
+            // Await the task so that its handles are dropped. The result is irrelevant.
             let _ = task.await;
         }
     }
@@ -145,7 +145,8 @@ impl Accept {
         }
     }
 
-    /// Lets in whoever shows a certificate of this cluster.
+    /// Performs the TLS handshake, and passes the connection on if the peer has a node certificate
+    /// from the cluster's CA.
     async fn prove(
         self: Arc<Self>,
         socket: TcpStream,
@@ -183,15 +184,15 @@ impl Accept {
     }
 }
 
-/// What a peer has shown to prove itself.
+/// Information from a peer's certificate, attached to each of its requests.
 #[derive(Debug, Clone)]
 pub(super) struct Guest {
     shown: Shown,
-    /// Names that its certificate has for other programs.
+    /// The certificate's additional names, which are for use by other programs.
     pub(super) dns_names: Arc<[String]>,
 }
 
-/// A connection of a peer that has proved itself. It breaks when the listener is closed.
+/// An authenticated peer connection. I/O fails once the listener is closed.
 struct PeerStream {
     stream: TlsStream<TcpStream>,
     guest: Guest,

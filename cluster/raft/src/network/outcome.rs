@@ -1,11 +1,11 @@
-//! What nodes of 0.1.0 are told of a command that they have passed on.
+//! Encodes the outcome of a forwarded command for nodes running 0.1.0.
 //!
-//! They read in the leader's answer what newer ones find in their own books. They tell apart what is
-//! said here and nothing else: shares by their position and the reason that miners are given, three
-//! successes by their command, and refusals by their text.
+//! Those nodes read the outcome from the leader's response, whereas newer nodes read it from their
+//! own ledger. They distinguish only the cases encoded here: rejected shares by position and by the
+//! reason shown to miners, three kinds of success by command, and other rejections by text.
 //!
-//! A release that no longer runs beside 0.1.0 can drop this file and
-//! `Outcome` of `peer.proto`.
+//! This file and `Outcome` in `peer.proto` can be removed once compatibility with 0.1.0 is no
+//! longer needed.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::{Outcome, Rejection};
@@ -14,7 +14,6 @@ use super::peer;
 use super::peer::outcome::Kind;
 use super::peer::rejection::Kind as Refusal;
 
-/// What a command led to.
 pub(crate) fn outcome_message(command: Option<&Body>, outcome: &Outcome) -> peer::Outcome {
     let mut message = peer::Outcome::default();
     let kind = match outcome {
@@ -43,8 +42,8 @@ pub(crate) fn outcome_message(command: Option<&Body>, outcome: &Outcome) -> peer
     message
 }
 
-/// What miners are told keeps its words, so what shares, batches and blocks are refused for has kinds of
-/// its own. Anything else arrives as "refused: " and its text.
+/// Encodes a rejection. Those of shares, batches and blocks have their own kinds, so that miners
+/// see the same wording. Any other arrives as "refused: " followed by its text.
 fn rejection_message(rejection: &Rejection) -> peer::Rejection {
     let text = |text: &str| text.to_owned();
     let (kind, texts, numbers) = match rejection {

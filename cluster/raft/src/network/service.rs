@@ -1,4 +1,4 @@
-//! What answers peers.
+//! The gRPC service that handles requests from peers.
 
 use std::sync::Arc;
 
@@ -16,7 +16,6 @@ use super::{convert, peer, snapshot};
 use crate::leader::{ChangeError, Route};
 use crate::node::RaftNode;
 
-/// A node as its peers see it.
 pub(crate) struct Service {
     gate: Gate,
 }
@@ -64,7 +63,7 @@ impl Peer for Service {
         request: Request<Streaming<peer::SnapshotPart>>,
     ) -> Answer<peer::InstallSnapshotResponse> {
         let (node, caller) = self.gate.take_part(&request)?;
-        // One at a time: a second one would only take the first one's disk.
+        // Receive one snapshot at a time, because a second would only compete for the disk.
         let Ok(_receiving) = node.receiving.try_lock() else {
             return Err(Status::unavailable("another snapshot is being received"));
         };
@@ -212,7 +211,7 @@ impl Peer for Service {
     }
 }
 
-/// Whoever speaks as leader or candidate must be the one.
+/// Checks that the caller is the leader or candidate that `vote` names.
 pub(super) fn check_owner(vote: &Vote, caller: Caller) -> Result<(), Status> {
     let owner = vote.leader_id.node_id;
     if owner == caller.node_id {

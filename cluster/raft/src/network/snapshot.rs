@@ -1,7 +1,8 @@
-//! Snapshots on their way to and from another node.
+//! Streams snapshots between nodes.
 //!
-//! A transfer has a deadline as a whole and one for each piece: without the first, a slow peer
-//! would hold the sender for ever; without the second, a dead one would hold it until the first.
+//! A transfer has an overall deadline and one per chunk. Without the first, a slow peer could block
+//! the sender indefinitely. Without the second, a dead peer would block it until the overall
+//! deadline.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,14 +21,12 @@ use super::peer::snapshot_part::Part;
 use super::{convert, envelope, peer};
 use crate::error::chain;
 
-/// For a whole snapshot.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(30 * 60);
-/// For one piece of it.
 const PIECE_TIMEOUT: Duration = Duration::from_secs(10);
 const CHUNK_BYTES_MAX: u64 = 1 << 20;
 const CHUNK_BYTES_MIN: u64 = 4 << 10;
 
-/// Sends a snapshot and returns the receiver's vote after it has installed it.
+/// Sends a snapshot, and returns the receiver's vote once the snapshot is installed.
 pub(super) async fn send(
     channels: &Channels,
     peer: (u64, &str),
@@ -42,7 +41,7 @@ pub(super) async fn send(
     let manifest = manifest.map_err(|error| broken(chain(&error)))?;
     let header =
         peer::SnapshotHeader { vote: convert::vote_bytes(vote), manifest: manifest.into() };
-    // Bounded, so that no more is read than the peer takes.
+    // The bounded channel keeps file reads from running ahead of the peer.
     let (sender, receiver) = mpsc::channel(2);
     let parts = stream::unfold(receiver, |mut receiver| async {
         receiver.recv().await.map(|part| (part, receiver))
@@ -76,8 +75,8 @@ pub(super) async fn send(
     }
 }
 
-/// Reads the files and hands them out, no faster than allowed. Ends early, without an error, when
-/// nobody takes them any more: whoever stopped taking them says why.
+/// Reads the files and sends them in chunks, within the rate limit. Returns `Ok` early if the
+/// receiver is dropped, because the RPC then reports the error.
 async fn feed(
     files: Arc<SnapshotFiles>,
     header: peer::SnapshotHeader,
@@ -85,7 +84,7 @@ async fn feed(
     sender: mpsc::Sender<peer::SnapshotPart>,
 ) -> Result<(), String> {
     let bytes_per_second = bytes_per_second.max(1);
-    // Small enough that the receiver never waits long for the next piece.
+    // Small enough that the receiver never waits long for the next chunk.
     let chunk_bytes = (bytes_per_second / 4).clamp(CHUNK_BYTES_MIN, CHUNK_BYTES_MAX);
     let hand_out = async |part| {
         let part = peer::SnapshotPart { part: Some(part) };
@@ -102,7 +101,7 @@ async fn feed(
         let failed = |error: std::io::Error| format!("cannot read {}: {error}", path.display());
         let mut file = File::open(&path).await.map_err(failed)?;
         let mut offset = 0;
-        // Also an empty file takes one chunk.
+        // An empty file is still sent as one chunk.
         loop {
             let length = chunk_bytes.min(size - offset);
             let mut data = vec![0; usize::try_from(length).unwrap_or_default()];
@@ -129,7 +128,7 @@ async fn feed(
     hand_out(Part::End(peer::SnapshotEnd {})).await.map(drop)
 }
 
-/// Takes in a whole snapshot: the sender's vote, and the files, checked.
+/// Receives a snapshot, and returns the sender's vote and the verified files.
 pub(super) async fn receive(
     state: &StateStore,
     parts: Streaming<peer::SnapshotPart>,

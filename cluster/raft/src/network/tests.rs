@@ -55,7 +55,7 @@ async fn other_authority_and_other_target_are_refused_by_the_caller() {
     let strange = scene.holder_of(&other, 2).status(&scene.peer(1)).await;
     let strange = strange.unwrap_err();
     assert_says(strange, "certificate");
-    // The address of node 3 leads to node 1.
+    // Call node 3 at the address of node 1.
     let two = scene.holder(2);
     let wrong = two.status(&(3, scene.address(1))).await.unwrap_err();
     assert_says(&wrong, "node-3.");
@@ -91,7 +91,7 @@ async fn certificate_of_another_authority_or_none_is_refused_by_the_listener() {
         let name = PeerName { cluster_id: CLUSTER, node_id: 1 };
         let name = ServerName::try_from(name.to_string()).unwrap();
         let connect = TlsConnector::from(Arc::new(config)).connect(name, socket);
-        // In TLS 1.3 the client learns of the refusal when it reads.
+        // In TLS 1.3, the client only sees the rejection on its first read.
         let error = match connect.await {
             Ok(mut stream) => stream.read_u8().await.unwrap_err(),
             Err(error) => error,
@@ -119,7 +119,7 @@ async fn nobody_speaks_for_another_node() {
     let stolen = stolen.message();
     assert!(stolen.contains("node 2 sent a request on behalf of node 3"), "{stolen}");
 
-    // One that is no member takes part in no decision, though its certificate is good.
+    // A non-member cannot propose, even with a valid certificate.
     let (to, message) = ((1, one.1.as_str()), peer::ProposeRequest::default());
     let Holder(channels) = two;
     let proposed = channels.call(to, Purpose::Forward, DEADLINE, message, PeerClient::propose);
@@ -135,7 +135,7 @@ async fn certificates_are_taken_up_while_the_node_runs() {
     assert_eq!(early.status(&scene.peer(1)).await, Ok(1));
     let side = || scene.nodes[&1].status().peer.unwrap();
     let before = side();
-    // All new, authority included.
+    // Replace all files, including the CA.
     let next = scene.authority("next");
     let certificates = scene.certificates(1);
     next.issue(&certificates, 1, &[], now_ms() + 1_800_000).unwrap();

@@ -17,7 +17,7 @@ fn command(body: Body) -> Command {
     compose("test", 1, body)
 }
 
-/// One share that is credited, and one without a miner.
+/// Returns a batch with one valid share and one without a miner.
 fn batch() -> Command {
     let shares = ["miner", ""].map(|miner| sample_share(miner, 10, 1_000_000));
     command(credit_shares(1, shares.into()))

@@ -1,4 +1,4 @@
-//! The leader finalizes by itself what every member has known for long enough.
+//! Automatic finalization of a version that every member has supported for long enough.
 
 use std::sync::Weak;
 use std::time::Duration;
@@ -8,11 +8,14 @@ use tokio::time::Instant;
 use crate::monitor::every;
 use crate::node::RaftNode;
 
-/// Between two rounds of asking, at most.
+/// Maximum interval between polls of the members.
 const ASK_INTERVAL_MAX: Duration = Duration::from_secs(10);
 
-/// Ends when the node has. The time runs while this node leads and in every round every member answers
-/// that it knows the newest version; it begins anew after a round in which one did not.
+/// Finalizes the newest version once every member has supported it for `after`. Runs until the node
+/// stops.
+///
+/// The timer runs only while this node is the leader, and restarts after any poll in which a member
+/// does not confirm support.
 pub(crate) async fn finalize_in_time(node: Weak<RaftNode>, after: Duration) {
     let interval = (after / 8).clamp(Duration::from_millis(50), ASK_INTERVAL_MAX);
     let mut ticks = every(interval);
@@ -42,7 +45,8 @@ pub(crate) async fn finalize_in_time(node: Weak<RaftNode>, after: Duration) {
     }
 }
 
-/// Whether this node leads, and every member knows a version that is not finalized yet.
+/// Returns whether this node is the leader and every member supports a version that is not
+/// finalized yet.
 async fn is_known_by_all(node: &RaftNode) -> bool {
     let known = node.config.command_version;
     let is_finalized = match node.finalized_version() {

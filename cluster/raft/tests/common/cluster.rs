@@ -1,4 +1,4 @@
-//! Several nodes in one process, over mutual TLS on loopback.
+//! An in-process cluster that uses mutual TLS on loopback.
 
 #![allow(dead_code, clippy::unwrap_used)]
 
@@ -40,7 +40,7 @@ pub async fn wait_until(what: &str, condition: impl AsyncFn() -> bool) {
     tokio::time::timeout(DEADLINE, polled).await.unwrap_or_else(|_| panic!("never: {what}"));
 }
 
-/// Gives the reason.
+/// Waits until the node stops and returns the reason.
 pub async fn wait_stopped(node: &RaftNode) -> String {
     wait_until("the node stops", async || node.status().stopped.is_some()).await;
     node.status().stopped.unwrap()
@@ -55,7 +55,7 @@ pub async fn wait_purged(node: &RaftNode, beyond: u64) {
     wait_until("the log is purged", is_purged).await;
 }
 
-/// Repeats a change for as long as it is refused because a new voter has not caught up.
+/// Retries a change while it is rejected because a new voter has not caught up.
 pub async fn once_caught_up(change: impl AsyncFn() -> Result<(), ChangeError>) {
     let is_done = async || match change().await.map_err(|error| error.to_string()) {
         Ok(()) => true,
@@ -67,12 +67,13 @@ pub async fn once_caught_up(change: impl AsyncFn() -> Result<(), ChangeError>) {
     wait_until("the new nodes have a vote", is_done).await;
 }
 
-/// For tests that wait for the election timer, or check its effect. Any moment can bring an election.
+/// Restores the default timing, for tests that depend on the election timer. An election can then
+/// occur at any time.
 pub fn default_timing(config: &mut RaftNodeConfig) {
     config.timing = Timing::default();
 }
 
-/// Repeats a linearizable read, which can time out during an election, and returns its index.
+/// Retries a linearizable read, which can time out during an election, and returns its index.
 pub async fn wait_linearized(node: &RaftNode) -> u64 {
     let index = OnceLock::new();
     wait_until("a read is confirmed", async || {
@@ -92,17 +93,17 @@ pub fn short_log(config: &mut RaftNodeConfig) {
     };
 }
 
-/// The nodes that run, by id, and what all of them share.
+/// The running nodes by ID, and their shared configuration.
 pub struct Nodes {
     pub root: TempDir,
     pub authority: CertificateAuthority,
     running: BTreeMap<u64, Arc<RaftNode>>,
     addresses: BTreeMap<u64, SocketAddr>,
-    /// What nodes say that their address is, of those that do not say where they listen.
+    /// Advertised addresses of the nodes that do not advertise their listen address.
     pub fronts: BTreeMap<u64, String>,
-    /// Whom nodes with an empty directory ask.
+    /// Seeds for nodes that start with an empty directory.
     pub seeds: Vec<String>,
-    /// Changes the settings of nodes that are started from now on.
+    /// Adjusts the configuration of nodes started from now on.
     pub adjust: fn(&mut RaftNodeConfig),
 }
 
@@ -137,7 +138,7 @@ impl Nodes {
         }
     }
 
-    /// A cluster of the given voters; the first one founds it.
+    /// Forms a cluster of the given voters, bootstrapped by the first.
     pub async fn form(ids: &[u64]) -> Self {
         Self::form_with(ids, |_| {}).await
     }
@@ -203,7 +204,7 @@ impl Nodes {
         Ok(node)
     }
 
-    /// Node 1 founds, the others wait to be added.
+    /// Starts a node. A new node 1 bootstraps the cluster; other nodes wait to be added.
     pub async fn start(&mut self, id: u64) -> Arc<RaftNode> {
         let is_founder = id == 1 && !self.directory(id).exists();
         let node = self.try_start(id).await.unwrap();
@@ -213,17 +214,17 @@ impl Nodes {
         node
     }
 
-    /// Says where a node listens at its next start.
+    /// Sets a node's listen address for its next start.
     pub fn listen(&mut self, id: u64, address: SocketAddr) {
         self.addresses.insert(id, address);
     }
 
-    /// Has a node listen anywhere else at its next start.
+    /// Makes a node listen on a different address at its next start.
     pub fn move_away(&mut self, id: u64) {
         self.addresses.remove(&id);
     }
 
-    /// Ends a node without a word to the others.
+    /// Stops a node without notifying its peers.
     pub async fn stop(&mut self, id: u64) {
         self.running.remove(&id).unwrap().shutdown().await;
     }
@@ -244,12 +245,12 @@ impl Nodes {
         through.add_learner(id, &self.address(id)).await.unwrap();
     }
 
-    /// Promotes as soon as the nodes have caught up.
+    /// Promotes the nodes as soon as they have caught up.
     pub async fn promote(&self, through: &RaftNode, ids: &[u64]) {
         once_caught_up(async || through.promote(ids, false).await).await;
     }
 
-    /// The id of the node that leads, once all that run agree on it.
+    /// Returns the leader's ID once all running nodes agree on it.
     pub async fn leader(&self) -> u64 {
         let agreed = || {
             let mut seen = self.all().map(|node| node.leadership().leader_id);
@@ -263,7 +264,7 @@ impl Nodes {
         leader.into_inner().unwrap()
     }
 
-    /// Any running node that does not lead.
+    /// Returns any running node other than the leader.
     pub async fn follower(&self) -> u64 {
         let leader = self.leader().await;
         *self.running.keys().find(|id| **id != leader).unwrap()
@@ -276,7 +277,7 @@ impl Nodes {
         .await;
     }
 
-    /// Waits until all have applied the same, and compares what it made of them.
+    /// Waits until all nodes have caught up, and asserts that their ledgers match.
     pub async fn assert_alike(&self) {
         let leader = self.get(self.leader().await);
         let index = wait_linearized(&leader).await;
@@ -288,7 +289,7 @@ impl Nodes {
     }
 }
 
-/// Proposes the same command until its fate is known to be success.
+/// Retries the same command until it is known to be committed.
 pub async fn insist(node: &RaftNode, command: &Command) -> Committed {
     let proposed = async {
         loop {
@@ -304,8 +305,8 @@ pub async fn insist(node: &RaftNode, command: &Command) -> Committed {
     tokio::time::timeout(DEADLINE, proposed).await.unwrap()
 }
 
-/// A loopback address that no other test can take while its node is stopped: the socket stays bound
-/// without listening, and `SO_REUSEADDR` lets the node listen beside it.
+/// Returns a loopback address that no other test can take while its node is stopped. The socket
+/// stays bound without listening, and `SO_REUSEADDR` lets the node listen on the same address.
 pub fn reserved_address() -> SocketAddr {
     let socket = tokio::net::TcpSocket::new_v4().unwrap();
     socket.set_reuseaddr(true).unwrap();

@@ -1,4 +1,4 @@
-//! What the tests of the node share.
+//! Helpers for the node tests.
 
 #![allow(dead_code, clippy::unwrap_used)]
 
@@ -18,7 +18,7 @@ use raftpool_raft::{ChangeError, Identity, RaftNode, RaftNodeConfig};
 
 pub const IDENTITY: Identity = Identity { cluster_id: [0xc1; 16], node_id: 1 };
 
-/// Reasons given to `on_fatal`.
+/// Reasons passed to `on_fatal`.
 pub type Fatal = Arc<Mutex<Vec<String>>>;
 
 pub fn config(directory: &Path) -> (RaftNodeConfig, Fatal) {
@@ -36,7 +36,8 @@ pub fn command(body: Body) -> Command {
     compose("test", 1, body)
 }
 
-/// The batch of a sequence is always the same: one share of a miner of its own.
+/// Returns the deterministic batch for a sequence number: one share from a miner unique to that
+/// batch.
 pub fn batch(sequence: u64) -> Command {
     let share = sample_share(&miner_of(sequence), 10, 1_000_000);
     command(credit_shares(sequence, vec![share]))
@@ -55,7 +56,7 @@ pub async fn credit(node: &RaftNode, sequence: u64) -> Result<Committed, Propose
     node.propose(batch(sequence)).await
 }
 
-/// Credits the batches from the first one on, one after the other.
+/// Credits batches 1 to `last` sequentially.
 pub async fn credit_up_to(node: &RaftNode, last: u64) {
     for sequence in 1..=last {
         credit(node, sequence).await.unwrap();
@@ -82,7 +83,7 @@ pub fn refused(result: Result<(), ChangeError>, expected: &str) {
     }
 }
 
-/// Digest and shares of the ledger.
+/// Returns the ledger's digest and share count.
 pub fn summary(node: &RaftNode) -> ([u8; 32], u64) {
     read(node, |state| {
         let view = LedgerView::new(state);
@@ -91,7 +92,7 @@ pub fn summary(node: &RaftNode) -> ([u8; 32], u64) {
     .unwrap()
 }
 
-/// Copies a directory with all that is in it.
+/// Copies a directory recursively.
 pub fn copy_all(from: &Path, to: &Path) -> std::io::Result<()> {
     std::fs::create_dir_all(to)?;
     for entry in std::fs::read_dir(from)? {
@@ -105,7 +106,7 @@ pub fn copy_all(from: &Path, to: &Path) -> std::io::Result<()> {
     Ok(())
 }
 
-/// How often the batch of a sequence was credited.
+/// Returns how many times the batch with this sequence number was credited.
 pub fn credited(node: &RaftNode, sequence: u64) -> u64 {
     let miner = read(node, |state| LedgerView::new(state).miner(&miner_of(sequence))).unwrap();
     miner.map_or(0, |miner| miner.shares)

@@ -1,4 +1,4 @@
-//! What lies between two nodes: a relay that takes its time.
+//! A TCP relay that adds latency between nodes.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -8,7 +8,8 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-/// Listens in front of `target`, and delivers whatever passes, in either direction, `delay` later.
+/// Starts a relay to `target` that delays traffic by `delay` in each direction, and returns its
+/// address.
 pub async fn relay(target: SocketAddr, delay: Duration) -> SocketAddr {
     let listener = TcpListener::bind(("127.0.0.1", 0)).await.unwrap();
     let address = listener.local_addr().unwrap();

@@ -1,4 +1,4 @@
-//! The backups in a directory.
+//! Lists and prunes the backups in a directory.
 
 use std::path::{Path, PathBuf};
 
@@ -6,28 +6,24 @@ use super::{Attachment, BackupInfo, MAKING, PREFIX, REMOVING};
 use crate::error::StoreError;
 use crate::files;
 
-/// A directory that has a backup's name.
+/// A directory whose name marks it as a backup.
 #[derive(Debug)]
 pub struct FoundBackup {
-    /// Where it is.
     pub path: PathBuf,
-    /// What it holds, or what is wrong with it. Its files are not looked at.
+    /// The metadata, or the error from reading it. The other files are not checked.
     pub info: Result<BackupInfo, StoreError>,
 }
 
 impl FoundBackup {
-    /// Its name: that of its directory.
+    /// Returns the name of the backup's directory.
     pub fn name(&self) -> String {
         let name = self.path.file_name().unwrap_or_default();
         name.to_string_lossy().into_owned()
     }
 }
 
-/// The backups of all nodes in a directory, oldest first by what they hold; none when there is no
-/// such directory. What was not finished is none.
-///
-/// # Errors
-/// When the directory cannot be read.
+/// Lists the backups of all nodes in a directory, ordered by log index and skipping unfinished
+/// ones. Returns an empty list if the directory does not exist.
 pub fn list_backups(directory: &Path) -> Result<Vec<FoundBackup>, StoreError> {
     if !directory.exists() {
         return Ok(Vec::new());
@@ -42,8 +38,8 @@ pub fn list_backups(directory: &Path) -> Result<Vec<FoundBackup>, StoreError> {
     Ok(found.collect())
 }
 
-/// Takes the backups of a node away from everybody but their owner: an older program left them open.
-/// The directory that they are in may be there for others as well, and keeps its mode.
+/// Restricts a node's backups to their owner, because older versions left them accessible to
+/// others. The parent directory may be shared, so its mode is unchanged.
 pub(super) fn keep_private(directory: &Path, node: u64) -> Result<(), StoreError> {
     for name in names_of(directory, node)? {
         files::keep_private(&directory.join(name));
@@ -51,7 +47,7 @@ pub(super) fn keep_private(directory: &Path, node: u64) -> Result<(), StoreError
     Ok(())
 }
 
-/// Removes what this node did not finish making or removing.
+/// Removes this node's partially created or partially removed backups.
 pub(super) fn remove_leftovers(directory: &Path, node: u64) -> Result<(), StoreError> {
     for name in files::names(directory)? {
         let is_leftover = name.starts_with(MAKING) || name.starts_with(REMOVING);
@@ -62,8 +58,10 @@ pub(super) fn remove_leftovers(directory: &Path, node: u64) -> Result<(), StoreE
     Ok(())
 }
 
-/// Removes all backups of a node but the newest ones. Each is renamed first, so that one that is
-/// half gone is no backup any more. The directories of its attachments become the node's spares.
+/// Removes all but the newest `kept_max` backups of a node.
+///
+/// Each is renamed first, so that a partially removed directory is not mistaken for a backup. Its
+/// attachment directories become the node's spares.
 pub(super) fn prune(
     directory: &Path,
     node: u64,
@@ -85,8 +83,9 @@ pub(super) fn prune(
     Ok(())
 }
 
-/// Moves the node's spares into the backup that is being made. A spare has nearly all the links that
-/// the backup needs, and creating, syncing and deleting them every time would grow with the archive.
+/// Moves the node's spares into the new backup. A spare has nearly all the links that the backup
+/// needs, and the cost of creating, syncing and deleting them every time would grow with the
+/// archive.
 pub(super) fn use_spares(directory: &Path, node: u64, attachments: &[Attachment], making: &Path) {
     for attachment in attachments {
         let spare = spare_of(directory, node, attachment);
@@ -98,7 +97,8 @@ fn spare_of(directory: &Path, node: u64, attachment: &Attachment) -> PathBuf {
     directory.join(format!(".spare-{}{}", attachment.name, suffix(node)))
 }
 
-/// A symbolic link is not moved, because a backup deletes surplus files in its spare.
+/// Moves a directory but never a symbolic link, because a backup deletes surplus files in its
+/// spare.
 fn move_directory(from: &Path, to: &Path) {
     if std::fs::symlink_metadata(from).is_ok_and(|found| found.is_dir()) {
         // Without a spare, the next backup only takes longer.
@@ -106,7 +106,7 @@ fn move_directory(from: &Path, to: &Path) {
     }
 }
 
-/// The backups of one node, oldest first.
+/// Returns the names of a node's backups, oldest first.
 pub(super) fn names_of(directory: &Path, node: u64) -> Result<Vec<String>, StoreError> {
     let mut names = files::names(directory)?;
     names.retain(|name| name.starts_with(PREFIX) && name.ends_with(&suffix(node)));

@@ -14,7 +14,7 @@ use crate::files;
 /// How long a file in the backup directory counts as verified.
 const LOCAL_LIFETIME_MS: u64 = 86_400_000;
 
-/// Recent successful checks. The default has none and is never saved.
+/// Recent successful checks. The default value is empty and is never saved.
 #[derive(Debug, Default)]
 pub struct Checks {
     file: Option<PathBuf>,
@@ -32,7 +32,7 @@ impl Checks {
         Self { file: Some(file), now_ms, checked_at_ms }
     }
 
-    /// Loads the checks of the node that created the backup at `path`, from the directory above it.
+    /// Loads the checks of the node that created the backup at `path`, from the parent directory.
     pub fn of_backup(path: &Path, now_ms: u64) -> Self {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let node = name.rsplit_once("-node-");
@@ -48,7 +48,8 @@ impl Checks {
         Self::load(file, now_ms, LOCAL_LIFETIME_MS)
     }
 
-    /// Whether `subject`, which identifies one version of a stored file, was checked recently.
+    /// Returns whether `subject`, which identifies one version of a stored file, was checked
+    /// recently.
     pub fn contains(&self, subject: &str) -> bool {
         self.checked_at_ms.contains_key(subject)
     }
@@ -69,7 +70,7 @@ impl Checks {
     }
 
     /// Deletes the saved checks after damage was found, so that the node reads every file again and
-    /// repairs what it can.
+    /// repairs it where possible.
     pub fn discard(&self) {
         if let Some(file) = &self.file {
             // If this user may not delete it, the checks still expire.
@@ -89,7 +90,8 @@ impl Checks {
     }
 }
 
-/// The same for all hard links to a file, and different after it was written or replaced.
+/// Returns a key that is the same for all hard links to a file, and changes when the file is
+/// written or replaced.
 fn subject_of(path: &Path, file: &BackupFile) -> Result<String, StoreError> {
     let found = std::fs::metadata(path).map_err(StoreError::file("open", path))?;
     Ok(format!(

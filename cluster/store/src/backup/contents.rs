@@ -14,25 +14,24 @@ pub(super) const ATTACHMENTS_NAME: &str = "attachments.json";
 /// A directory of immutable files that is backed up and restored together with the ledger.
 #[derive(Debug, Clone)]
 pub struct Attachment {
-    /// The name of its subdirectory in a backup.
+    /// Name of its subdirectory in a backup.
     pub name: String,
-    /// Where the node keeps the files; it may be absent. Only files and directories whose names
-    /// consist of ASCII letters, digits and `._-=` and do not begin with a dot are included.
+    /// The node's directory for the files, which may not exist. Only files and directories whose
+    /// names consist of ASCII letters, digits and `._-=` and do not begin with a dot are included.
     pub directory: PathBuf,
 }
 
 /// One file of a backup.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackupFile {
-    /// Its path relative to the backup's directory. Only attachments are in subdirectories.
+    /// Path relative to the backup's directory. Only attachments are in subdirectories.
     pub name: String,
-    /// Its size.
     pub size_bytes: u64,
-    /// Its BLAKE3 hash, in hexadecimal.
+    /// BLAKE3 hash, in hexadecimal.
     pub blake3: String,
 }
 
-/// What the metadata of a backup says, after checking that it is consistent.
+/// A backup's metadata, checked for consistency.
 pub(super) struct Contents {
     pub(super) info: BackupInfo,
     pub(super) snapshot: SnapshotFiles,
@@ -43,7 +42,8 @@ pub(super) struct Contents {
 /// Lists every file of a backup, including its metadata. Only the metadata is read.
 ///
 /// # Errors
-/// When the metadata is damaged or of a newer version.
+///
+/// Fails if the metadata is corrupt or of a newer version.
 pub fn backup_files(path: &Path) -> Result<(BackupInfo, Vec<BackupFile>), StoreError> {
     let contents = Contents::read(path)?;
     let mut files = contents.files();
@@ -52,10 +52,7 @@ pub fn backup_files(path: &Path) -> Result<(BackupInfo, Vec<BackupFile>), StoreE
 }
 
 impl BackupFile {
-    /// Reads the file at `path` and compares it with this size and hash. Blocks.
-    ///
-    /// # Errors
-    /// When it cannot be read or differs.
+    /// Checks that the file at `path` has this size and hash. Blocks.
     pub fn verify(&self, path: &Path) -> Result<(), StoreError> {
         if Self::read(&self.name, path)? != *self {
             let problem = format!("`{}` does not match the manifest", self.name);
@@ -114,7 +111,7 @@ impl Contents {
         Ok(Self { info, snapshot, attached: Vec::new(), metadata })
     }
 
-    /// All files but the metadata.
+    /// Returns all files except the metadata.
     pub(super) fn files(&self) -> Vec<BackupFile> {
         let mut files = BackupFile::of_snapshot(&self.snapshot);
         files.extend(self.attached.iter().cloned());
@@ -122,13 +119,13 @@ impl Contents {
     }
 }
 
-/// Whether `name` can be a segment of an attached file's path.
+/// Returns whether `name` is a valid segment of an attached file's path.
 pub(super) fn is_plain(name: &str) -> bool {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._-=".contains(&byte);
     !name.is_empty() && !name.starts_with('.') && name.bytes().all(is_allowed)
 }
 
-/// Where the node keeps the attached file `name`; `None` if it is not a file of any attachment.
+/// Returns the node's path for the attached file `name`, or `None` if it belongs to no attachment.
 pub(super) fn location_of(attachments: &[Attachment], name: &str) -> Option<PathBuf> {
     let (first, rest) = name.split_once('/')?;
     let attachment = attachments.iter().find(|it| it.name == first)?;

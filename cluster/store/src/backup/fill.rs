@@ -24,11 +24,11 @@ pub(super) struct Filler<'a> {
     target: &'a Path,
     /// This node's backups, oldest first.
     earlier: Vec<PathBuf>,
-    /// The newest readable one.
+    /// The newest readable backup.
     previous: Option<PathBuf>,
-    /// The files of its snapshot, by hash.
+    /// The previous backup's snapshot files, by hash.
     reusable: BTreeMap<String, PathBuf>,
-    /// Its attachments, by name.
+    /// The previous backup's attachments, by name.
     attached_before: BTreeMap<String, BackupFile>,
     checks: &'a mut Checks,
 }
@@ -50,7 +50,7 @@ impl<'a> Filler<'a> {
         Self { target, earlier, previous, reusable, attached_before, checks }
     }
 
-    /// Adds and verifies the files of the snapshot and the attachments; returns the latter.
+    /// Adds and verifies the snapshot files and the attachments, and returns the attachments.
     pub(super) fn fill(
         mut self,
         snapshot: &SnapshotFiles,
@@ -66,7 +66,8 @@ impl<'a> Filler<'a> {
             progress(done_bytes, total_bytes);
         };
         for file in BackupFile::of_snapshot(snapshot) {
-            // RocksDB appends to its other files if somebody opens the backup as a database.
+            // Link only tables: RocksDB appends to its other files if the backup is opened as a
+            // database.
             if !(file.name.ends_with(".sst") && self.link(&file)) {
                 let copy = self.target.join(&file.name);
                 files::copy(&snapshot.path().join(&file.name), &copy)?;

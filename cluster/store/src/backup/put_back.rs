@@ -11,10 +11,10 @@ use super::recorded::Recorded;
 use crate::error::StoreError;
 use crate::files;
 
-/// A file that was not restored, because the backup lacks it or has it damaged.
+/// A file that was not restored, because it is missing or damaged in the backup.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SkippedFile {
-    /// Its path relative to the backup's directory.
+    /// Path relative to the backup's directory.
     pub name: String,
     /// Whether the attachment's directory already has an intact copy.
     pub is_present: bool,

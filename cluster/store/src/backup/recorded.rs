@@ -11,14 +11,15 @@ use super::contents::BackupFile;
 /// The name of the attachment whose files are checked against the hashes in the ledger.
 pub const ARCHIVE_ATTACHMENT: &str = "archive";
 
-/// What the ledger says about one file.
+/// The ledger's record of one archive file.
 pub(super) struct Recorded {
     pub(super) file: BackupFile,
-    /// Whether its rows have left the ledger. Until then, a node may not have fetched it yet.
+    /// Whether its rows have been pruned from the ledger. Until then, a node may not have fetched
+    /// it yet.
     pub(super) is_needed: bool,
 }
 
-/// The files of all coins, by their names in a backup.
+/// Returns the archive files of all coins, keyed by their names in a backup.
 pub(super) fn recorded_files(
     state: &dyn StateRead,
 ) -> Result<BTreeMap<String, Recorded>, StateError> {

@@ -1,10 +1,9 @@
-//! A new cluster of one out of what is left of another one: of a backup, or of a node whose majority
-//! is gone for good.
+//! Creates a new single-node cluster from a backup, or from a node whose cluster has permanently
+//! lost its majority.
 //!
-//! The new cluster begins with entries behind everything the state or the log holds: the
-//! membership, of this node alone, and the caller's commands. They are of a later term than
-//! anything this node has seen, and its cluster has another id, so that nodes of the old one are
-//! strangers to it.
+//! The new cluster's first entries follow everything in the state and the log: a membership with
+//! only this node, then the caller's commands. Their term is higher than any this node has seen.
+//! The cluster also gets a new ID, so it rejects nodes of the old cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -35,23 +34,25 @@ use crate::types::{
     Entry, LogId, Membership, PoolNode, Proposal, StoredMembership, TypeConfig, Vote,
 };
 
-/// What a new cluster begins with.
+/// Initial configuration of a new cluster.
 #[derive(Debug, Clone)]
 pub struct Founding {
-    /// How other nodes will reach this one; empty when it runs alone.
+    /// Address advertised to peers. Empty for a standalone node.
     pub peer_address: String,
-    /// The first commands.
+    /// The first commands in the log.
     pub commands: Vec<Command>,
 }
 
-/// Fills an empty data directory from a backup, as the only member of the cluster in `options`.
-/// Attached files are restored to the directory of the attachment with their name, if there is one;
-/// those that are missing or damaged in the backup are skipped and returned. Blocks.
+/// Restores a backup into an empty data directory, as the only member of the cluster in `options`.
+/// Blocks.
+///
+/// Attached files are restored to the directory of the attachment with their name, if there is one.
+/// Files that are missing or damaged in the backup are skipped and returned.
 ///
 /// # Errors
-/// When the directory is not empty, the backup's ledger is damaged, or the identity is one that the
-/// backup's cluster has used. A directory that was only half filled is never opened: empty it and try
-/// again.
+///
+/// Fails if the directory is not empty, the backup's ledger is corrupt, or the backup's cluster has
+/// used the identity. A partially restored directory is never opened: empty it and try again.
 pub fn restore_backup(
     backup: &Path,
     options: &StoreOptions,
@@ -64,7 +65,7 @@ pub fn restore_backup(
         return Err(StoreError::NotEmpty { path: directory.into() });
     }
     let Contents { info, snapshot, attached, .. } = Contents::read(backup)?;
-    // The ledger is first verified, and then everything is copied.
+    // The total covers verifying the ledger and then copying all files.
     let total_bytes = snapshot.size_bytes() + info.size_bytes;
     let verifying = |done: u64, _: u64| progress(done, total_bytes);
     let mut checks = Checks::default();
@@ -96,11 +97,12 @@ pub fn restore_backup(
     Ok(skipped)
 }
 
-/// Makes a node that is stopped the only member of the cluster in `options`, with everything that
-/// its log holds. May be repeated after a crash. Blocks.
+/// Makes a stopped node the only member of the cluster in `options`, keeping its entire log. Can be
+/// repeated after a crash. Blocks.
 ///
 /// # Errors
-/// When the directory is in use, holds no data, or cannot be written.
+///
+/// Fails if the directory is in use, has no data, or cannot be written.
 pub fn found_anew(
     options: &StoreOptions,
     founding: &Founding,
@@ -133,18 +135,18 @@ pub fn found_anew(
     batch.put_cf(meta, MEMBERSHIP, record::encode_membership(&stored));
     state.write("the new cluster", batch)?;
     state.sync()?;
-    // Snapshots of the old cluster are of no use; a node that joins needs one of the new.
+    // The old cluster's snapshots are unusable, and a joining node needs one from the new cluster.
     let snapshots = directory.join("snapshots");
     files::remove_directory(&snapshots)?;
     Snapshots::open(snapshots, options.identity, options.snapshots_kept)?.build(&state)?;
-    // Last: without it the directory is not opened as the new cluster's.
+    // Write the header last. Until then, the directory cannot be opened as the new cluster's.
     header::replace(directory, options.identity)
 }
 
 /// The first entries of the new cluster.
 struct Beginning {
     membership: Membership,
-    /// The last position of the old cluster.
+    /// Last log position of the old cluster.
     last: LogId,
     term: u64,
     node_id: u64,
@@ -195,8 +197,8 @@ impl Beginning {
         let meta = raft.family(family::META);
         let vote = Vote::new(self.term, self.node_id);
         batch.put_cf(meta, VOTE, record::encode_vote(&vote));
-        // Where the state has everything, the log begins behind it: it may have ended earlier, as after a
-        // power cut, and must not have a hole.
+        // If the state has applied everything, start the log after it. The log may end earlier, for
+        // example after a power failure, and must not have a gap.
         if position.applied == Some(self.last) {
             let last = record::encode_log_id(&self.last);
             batch.put_cf(meta, PURGED, &last);

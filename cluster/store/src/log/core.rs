@@ -1,4 +1,4 @@
-//! What the log's readers, writer and threads share.
+//! State shared by the log's readers, writer and threads.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::options::{Fault, StoreOptions};
 use crate::record;
 use crate::types::{Entry, LogId, Vote};
 
-/// Keys of the `meta` family.
+/// Keys in the `meta` column family.
 pub(crate) const VOTE: &str = "vote";
 pub(crate) const PURGED: &str = "purged";
 pub(crate) const COMMITTED: &str = "committed";
@@ -28,19 +28,19 @@ pub(crate) struct LogCore {
     pub(crate) metrics: LogMetrics,
 }
 
-/// Where the log begins and ends, as of the last call; the disk may be a few operations behind.
+/// The log's bounds as of the latest call. The disk may be a few operations behind.
 pub(crate) struct LogIndex {
     pub(crate) purged: Option<LogId>,
     /// Index of the first entry.
     first: u64,
-    /// Index of the next entry to append; equal to `first` when there is none.
+    /// Index of the next entry to append. Equals `first` if the log is empty.
     next: u64,
-    /// Position of the last entry, when there is one.
+    /// Position of the last entry, if any.
     pub(crate) last: Option<LogId>,
     pub(crate) vote: Option<Vote>,
     pub(crate) committed: Option<LogId>,
     pub(crate) tail: Tail,
-    /// Counts truncations, after which an index may hold another entry.
+    /// Number of truncations. After a truncation, an index may hold a different entry.
     truncations: u64,
 }
 
@@ -70,7 +70,8 @@ impl LogCore {
         let first = end_of(&database, from, IteratorMode::Start)?;
         let last = end_of(&database, from, IteratorMode::End)?;
         let next = last.map_or(from, |last| last.index() + 1);
-        // It is not synced by itself, so it may be newer than the entries that a power cut left.
+        // The committed position is not synced separately, so it may be ahead of the entries that
+        // survived a power failure.
         let committed = committed.min(last.or(purged));
         let index = LogIndex {
             purged,
@@ -87,7 +88,8 @@ impl LogCore {
         Ok(Self { database, index: Mutex::new(index), fail_stop, fault, metrics })
     }
 
-    /// The entries in `range`, as far as the log has them, up to the limits but at least one.
+    /// Returns the entries in `range` that the log has, up to `limits`. The limits always allow one
+    /// entry.
     pub(crate) fn read(&self, range: Range<u64>, limits: Limits) -> Result<Vec<Entry>, StoreError> {
         loop {
             let (older, newer, truncations) = {
@@ -110,7 +112,7 @@ impl LogCore {
             let complete = entries.first().map(|entry| entry.log_id.index()) == Some(older.start)
                 && is_contiguous(&entries);
             let index = self.index.lock();
-            // A truncation or purge meanwhile may have changed what was read: look again.
+            // Retry if a concurrent truncation or purge may have invalidated the read.
             if index.truncations != truncations || index.first > older.start {
                 continue;
             }
@@ -120,7 +122,7 @@ impl LogCore {
             }
             if entries.len() as u64 == older.end - older.start {
                 let room = limits.entries_max.saturating_sub(entries.len());
-                // The byte budget may be exceeded by up to as much again; it is not a promise.
+                // The byte limit is soft: the result may be up to twice as large.
                 entries.extend(newer.into_iter().take(room));
             }
             return Ok(entries);
@@ -142,7 +144,7 @@ impl LogCore {
         Ok(entries)
     }
 
-    /// Takes entries from `from` on out of the index and returns their range.
+    /// Removes the entries starting at `from` from the index and returns their range.
     pub(crate) fn truncate_from(&self, from: u64) -> Result<Range<u64>, StoreError> {
         let (from, last) = {
             let index = self.index.lock();
@@ -151,7 +153,7 @@ impl LogCore {
         if last.is_none_or(|last| last.index() < from) {
             return Ok(from..from);
         }
-        // The position before the cut becomes the last one; its term has to be looked up.
+        // The preceding entry becomes the last one, so look up its term.
         let before = self.read(from.saturating_sub(1)..from, Limits::NONE)?;
         let mut index = self.index.lock();
         let removed = from..index.next;
@@ -162,14 +164,14 @@ impl LogCore {
         Ok(removed)
     }
 
-    /// Gives back the space of tables that hold nothing but purged entries. Only to be called
-    /// once the purged position is durable.
+    /// Deletes the tables that contain only purged entries. Call only after the purged position is
+    /// durable.
     pub(crate) fn drop_purged_tables(&self) -> Result<(), StoreError> {
         let Some(last) = self.index.lock().first.checked_sub(1) else {
             return Ok(());
         };
         let log = self.database.family(family::LOG);
-        // The end belongs to the range: a table whose last key it is goes as well.
+        // The range is inclusive: a table that ends with `last` is deleted too.
         let dropped = self.database.db().delete_file_in_range_cf(log, key(0), key(last));
         dropped.map_err(StoreError::write("the log (drop purged tables)"))
     }
@@ -191,13 +193,15 @@ impl LogCore {
 }
 
 impl LogIndex {
-    /// Adds entries with their encodings and returns the encodings by index. Nothing is added
-    /// when they do not follow the last entry: a hole would be taken for data by everyone.
+    /// Appends entries and returns their encodings by index.
+    ///
+    /// Appends nothing unless they directly follow the last entry, because readers assume that the
+    /// log has no gaps.
     pub(crate) fn append(
         &mut self,
         entries: Vec<(Vec<u8>, Entry)>,
     ) -> Result<Vec<(u64, Vec<u8>)>, StoreError> {
-        // A log that never had an entry may begin anywhere, as after a snapshot.
+        // A log that never had an entry may start at any index, for example after a snapshot.
         let is_new = self.last.is_none() && self.purged.is_none();
         let begin = entries.first().map_or(self.next, |(_, entry)| entry.log_id.index());
         let start = if is_new { begin } else { self.next };
@@ -221,7 +225,8 @@ impl LogIndex {
         Ok(records)
     }
 
-    /// Takes entries up to `upto` out and returns their range, or `None` when that was done.
+    /// Removes the entries up to `upto` and returns their range, or `None` if they are already
+    /// purged.
     pub(crate) fn purge(&mut self, upto: LogId) -> Option<Range<u64>> {
         if self.purged.is_some_and(|purged| purged.index() >= upto.index()) {
             return None;
@@ -243,9 +248,10 @@ fn is_contiguous(entries: &[Entry]) -> bool {
     entries.windows(2).all(|pair| pair[0].log_id.index() + 1 == pair[1].log_id.index())
 }
 
-/// Up to where entries were removed, which may be one further than was purged: programs of the first
-/// versions removed the first entry to keep as well when it was the last one of a table. It is applied,
-/// as all that is purged, and what follows it was promised to others.
+/// Returns the position of the last removed entry, which may be one past `purged`.
+///
+/// Early versions also removed the first entry to keep if it was the last one in a table. That
+/// entry was applied, like all purged entries, and the entries after it were acknowledged to peers.
 fn end_of_removed(database: &Database, purged: LogId) -> Result<LogId, StoreError> {
     let removed = purged.index() + 1;
     let first = end_of(database, removed, IteratorMode::Start)?;
@@ -259,12 +265,12 @@ fn end_of_removed(database: &Database, purged: LogId) -> Result<LogId, StoreErro
     Ok(LogId::new(*purged.committed_leader_id(), removed))
 }
 
-/// Removes what follows a missing entry. `start` is where the log begins, if that is known.
+/// Removes all entries after a gap. `start` is the log's first index, if known.
 ///
-/// A power cut leaves any part of what was not synced. When a new write-ahead file was begun shortly
-/// before, that may be the new one's entries without the end of the old one's. Nobody was promised
-/// them: a sync covers both files. What had reached a table is whole, so that only the newest
-/// `unflushed_bytes` are looked at.
+/// A power failure can leave any subset of the unsynced data. If a new write-ahead file was started
+/// shortly before, its entries may survive while the end of the old file is lost. Those entries
+/// were never acknowledged, because a sync covers both files. Data in tables is complete, so only
+/// the newest `unflushed_bytes` are scanned.
 fn drop_behind_a_hole(
     database: &Database,
     start: Option<u64>,
@@ -330,7 +336,7 @@ fn iterate<'d>(
     mode: IteratorMode<'_>,
 ) -> rocksdb::DBIterator<'d> {
     let mut options = ReadOptions::default();
-    // The lower bound also keeps the iterator from walking over what was purged.
+    // The lower bound also keeps the iterator from scanning purged entries.
     options.set_iterate_lower_bound(key(range.start));
     options.set_iterate_upper_bound(key(range.end));
     options.set_total_order_seek(true);

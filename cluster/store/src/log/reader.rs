@@ -1,4 +1,4 @@
-//! Reading the log: for replication, for applying, and at start.
+//! Reads the log for replication, applying and startup.
 
 use std::fmt::Debug;
 use std::io;
@@ -12,12 +12,13 @@ use super::core::LogCore;
 use super::tail::Limits;
 use crate::types::{Entry, TypeConfig, Vote};
 
-/// Entries sent to a peer in one message, in bytes; the message limit is a multiple of it.
+/// Limits on the entries sent to a peer in one message. The message size limit is a multiple of the
+/// byte limit.
 const REPLICATION: Limits = Limits { entries_max: 1024, bytes_max: 1 << 20 };
-/// Entries read at once for applying.
+/// Limits on the entries read at once for applying.
 const STREAM: Limits = Limits { entries_max: 256, bytes_max: 4 << 20 };
 
-/// Reads the log; any number may read at once.
+/// A log reader. Any number of readers can run concurrently.
 #[derive(Clone)]
 pub struct LogReader {
     core: Arc<LogCore>,
@@ -28,7 +29,7 @@ impl LogReader {
         Self { core }
     }
 
-    /// Entries that are in memory are copied here; for others a thread waits for the disk.
+    /// Copies in-memory entries directly, and reads others on a blocking thread.
     async fn read(&self, range: Range<u64>, limits: Limits) -> io::Result<Vec<Entry>> {
         if range.is_empty() {
             return Ok(Vec::new());

@@ -1,17 +1,17 @@
-//! The newest entries, in memory.
+//! In-memory cache of the newest log entries.
 
 use std::collections::VecDeque;
 use std::ops::Range;
 
 use crate::types::Entry;
 
-/// A run of entries that ends with the log. Entries that are not yet written to the database are
-/// never dropped; of the others, as many as fit the budget are kept.
+/// A suffix of the log. Entries that are not yet in the database are never evicted; others are kept
+/// up to the byte limit.
 pub(crate) struct Tail {
     entries: VecDeque<Held>,
-    /// Index of the first entry held, or of the next one when none is.
+    /// Index of the first cached entry, or of the next entry if the tail is empty.
     first: u64,
-    /// Everything below is in the database.
+    /// All entries below this index are in the database.
     written: u64,
     bytes: usize,
     bytes_max: usize,
@@ -23,7 +23,7 @@ struct Held {
 }
 
 impl Tail {
-    /// An empty tail of a log whose next entry has index `next`, all before being written.
+    /// Creates an empty tail for a log whose entries below `next` are all written.
     pub(crate) fn new(next: u64, bytes_max: usize) -> Self {
         Self { entries: VecDeque::new(), first: next, written: next, bytes: 0, bytes_max }
     }
@@ -45,8 +45,8 @@ impl Tail {
         self.shrink();
     }
 
-    /// Copies of the entries in `range`, which must lie within the tail, up to the limits but at
-    /// least one.
+    /// Clones the entries in `range`, which must lie within the tail, up to `limits`. The limits
+    /// always allow one entry.
     pub(crate) fn copy(&self, range: Range<u64>, limits: Limits) -> Vec<Entry> {
         let skip = usize::try_from(range.start - self.first).unwrap_or(usize::MAX);
         let take = usize::try_from(range.end - range.start).unwrap_or(usize::MAX);
@@ -62,18 +62,18 @@ impl Tail {
         copies
     }
 
-    /// Notes that everything below `next` is in the database.
+    /// Records that all entries below `next` are in the database.
     pub(crate) fn written_below(&mut self, next: u64) {
         self.written = self.written.max(next);
         self.shrink();
     }
 
-    /// Notes that entries from `from` on are not in the database any more.
+    /// Records that the entries starting at `from` are no longer in the database.
     pub(crate) fn forget_written_from(&mut self, from: u64) {
         self.written = self.written.min(from);
     }
 
-    /// Drops entries from `from` on.
+    /// Drops the entries starting at `from`.
     pub(crate) fn truncate(&mut self, from: u64) {
         while let Some(held) = self.entries.pop_back_if(|held| held.entry.log_id.index() >= from) {
             self.bytes -= held.bytes;
@@ -101,7 +101,7 @@ impl Tail {
     }
 }
 
-/// How much one read returns at most.
+/// Limits on the result of one read.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Limits {
     pub(crate) entries_max: usize,
@@ -111,7 +111,8 @@ pub(crate) struct Limits {
 impl Limits {
     pub(crate) const NONE: Self = Self { entries_max: usize::MAX, bytes_max: usize::MAX };
 
-    /// Whether a further entry, with which there would be `bytes`, is too much after `entries`.
+    /// Returns whether adding one more entry to `entries`, for a total of `bytes`, would exceed the
+    /// limits.
     pub(crate) fn exceeded(self, entries: usize, bytes: usize) -> bool {
         entries > 0 && (entries >= self.entries_max || bytes > self.bytes_max)
     }

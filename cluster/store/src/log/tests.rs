@@ -78,7 +78,7 @@ fn open(directory: &Path) -> Store {
     Store::open(&StoreOptions::new(directory, identity, on_fatal)).unwrap()
 }
 
-/// RocksDB counts the end of a range of files to the range.
+/// RocksDB treats the end of a file deletion range as inclusive.
 #[tokio::test(flavor = "multi_thread")]
 async fn purge_up_to_the_last_but_one_entry_of_a_table_leaves_the_last() {
     let directory = tempfile::tempdir().unwrap();
@@ -111,7 +111,7 @@ async fn purge_up_to_the_last_but_one_entry_of_a_table_leaves_the_last() {
     store.close().await.unwrap();
 }
 
-/// As a program of the first versions leaves it, when it purged at the wrong moment.
+/// Early versions could leave the log in this state after a purge.
 #[tokio::test(flavor = "multi_thread")]
 async fn log_that_lacks_the_first_entry_behind_the_purged_ones_keeps_all_others() {
     let directory = tempfile::tempdir().unwrap();

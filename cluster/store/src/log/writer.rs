@@ -1,7 +1,7 @@
-//! The two threads that write the log: one writes, in order, and one syncs.
+//! The log's two background threads: one writes operations in order, and the other syncs.
 //!
-//! While an `fsync` runs, the writer goes on; the next `fsync` then covers everything that was
-//! written meanwhile (group commit). Nothing is acknowledged before the `fsync` that covers it.
+//! The writer continues during an `fsync`, and the next `fsync` covers everything written in the
+//! meantime (group commit). No operation is acknowledged before the `fsync` that covers it.
 
 use std::io;
 use std::ops::Range;
@@ -19,13 +19,13 @@ use crate::database::family;
 use crate::error::StoreError;
 use crate::types::TypeConfig;
 
-/// An `fsync` that takes longer is worth a line in the operator's log.
+/// An `fsync` that takes longer than this logs a warning.
 const SLOW_SYNC: Duration = Duration::from_secs(1);
 
-/// Tells the caller of an operation that it is durable, or why not.
+/// Notifies the caller that an operation is durable or has failed.
 pub(super) type Acknowledge = oneshot::Sender<io::Result<()>>;
 
-/// One change of the log's database.
+/// An operation on the log's database.
 pub(super) enum Operation {
     Append {
         records: Vec<(u64, Vec<u8>)>,
@@ -35,7 +35,7 @@ pub(super) enum Operation {
         record: Vec<u8>,
         acknowledge: Acknowledge,
     },
-    /// Removes entries; with a purged position, that is written in the same batch.
+    /// Removes entries, and writes the purged position, if given, in the same batch.
     Remove {
         indexes: Range<u64>,
         purged: Option<Vec<u8>>,
@@ -44,14 +44,14 @@ pub(super) enum Operation {
     Committed {
         record: Vec<u8>,
     },
-    /// Changes nothing, and is acknowledged when everything before it is durable.
+    /// Writes nothing, and is acknowledged once all earlier operations are durable.
     Flush {
         acknowledge: Acknowledge,
     },
     Stop,
 }
 
-/// What waits for the next `fsync`.
+/// An acknowledgement that waits for the next `fsync`.
 enum Pending {
     Append(IOFlushed<TypeConfig>),
     Other(Acknowledge),
@@ -61,13 +61,13 @@ impl Pending {
     fn complete(self, result: io::Result<()>) {
         match self {
             Self::Append(flushed) => flushed.io_completed(result),
-            // Nobody waits any more: the caller was cancelled.
+            // Sending fails only if the caller was cancelled.
             Self::Other(acknowledge) => drop(acknowledge.send(result)),
         }
     }
 }
 
-/// The queue to the threads.
+/// Handle to the writer and sync threads.
 pub(super) struct Writer {
     queue: mpsc::Sender<Operation>,
     threads: Mutex<Vec<JoinHandle<()>>>,
@@ -90,7 +90,7 @@ impl Writer {
     }
 
     pub(super) fn stop(&self) {
-        // An error means that the thread has ended already.
+        // An error means that the thread has already exited.
         let _ = self.queue.send(Operation::Stop);
         for thread in self.threads.lock().drain(..) {
             if thread.join().is_err() {
@@ -100,11 +100,11 @@ impl Writer {
     }
 }
 
-/// A thread that outlived the last handle would close RocksDB by itself, possibly while the process
-/// exits and destroys RocksDB's global state, which aborts it.
+/// Joins the threads. A thread that outlived the last handle would close RocksDB itself, which
+/// aborts the process if it is exiting and destroying RocksDB's global state at the same time.
 impl Drop for Writer {
     fn drop(&mut self) {
-        // A panic must not wait for a disk that hangs.
+        // Do not block on a stalled disk while panicking.
         if !std::thread::panicking() {
             self.stop();
         }
@@ -149,7 +149,8 @@ fn write_loop(
     }
 }
 
-/// The batch of an operation, who waits for it, and the end of the entries it writes.
+/// Returns an operation's write batch, its pending acknowledgement, and the index after the last
+/// entry it appends.
 fn batch_of(core: &LogCore, operation: Operation) -> (WriteBatch, Option<Pending>, Option<u64>) {
     let (log, meta) = (core.database.family(family::LOG), core.database.family(family::META));
     let mut batch = WriteBatch::default();
@@ -193,10 +194,10 @@ fn write(core: &LogCore, batch: WriteBatch) -> Result<(), StoreError> {
 fn sync_loop(core: &LogCore, pending: &mpsc::Receiver<Pending>) {
     let _guard = PanicGuard(core);
     while let Ok(first) = pending.recv() {
-        // Taken before the sync begins: what is queued here was written before.
+        // Collect before the sync starts, so that all of these writes precede it.
         let covered: Vec<_> = std::iter::once(first).chain(pending.try_iter()).collect();
         let result = core.fail_stop.check().and_then(|()| sync(core));
-        // Tripped before anybody is told, so that whoever is told finds all doors shut.
+        // Trip before notifying the callers, so that they find the store already stopped.
         let result = core.fail_stop.trip_on_error(result).map_err(|error| error.chain());
         for waiting in covered {
             waiting.complete(result.clone().map_err(io::Error::other));
@@ -218,7 +219,7 @@ fn sync(core: &LogCore) -> Result<(), StoreError> {
     result
 }
 
-/// Stops the store when a thread panics: its queue would not be served any more.
+/// Stops the store if a thread panics, because its queue would no longer be served.
 struct PanicGuard<'a>(&'a LogCore);
 
 impl Drop for PanicGuard<'_> {

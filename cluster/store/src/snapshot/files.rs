@@ -8,22 +8,22 @@ use crate::error::StoreError;
 use crate::files;
 use crate::types::SnapshotMeta;
 
-/// A snapshot's directory, which stays as long as this lives.
+/// A snapshot's directory, which is kept as long as this value exists.
 #[derive(Debug)]
 pub struct SnapshotFiles {
     path: PathBuf,
     manifest: Manifest,
     meta: SnapshotMeta,
-    /// Removes what was received, once nobody needs it any more.
+    /// Removes a received snapshot's staging directory on drop.
     _staged: Option<StagedDirectory>,
 }
 
 impl SnapshotFiles {
-    /// A directory with a manifest of the given cluster. The files themselves are looked at when
-    /// the snapshot is installed.
+    /// Opens a snapshot directory. The data files are not verified until the snapshot is installed.
     ///
     /// # Errors
-    /// When the manifest is missing, damaged, or of another cluster.
+    ///
+    /// Fails if the manifest is missing, corrupt, or from another cluster.
     pub fn open(path: &Path, cluster_id: [u8; 16]) -> Result<Self, StoreError> {
         let manifest = Manifest::read(path)?;
         manifest.check_cluster(path, cluster_id)?;
@@ -31,7 +31,7 @@ impl SnapshotFiles {
         Ok(Self { path: path.into(), manifest, meta, _staged: None })
     }
 
-    /// What was received into a directory that goes with it.
+    /// Wraps a received snapshot and takes ownership of its staging directory.
     pub(super) fn staged(
         directory: StagedDirectory,
         manifest: Manifest,
@@ -40,40 +40,36 @@ impl SnapshotFiles {
         Self { path: directory.path().into(), manifest, meta, _staged: Some(directory) }
     }
 
-    /// Its directory.
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// What it covers.
     pub fn meta(&self) -> &SnapshotMeta {
         &self.meta
     }
 
-    /// Bytes of all its files.
+    /// Returns the total size of the files.
     pub fn size_bytes(&self) -> u64 {
         self.manifest.size_bytes()
     }
 
-    /// Its manifest as it is sent to another node.
-    ///
-    /// # Errors
-    /// Never for a manifest that was read or made here.
+    /// Returns the manifest as sent to peers. Never fails for a manifest that this node read or
+    /// created.
     pub fn manifest_bytes(&self) -> Result<Vec<u8>, StoreError> {
         self.manifest.render(&self.path)
     }
 
-    /// Paths and sizes in bytes of its files, in the manifest's order.
+    /// Returns the path and size in bytes of each file, in manifest order.
     pub fn files(&self) -> Vec<(PathBuf, u64)> {
         self.manifest.files().map(|(name, size)| (self.path.join(name), size)).collect()
     }
 
-    /// Names, sizes in bytes and BLAKE3 hashes of its files.
+    /// Returns the name, size in bytes and BLAKE3 hash of each file.
     pub(crate) fn hashes(&self) -> impl Iterator<Item = (&str, u64, &str)> {
         self.manifest.hashes()
     }
 
-    /// Writes its manifest into a directory with a copy of its files.
+    /// Writes the manifest into a directory that holds a copy of the files.
     pub(crate) fn write_manifest(&self, directory: &Path) -> Result<(), StoreError> {
         self.manifest.write(directory)
     }
@@ -88,8 +84,8 @@ impl SnapshotFiles {
         self.manifest.verify(&self.path)
     }
 
-    /// Puts the database files into `directory`: immutable ones by a second name, the others,
-    /// which a database that is opened there goes on writing, as durable copies.
+    /// Places the database files in `directory`. Immutable files are hard-linked. The others are
+    /// copied and synced, because a database opened there continues to write to them.
     pub(crate) fn fill(&self, directory: &Path) -> Result<(), StoreError> {
         for name in self.manifest.names() {
             let (from, to) = (self.path.join(name), directory.join(name));

@@ -1,4 +1,4 @@
-//! What a snapshot consists of, as JSON beside its files.
+//! The snapshot manifest, stored as JSON next to the snapshot's files.
 
 use std::fs::{self, File};
 use std::path::Path;
@@ -14,19 +14,19 @@ use crate::types::SnapshotMeta;
 
 pub(crate) const FILE_NAME: &str = "snapshot.json";
 
-/// Names the files of a snapshot with their sizes and hashes, and what they cover.
+/// Lists a snapshot's files with their sizes and hashes, and the log position that they cover.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Manifest {
     /// On-disk version of the files.
     format: u32,
-    /// Cluster id, in hexadecimal.
+    /// Cluster ID, in hexadecimal.
     cluster: String,
-    /// The node that made it.
+    /// ID of the node that created the snapshot.
     node: u64,
-    /// Position covered; the sealed record, in hexadecimal.
+    /// Last log position covered, as a checksummed record in hexadecimal.
     last_log_id: String,
-    /// Membership at that position; the sealed record, in hexadecimal.
+    /// Membership at that position, as a checksummed record in hexadecimal.
     membership: String,
     files: Vec<FileEntry>,
 }
@@ -40,7 +40,7 @@ struct FileEntry {
 }
 
 impl Manifest {
-    /// Describes the checkpoint in `directory`, and makes its files durable.
+    /// Creates the manifest of the checkpoint in `directory`, and syncs its files.
     pub(super) fn of(
         directory: &Path,
         identity: Identity,
@@ -74,7 +74,7 @@ impl Manifest {
         Self::parse(directory, &bytes)
     }
 
-    /// The manifest of the snapshot in `directory`, out of its bytes.
+    /// Parses the manifest of the snapshot in `directory`.
     pub(super) fn parse(directory: &Path, bytes: &[u8]) -> Result<Self, StoreError> {
         let manifest: Self = serde_json::from_slice(bytes)
             .map_err(|error| StoreError::snapshot(directory, format!("manifest: {error}")))?;
@@ -128,12 +128,12 @@ impl Manifest {
         self.files.iter().map(|file| file.name.as_str())
     }
 
-    /// Names and sizes, in order.
+    /// Returns the name and size of each file, in order.
     pub(super) fn files(&self) -> impl Iterator<Item = (&str, u64)> {
         self.files.iter().map(|file| (file.name.as_str(), file.size))
     }
 
-    /// Names, sizes and hashes, in order.
+    /// Returns the name, size and hash of each file, in order.
     pub(super) fn hashes(&self) -> impl Iterator<Item = (&str, u64, &str)> {
         self.files.iter().map(|file| (file.name.as_str(), file.size, file.blake3.as_str()))
     }
@@ -143,8 +143,8 @@ impl Manifest {
     }
 }
 
-/// Whether a name is one RocksDB needs; its own diagnostics are not. Names with a path in them
-/// are none, whoever sent the manifest.
+/// Returns whether RocksDB needs a file with this name, which excludes its diagnostic logs. Names
+/// that contain a path are rejected, because the manifest may come from a peer.
 fn is_database_file(name: &str) -> bool {
     let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte));
     let is_known = name.ends_with(".sst")

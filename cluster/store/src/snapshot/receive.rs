@@ -1,7 +1,7 @@
-//! A snapshot on its way in from another node.
+//! Receives a snapshot from another node.
 //!
-//! It is written into a directory of its own, checked as a whole, and only then handed on to be
-//! installed; until then this node's state knows nothing of it.
+//! The snapshot is written to its own directory and fully verified before it is passed on for
+//! installation. Until then, this node's state is unaffected.
 
 use std::fs::File;
 use std::io::Write;
@@ -13,16 +13,16 @@ use super::meta_of;
 use crate::error::StoreError;
 use crate::files;
 
-/// Takes the files of a snapshot one after the other. What was received is removed when this, or
-/// what it became, is dropped.
+/// Receives a snapshot's files sequentially. They are removed when the receiver, or the resulting
+/// [`SnapshotFiles`], is dropped.
 #[derive(Debug)]
 pub struct SnapshotReceiver {
     directory: StagedDirectory,
     manifest: Manifest,
     cluster_id: [u8; 16],
-    /// Sizes and names of the files, as announced.
+    /// Names and sizes of the files in the manifest.
     announced: Vec<(String, u64)>,
-    /// The file that comes next, or is being written.
+    /// Index of the current or next file.
     position: usize,
     offset: u64,
     file: Option<File>,
@@ -50,11 +50,12 @@ impl SnapshotReceiver {
         })
     }
 
-    /// Takes the next bytes of the file at a position of the manifest. An empty file comes as one
-    /// call without bytes.
+    /// Writes the next bytes of the file at `position` in the manifest. An empty file takes one
+    /// call with no bytes.
     ///
     /// # Errors
-    /// When the bytes are not the next ones, are more than announced, or cannot be written.
+    ///
+    /// Fails if the bytes are out of order, exceed the announced size, or cannot be written.
     pub fn write(&mut self, position: usize, offset: u64, data: &[u8]) -> Result<(), StoreError> {
         let path = self.directory.path();
         if (position, offset) != (self.position, self.offset) {
@@ -87,10 +88,7 @@ impl SnapshotReceiver {
         Ok(())
     }
 
-    /// Checks that everything has come and is what was announced.
-    ///
-    /// # Errors
-    /// When it is not.
+    /// Verifies that all files have arrived and match the manifest.
     pub fn finish(self) -> Result<SnapshotFiles, StoreError> {
         let path = self.directory.path();
         if self.position != self.announced.len() {
@@ -109,7 +107,7 @@ impl SnapshotReceiver {
     }
 }
 
-/// A directory that lives as long as this.
+/// A directory that is removed on drop.
 #[derive(Debug)]
 pub(super) struct StagedDirectory(PathBuf);
 
@@ -122,7 +120,7 @@ impl StagedDirectory {
 impl Drop for StagedDirectory {
     fn drop(&mut self) {
         if let Err(error) = files::remove_directory(&self.0) {
-            // The next start removes it.
+            // It is removed at the next start.
             tracing::warn!(error = error.chain(), "cannot remove a received snapshot from disk");
         }
     }

@@ -1,4 +1,4 @@
-//! Folding a chunk of entries into the state.
+//! Applies a chunk of entries to the state.
 
 use openraft::EntryPayload;
 use prost::Message;
@@ -19,7 +19,7 @@ use crate::record;
 use crate::types::{Entry, StoredMembership};
 
 impl StateCore {
-    /// Applies entries in order and writes everything that follows from them in one batch.
+    /// Applies entries in order and writes all resulting changes in one batch.
     pub(crate) fn apply(&self, entries: &[Entry]) -> Result<(), StoreError> {
         self.fail_stop.check()?;
         let mut cache = self.cache.lock();
@@ -56,7 +56,8 @@ impl StateCore {
         let applied = position.applied.map(|applied| applied.index());
         *self.position.lock() = position;
         self.checkpoints.extend(checkpoints);
-        // Before the index is announced: whoever waits for that looks here next.
+        // Store the outcomes before publishing the index, because waiters look them up as soon as
+        // it changes.
         self.outcomes.extend(outcomes);
         self.applied.send_replace(applied);
         Ok(())
@@ -68,7 +69,7 @@ fn unreadable(index: u64, error: StateError) -> StoreError {
     StoreError::Apply { index, source }
 }
 
-/// About how large an entry is in memory and in the batch, in bytes.
+/// Returns an entry's approximate size in memory and in the batch, in bytes.
 pub(super) fn size_of(entry: &Entry) -> usize {
     match &entry.payload {
         EntryPayload::Normal(proposal) => proposal.command().encoded_len(),
@@ -76,8 +77,8 @@ pub(super) fn size_of(entry: &Entry) -> usize {
     }
 }
 
-/// Entries come in rising order, and a command directly after what was applied last: to skip one
-/// would be to lose money without a word.
+/// Checks that indexes increase and that a command directly follows the last applied entry.
+/// Skipping a command would silently lose money.
 fn check_order(position: &Position, entry: &Entry) -> Result<(), StoreError> {
     let found = entry.log_id.index();
     let expected = position.applied.map_or(0, |applied| applied.index() + 1);
@@ -88,7 +89,7 @@ fn check_order(position: &Position, entry: &Entry) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// Applies an entry, and says what came of it if it is a command.
+/// Applies an entry and returns its outcome if it is a command.
 fn apply_one(
     overlay: &mut Overlay<'_>,
     position: &mut Position,

@@ -1,9 +1,11 @@
-//! The records that the writer reads often. Every batch of shares asks for the same settings and totals,
-//! and for many of the miners of the one before; RocksDB finds each among all of its recent versions.
+//! Cache of the records that the writer reads often.
 //!
-//! A stale record would credit a batch twice (promise P2) or lose money (P4). So the cache belongs to
-//! the one writer, takes a change only when the database has it, and ends with its generation. Tried by
-//! `reads_are_those_of_the_database_whatever_is_written_and_forgotten` and
+//! Every share batch reads the same settings and totals, and many of the previous batch's miners.
+//! RocksDB would have to find each record among all of its recent versions.
+//!
+//! A stale record would credit a batch twice (guarantee P2) or lose money (P4). The cache is
+//! therefore owned by the single writer, updated only after the database write, and discarded with
+//! its generation. Tested by `reads_match_the_database_after_writes_and_evictions` and
 //! `snapshot_carries_the_state_to_another_node`.
 
 use std::borrow::Cow;
@@ -14,14 +16,14 @@ use raftpool_ledger::state::{Changes, Direction, Visit};
 use raftpool_ledger::{StateError, StateRead};
 
 const SLOTS: usize = 16_384;
-/// Of key and value together; larger records are not kept.
+/// Maximum combined size of key and value. Larger records are not cached.
 const RECORD_BYTES_MAX: usize = 1_024;
 
-/// `None` says that the database has nothing under a key.
+/// `None` means that the key is absent from the database.
 type Value = Option<Vec<u8>>;
 
-/// A direct-mapped cache: each key has one slot, by its checksum. Keys that were chosen to share one
-/// are merely read from the database.
+/// A direct-mapped cache in which a key's checksum selects its slot. Deliberate collisions only
+/// cause database reads.
 pub(super) struct RecordCache {
     slots: Vec<Slot>,
 }
@@ -31,8 +33,8 @@ struct Slot {
     record: Option<Box<(Vec<u8>, Value)>>,
     /// Checksum of the record's key.
     kept: u32,
-    /// Checksum of the key that was asked for last. A record comes in when it is asked for twice in a
-    /// row, so that the miners of a large pool, who come rarely, cost no copy and push nothing out.
+    /// Checksum of the most recently requested key. A record is cached only after two consecutive
+    /// requests, so that the rarely read miners of a large pool cause no copies or evictions.
     asked: u32,
 }
 
@@ -44,13 +46,13 @@ impl Default for RecordCache {
 }
 
 impl RecordCache {
-    /// The state of `database`, read through this cache.
+    /// Returns a view of `database` that reads through this cache.
     pub(super) fn over<'a>(&'a mut self, database: &'a dyn StateRead) -> Cached<'a> {
         let cache = RefCell::new(self);
         Cached { cache, database }
     }
 
-    /// Follows what was written to the database.
+    /// Updates the cache with changes that were written to the database.
     pub(super) fn update(&mut self, written: Changes) {
         for (key, value) in written {
             let (checksum, slot) = self.slot_of(&key);
@@ -93,7 +95,7 @@ fn fits(key: &[u8], value: &Value) -> bool {
     key.len() + value.as_ref().map_or(0, Vec::len) <= RECORD_BYTES_MAX
 }
 
-/// A database behind its cache.
+/// A database read through its cache.
 pub(super) struct Cached<'a> {
     cache: RefCell<&'a mut RecordCache>,
     database: &'a dyn StateRead,
@@ -127,7 +129,7 @@ mod tests {
 
     use super::*;
 
-    /// Keys with a slot of their own, keys that share one, and keys that share their whole checksum.
+    /// Returns keys with their own slot, keys that share a slot, and keys with identical checksums.
     fn keys() -> Vec<Vec<u8>> {
         let numbers = || (0_u32..).map(|number| number.to_be_bytes().to_vec());
         let neighbours = numbers().filter(|key| crc32c::crc32c(key) as usize % SLOTS == 1);

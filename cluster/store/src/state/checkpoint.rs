@@ -1,24 +1,24 @@
-//! Digests of the ledger at certain indexes, by which nodes are compared.
+//! Ledger digests at fixed indexes, used to compare nodes.
 //!
-//! They are kept in memory only: after a restart the next ones serve as well, because the digest
-//! runs over everything that was ever applied.
+//! They are kept only in memory. Checkpoints taken after a restart are sufficient, because the
+//! digest covers every change ever applied.
 
 use std::collections::VecDeque;
 
 use parking_lot::Mutex;
 
-/// A checkpoint is taken at every index that is a multiple of this; all nodes take the same ones.
+/// A checkpoint is taken at every multiple of this index, so all nodes take the same ones.
 const INTERVAL: u64 = 64;
-/// Newest checkpoints kept; a node further behind than they reach is compared at later ones.
+/// Number of checkpoints kept. A node that lags further behind is compared at later ones.
 const KEPT_MAX: usize = 256;
 
-/// The ledger's digest right after the entry at an index. Nodes that applied the same log have the
-/// same digest at the same index.
+/// The ledger's digest immediately after an entry. Nodes that applied the same log have the same
+/// digest at the same index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Checkpoint {
     /// Index of the entry, a multiple of 64.
     pub index: u64,
-    /// The running digest over every change up to there.
+    /// Running digest of all changes up to `index`.
     pub digest: [u8; 32],
 }
 
@@ -27,12 +27,12 @@ pub struct Checkpoint {
 pub(super) struct Checkpoints(Mutex<VecDeque<Checkpoint>>);
 
 impl Checkpoints {
-    /// Whether a checkpoint is taken at `index`.
+    /// Returns whether a checkpoint is taken at `index`.
     pub(super) fn is_due(index: u64) -> bool {
         index.is_multiple_of(INTERVAL)
     }
 
-    /// Adds checkpoints, in rising order of index.
+    /// Adds checkpoints, which must be in ascending index order.
     pub(super) fn extend(&self, taken: Vec<Checkpoint>) {
         let mut kept = self.0.lock();
         kept.extend(taken);
@@ -40,7 +40,7 @@ impl Checkpoints {
         kept.drain(..surplus);
     }
 
-    /// Forgets what lies above `index`: the state goes on from there.
+    /// Drops the checkpoints above `index`, from which the state continues.
     pub(super) fn keep_up_to(&self, index: Option<u64>) {
         self.0.lock().retain(|checkpoint| Some(checkpoint.index) <= index);
     }

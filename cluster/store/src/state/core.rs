@@ -1,4 +1,4 @@
-//! What the state's writer, readers and snapshots share.
+//! Data shared by the state's writer, readers and snapshots.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -22,17 +22,17 @@ use crate::record;
 use crate::snapshot::Snapshots;
 use crate::types::{LogId, SnapshotMeta, StoredMembership};
 
-/// Keys of the `meta` family.
+/// Keys in the `meta` column family.
 pub(crate) const APPLIED: &str = "applied";
 pub(crate) const MEMBERSHIP: &str = "membership";
 pub(crate) const CLUSTER: &str = "cluster";
 
 pub(crate) struct StateCore {
-    /// The generation in use; `None` once the store is closed.
+    /// The active generation, or `None` after the store is closed.
     database: ArcSwapOption<Database>,
-    /// Records of that generation; held by whoever writes or replaces it.
+    /// Record cache of the active generation. Locked while the generation is written or replaced.
     pub(super) cache: Mutex<RecordCache>,
-    /// `state/`.
+    /// Path of `state/`.
     pub(super) directory: PathBuf,
     pub(crate) options: StoreOptions,
     pub(super) claim: Mutex<Option<Claim>>,
@@ -42,11 +42,11 @@ pub(crate) struct StateCore {
     pub(crate) applied: watch::Sender<Option<u64>>,
     pub(super) checkpoints: Checkpoints,
     pub(super) outcomes: Outcomes,
-    /// Held while a backup is made, so that there is one at a time.
+    /// Ensures that only one backup is created at a time.
     pub(crate) backing_up: Mutex<()>,
 }
 
-/// How far the state was folded, and the membership at that point.
+/// The last applied entry and the membership at that point.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Position {
     pub(crate) applied: Option<LogId>,
@@ -54,7 +54,7 @@ pub(crate) struct Position {
 }
 
 impl Position {
-    /// Reads a position through whatever reads the `meta` family.
+    /// Reads the position using `get`, which looks up keys in the `meta` column family.
     pub(crate) fn read(
         get: impl Fn(&'static str) -> Result<Option<Vec<u8>>, StoreError>,
     ) -> Result<Self, StoreError> {
@@ -104,7 +104,7 @@ impl StateCore {
         self.database.load_full().ok_or(StoreError::Closed)
     }
 
-    /// Puts a snapshot in place of the state.
+    /// Replaces the state with a snapshot.
     pub(crate) fn install(
         &self,
         meta: &SnapshotMeta,
@@ -129,7 +129,7 @@ impl StateCore {
         *self.position.lock() = position;
         self.checkpoints.keep_up_to(applied);
         self.database.store(Some(Arc::new(new)));
-        // Readers may still be in the old generation; the last of them removes it.
+        // Readers may still use the old generation. The last one removes it.
         old.retire(old_directory);
         self.snapshots.keep_only(&kept)?;
         self.applied.send_replace(applied);
@@ -150,14 +150,14 @@ impl StateCore {
         }
     }
 
-    /// Lets go of the database; readers that are at it finish.
+    /// Releases the database. Reads in progress can finish.
     pub(crate) fn close(&self) {
         self.database.store(None);
         *self.claim.lock() = None;
     }
 }
 
-/// Opens a generation and makes sure it belongs to this cluster: volumes get mixed up.
+/// Opens a generation and checks that it belongs to this cluster, in case volumes were mixed up.
 fn open_database(
     path: &Path,
     options: &StoreOptions,

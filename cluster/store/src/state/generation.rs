@@ -1,4 +1,4 @@
-//! Which directory below `state/` is the database, and how another takes its place.
+//! Tracks and switches the active database directory under `state/`.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -11,7 +11,7 @@ use crate::snapshot::SnapshotFiles;
 const POINTER: &str = "CURRENT";
 const PREFIX: &str = "gen-";
 
-/// The directory of the generation in use; the first one is made here.
+/// Returns the active generation's directory, initializing the first generation if there is none.
 pub(crate) fn current(state: &Path) -> Result<PathBuf, StoreError> {
     if let Some(found) = find(state)? {
         return Ok(found);
@@ -21,7 +21,7 @@ pub(crate) fn current(state: &Path) -> Result<PathBuf, StoreError> {
     Ok(first)
 }
 
-/// The directory of the generation in use, if there is one.
+/// Returns the active generation's directory, if there is one.
 pub(crate) fn find(state: &Path) -> Result<Option<PathBuf>, StoreError> {
     let pointer = state.join(POINTER);
     match fs::read_to_string(&pointer) {
@@ -37,7 +37,7 @@ pub(crate) fn find(state: &Path) -> Result<Option<PathBuf>, StoreError> {
     }
 }
 
-/// Removes what a crash during an installation left.
+/// Removes generations left behind by a crash during snapshot installation.
 pub(super) fn remove_others(state: &Path, current: &Path) -> Result<(), StoreError> {
     for name in files::names(state)? {
         let path = state.join(&name);
@@ -48,7 +48,7 @@ pub(super) fn remove_others(state: &Path, current: &Path) -> Result<(), StoreErr
     Ok(())
 }
 
-/// Makes the generation after `current` out of a snapshot, without using it yet.
+/// Creates the generation after `current` from a snapshot, without activating it.
 pub(super) fn prepare(
     state: &Path,
     current: &Path,
@@ -64,7 +64,7 @@ pub(super) fn prepare(
     Ok(path)
 }
 
-/// Makes `generation` the one in use, all or nothing.
+/// Atomically activates `generation`.
 pub(crate) fn switch(state: &Path, generation: &Path) -> Result<(), StoreError> {
     let name = generation.file_name().unwrap_or_default();
     files::write_atomically(&state.join(POINTER), name.as_encoded_bytes())

@@ -1,11 +1,12 @@
-//! What the newest commands led to, for whoever proposed them on this node.
+//! Outcomes of recent commands, for proposers on this node.
 //!
-//! Promises P1 and P2 hang on this: what a miner is told of its share is what stands here. An outcome
-//! is given out for index and term of its entry alone, and what is not known is nobody's success. They
-//! are kept in memory only: after a restart, and behind a snapshot, nobody is left who waits for one.
+//! Guarantees P1 and P2 depend on this module, because the response to a miner's share comes from
+//! it. An outcome is returned only for its entry's exact index and term, and an unknown outcome is
+//! never a success. Outcomes are kept only in memory, because no proposer waits for one across a
+//! restart or snapshot installation.
 //!
-//! A batch of shares whose answer was lost is proposed again, and then the books only say that they have
-//! it. Which of its shares they refused stands with the first time it was applied.
+//! A share batch whose response was lost is proposed again, and the ledger then reports only that
+//! it is already credited. Its rejected shares are taken from the outcome of the first application.
 
 use std::collections::VecDeque;
 
@@ -14,20 +15,20 @@ use raftpool_ledger::Outcome;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::BatchId;
 
-/// Newest outcomes kept: several times as many as proposals may be under way.
+/// Maximum number of outcomes kept. Several times the limit on in-flight proposals.
 const KEPT_MAX: usize = 16_384;
-/// About how much memory they may take. Those of one write are kept together, whatever they take.
+/// Approximate memory limit. The outcomes of the latest write are kept regardless of their size.
 const BYTES_MAX: usize = 8 << 20;
-/// About what one outcome takes, and what each share takes that it refuses.
+/// Approximate memory use of one outcome, and of each rejected share in it.
 const OUTCOME_BYTES: usize = 128;
 const REFUSAL_BYTES: usize = 192;
 
-/// What a command led to, and where it stands in the log.
+/// A command's outcome and log position.
 #[derive(Debug)]
 pub(super) struct Applied {
     pub(super) index: u64,
     pub(super) term: u64,
-    /// Which batch of shares it was, if it was one. Each coin numbers its batches independently.
+    /// ID of the share batch, if the command is one. Each coin numbers its batches independently.
     pub(super) batch: Option<(CoinId, BatchId)>,
     pub(super) outcome: Outcome,
 }
@@ -43,7 +44,7 @@ struct Kept {
 }
 
 impl Outcomes {
-    /// Adds what was just applied, in rising order of index, and forgets the oldest.
+    /// Adds newly applied outcomes, in ascending index order, and evicts the oldest.
     pub(super) fn extend(&self, applied: Vec<Applied>) {
         let mut kept = self.0.lock();
         let added = applied.len();
@@ -66,8 +67,8 @@ impl Outcomes {
 }
 
 impl Kept {
-    /// What came of a command, or of a batch that the books had already: what came of it then, if that
-    /// is still known.
+    /// Returns a command's outcome. For an already credited batch, returns the original outcome if
+    /// it is still retained.
     fn first_outcome<'a>(&'a self, applied: &'a Applied) -> &'a Outcome {
         if applied.outcome != Outcome::AlreadyCredited {
             return &applied.outcome;
@@ -118,7 +119,7 @@ mod tests {
     #[test]
     fn an_outcome_is_that_of_its_index_and_term_and_of_no_other() {
         let outcomes = Outcomes::default();
-        // Entries without a command have none.
+        // Entries without a command have no outcome.
         outcomes.extend(vec![applied(3, 1, 0), applied(5, 2, 0)]);
         outcomes.extend(vec![applied(6, 2, 0)]);
         assert_eq!(credited(&outcomes, 3, 1), Some(3));

@@ -1,4 +1,4 @@
-//! Consistent reads of the state, beside the writer.
+//! Consistent reads of the state, concurrent with the writer.
 
 use std::borrow::Cow;
 use std::ops::ControlFlow;
@@ -17,7 +17,7 @@ use crate::error::StoreError;
 use crate::metrics::StateStatus;
 use crate::record;
 
-/// Reads the state as of one moment; never waits for the writer, nor makes it wait.
+/// Reads point-in-time views of the state. Never waits for the writer or blocks it.
 #[derive(Clone)]
 pub struct StateReader {
     core: Arc<StateCore>,
@@ -28,11 +28,12 @@ impl StateReader {
         Self { core }
     }
 
-    /// Runs `query` over the state of this moment and returns the index it was applied to;
-    /// 0 when nothing was.
+    /// Runs `query` on the current state and returns its applied index, or 0 if nothing has been
+    /// applied.
     ///
     /// # Errors
-    /// When the state cannot be read, or the store is closed.
+    ///
+    /// Fails if the state cannot be read or the store is closed.
     pub fn read(
         &self,
         query: &mut dyn FnMut(&dyn StateRead) -> Result<(), StateError>,
@@ -49,26 +50,27 @@ impl StateReader {
         Ok(applied.map_or(0, |applied| applied.index()))
     }
 
-    /// The newest applied index, as it rises.
+    /// Subscribes to the applied index.
     pub fn applied(&self) -> watch::Receiver<Option<u64>> {
         self.core.applied.subscribe()
     }
 
-    /// What the command that was written at `index` in `term` led to. There is an answer as soon as the
-    /// index is applied, and none when this node got there by a snapshot, was started later, or has
-    /// applied thousands of commands since. A repeated batch of shares has the outcome of its first time;
-    /// [`Outcome::AlreadyCredited`] says that the same reasons have made this node forget it.
+    /// Returns the outcome of the command written at `index` in `term`.
+    ///
+    /// The outcome is available as soon as the index is applied. It is `None` if this node reached
+    /// the index through a snapshot, has restarted, or has applied thousands of commands since. A
+    /// repeated share batch returns its original outcome, or [`Outcome::AlreadyCredited`] if that
+    /// was lost for one of the same reasons.
     pub fn outcome(&self, index: u64, term: u64) -> Option<Outcome> {
         self.core.outcomes.of(index, term)
     }
 
-    /// Digests of the ledger at the newest multiples of 64 that were applied since the store was
-    /// opened, oldest first; 256 at most.
+    /// Returns the ledger digests at the latest multiples of 64 applied since the store was opened,
+    /// oldest first. There are at most 256.
     pub fn checkpoints(&self) -> Vec<Checkpoint> {
         self.core.checkpoints.all()
     }
 
-    /// The state's figures.
     pub fn status(&self) -> StateStatus {
         self.core.status()
     }

@@ -1,8 +1,8 @@
-//! The addresses of an account: followed, which shows only what is public, or owned, which takes the
-//! wallet's signature.
+//! An account's addresses. A followed address exposes only public data, and an owned address
+//! requires the wallet's signature.
 //!
-//! The signed text names the account and what it is for, so that no text for half an hour's settings, and no
-//! stolen session of an owner, becomes ownership for good.
+//! The signed text names the account and its purpose, so that neither a signature for a half-hour
+//! settings session nor a stolen owner session can be turned into permanent ownership.
 
 use axum::extract::State;
 use axum::http::HeaderMap;
@@ -145,7 +145,7 @@ pub(super) async fn own_address(
     caller: Caller,
     body: Given<SignedText>,
 ) -> Result<Response, Problem> {
-    // Before the text is used up.
+    // Check this before the challenge is consumed.
     caller.stepped_up()?;
     let (miner, given) = (canonical(&caller.desk, &address)?, of_body(body)?);
     let aim = Aim::Own(&caller.name);
@@ -154,7 +154,7 @@ pub(super) async fn own_address(
     Ok(done(owners::spend(&app, &miner, signed, own).await?))
 }
 
-/// The one spelling of an address, if a share of it was accepted.
+/// Returns the canonical form of an address, or an error if it has no accepted shares.
 async fn with_work(desk: &Desk, typed: &str) -> Result<String, Problem> {
     let miner = canonical(desk, typed)?;
     let wanted = miner.clone();

@@ -1,6 +1,7 @@
-//! Whose request it is: by the cookie of a session, or by an API token or a link as bearer token.
+//! Authenticates a request by its session cookie, or by an API token or link sent as a bearer
+//! token.
 //!
-//! What is found here decides what is shown. What is changed, the ledger judges again.
+//! The result determines read access. The ledger authorizes changes again.
 
 use std::ops::Deref;
 
@@ -19,18 +20,18 @@ use crate::dto::account::Access;
 use crate::problem::{self, Problem};
 use crate::reading::At;
 
-/// A session that only reads tells the ledger so this often within the time that it may be idle.
+/// How many times per idle timeout a session that only reads records its activity in the ledger.
 const TOUCHES_PER_IDLE_TIME: u64 = 6;
 
-/// A [`Visit`] with an open session, token or link, on the word of a majority.
+/// An [`AccountRequest`] with a valid session, token or link, checked by a linearizable read.
 #[derive(Clone)]
 pub(crate) struct Caller {
     pub(crate) user: u64,
     pub(crate) name: String,
-    /// What the ledger knows the session, token or link by.
+    /// Hash by which the ledger identifies the session, token or link.
     pub(crate) hash: [u8; 32],
     pub(crate) access: Access,
-    /// The account, as it was when the request came.
+    /// The account at the time of the request.
     pub(crate) record: User,
     pub(crate) credential: Credential,
     /// The coin that the request's path selects.
@@ -67,8 +68,8 @@ impl<S: Sync> FromRequestParts<S> for Caller {
 }
 
 impl Caller {
-    /// Who is logged in, on a path that is served without accounts as well. A cookie that came with a
-    /// request of another site counts as none.
+    /// Returns the logged-in user, for endpoints that also work without accounts. Ignores the
+    /// cookie of a cross-site request.
     pub(crate) async fn logged_in(parts: &Parts) -> Result<Option<Self>, Problem> {
         let Ok(visit) = Visit::of(parts) else {
             return Ok(None);
@@ -77,14 +78,15 @@ impl Caller {
         Ok(caller.filter(|caller| caller.access == Access::Session))
     }
 
-    /// A bearer token goes before a cookie: who is logged in may open somebody else's link.
+    /// Authenticates the request. A bearer token takes precedence over a cookie, because a
+    /// logged-in user may open another user's link.
     pub(super) async fn find(visit: &Visit) -> Result<Option<Self>, Problem> {
         let desk = &visit.desk;
         let bearer = bearer(visit).filter(|_| desk.entrance == Entrance::Public);
         let Some(hash) = bearer.or_else(|| visit.cookie()).map(credential_hash) else {
             return Ok(None);
         };
-        // It may have been opened or ended at another node a moment ago.
+        // The credential may have just been created or revoked through another node.
         desk.confirm().await?;
         let found = desk.look(move |view, now_ms| {
             Ok((view.authenticate(&hash, now_ms)?, view.coin_id(), now_ms))
@@ -112,7 +114,7 @@ impl Caller {
         }))
     }
 
-    /// Refuses a read-only link, which is given to other people.
+    /// Rejects read-only links, which are shared with other people.
     pub(crate) fn no_link(&self) -> Result<(), Problem> {
         let detail = "a read-only link gives access only to addresses, groups and workers";
         match self.access {
@@ -121,7 +123,7 @@ impl Caller {
         }
     }
 
-    /// Refuses tokens and links.
+    /// Rejects tokens and links.
     pub(crate) fn session_only(&self) -> Result<(), Problem> {
         match self.access {
             Access::Session => Ok(()),
@@ -129,7 +131,7 @@ impl Caller {
         }
     }
 
-    /// Refuses all but a session whose holder has just shown who he is.
+    /// Requires a session whose user has authenticated recently.
     pub(crate) fn stepped_up(&self) -> Result<(), Problem> {
         self.session_only()?;
         match is_stepped_up(&self.credential, self.now_ms) {
@@ -138,12 +140,12 @@ impl Caller {
         }
     }
 
-    /// Proposes a change of the account; gives its log index.
+    /// Proposes a change to the account and returns its log index.
     pub(crate) async fn change(&self, change: Change) -> Result<u64, Problem> {
         self.desk.propose(by_user(&self.hash, change)).await
     }
 
-    /// Reads the ledger in the lane of accounts.
+    /// Reads the ledger in the accounts' read lane.
     pub(crate) async fn read<T: Send + 'static>(
         &self,
         min_index: Option<u64>,
@@ -152,7 +154,7 @@ impl Caller {
         self.desk.reader.read(min_index, query).await
     }
 
-    /// The same with the account as it is at the moment of that read.
+    /// Like [`Self::read`], but also passes the caller with the account record as of that read.
     pub(super) async fn read_own<T: Send + 'static>(
         &self,
         min_index: Option<u64>,
@@ -171,13 +173,14 @@ impl Caller {
         let unused_ms = self.now_ms.saturating_sub(self.credential.used_at_ms);
         let idle_ms = self.credential.idle_ms;
         if idle_ms > 0 && unused_ms > idle_ms / TOUCHES_PER_IDLE_TIME {
-            // The answer does not hang on it, and the next read tries again.
+            // The response does not depend on this, and the next read retries.
             let _ = self.change(Change::Touch(true)).await;
         }
     }
 }
 
-/// Other schemes are left alone: a proxy in front may ask for a password of its own.
+/// Returns the bearer token. Ignores other schemes, because a reverse proxy may require its own
+/// password.
 fn bearer(visit: &Visit) -> Option<&str> {
     let (scheme, token) = visit.header("authorization")?.split_once(' ')?;
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())

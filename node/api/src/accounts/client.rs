@@ -1,7 +1,7 @@
-//! What a session is called in lists and notices. The words are ours, so that whoever logs in cannot
-//! write to the account's holder.
+//! Session labels for lists and notifications. They use fixed strings, so that an attacker who logs
+//! in cannot send text to the account's owner.
 
-/// Marks in `User-Agent`; most browsers carry those of the ones below them as well.
+/// `User-Agent` markers in priority order. Most browsers also send the markers of later entries.
 const BROWSERS: [(&str, &str); 9] = [
     ("Edg", "Edge"),
     ("OPR/", "Opera"),
@@ -23,7 +23,7 @@ const SYSTEMS: [(&str, &str); 7] = [
     ("Linux", "Linux"),
 ];
 
-/// Such as "Firefox on Linux".
+/// Returns a label such as "Firefox on Linux".
 pub(super) fn label(user_agent: &str) -> String {
     let first = |marks: &[(&str, &'static str)]| {
         let found = marks.iter().find(|(mark, _)| user_agent.contains(mark));

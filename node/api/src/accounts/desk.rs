@@ -1,4 +1,4 @@
-//! What one listener serves accounts from, and how it reads and proposes for them.
+//! A listener's account service, which reads the ledger and proposes commands for account requests.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -24,32 +24,33 @@ use crate::rates::Rates;
 use crate::reading::Reader;
 use crate::visitor::network_of;
 
-/// Stands in the log, which outlives the name of a deleted account.
+/// Author of account commands. Not the account's name, because the log outlives a deleted account.
 const AUTHOR: &str = "account";
-/// The version of the commands that accounts need.
+/// Command version that accounts require.
 const SINCE_VERSION: u32 = 3;
-/// Most reads at the same time that find out who asks, each of a few records.
+/// Maximum number of concurrent authentication lookups. Each reads only a few records.
 const LOOKS_MAX: usize = 8;
-/// Most attempts with a secret from one network in a minute; half of them may come at once.
+/// Maximum number of attempts with a secret per network and minute. Half of them may come in a
+/// burst.
 const ATTEMPTS_PER_MINUTE_MAX: u32 = 60;
-/// Most requests for a reset mail that are worked on.
+/// Maximum number of password reset emails processed concurrently.
 const MAILINGS_MAX: usize = 16;
 
-/// Which listener it is; a session of one is none of the other.
+/// The listener that serves a request. A session is valid only on the listener that created it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Entrance {
     Public,
     Panel,
 }
 
-/// What one listener serves accounts from.
+/// The account state and dependencies of one listener.
 #[derive(Clone)]
 pub(crate) struct Desk {
     pub(crate) accounts: Accounts,
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) issuer: Arc<dyn TokenIssuer>,
-    /// For what accounts ask, which may be long.
+    /// Reader for account queries, which may be slow.
     pub(crate) reader: Reader,
     pub(super) entrance: Entrance,
     pub(super) proxies: Arc<[IpNet]>,
@@ -93,7 +94,8 @@ impl Desk {
         }
     }
 
-    /// The same listener for another coin. Login throttles, password hashing and read turns stay shared.
+    /// Returns the same service for another coin. Login throttles, password hashing and read
+    /// permits stay shared.
     pub(crate) fn for_coin(
         &self,
         cluster: &Arc<dyn Cluster>,
@@ -132,26 +134,27 @@ impl Desk {
         })
     }
 
-    /// Counts a log-in or a step-up, and gives the lane in which its password waits.
+    /// Counts a login or step-up, and returns the hashing lane for its password.
     pub(super) fn lane_for(&self, ip: IpAddr) -> &Hashing {
         self.reserved.admit(ip).unwrap_or(&self.accounts.hashing)
     }
 
-    /// What the books count a visitor's network by.
+    /// Returns the keyed hash by which the ledger identifies a client's network.
     pub(crate) fn network_hash(&self, ip: IpAddr) -> Vec<u8> {
         let network = network_of(ip).to_string();
         let hash = self.keys().hash(Purpose::NETWORK, &[network.as_bytes()]);
         hash.to_vec()
     }
 
-    /// What wrong guesses of a visitor are counted by; none until the ledger can tell sources apart.
+    /// Returns the source under which a client's failed guesses are counted, or `None` until the
+    /// finalized version supports sources.
     pub(super) async fn source(&self, id: u64) -> Result<Option<GuessSource>, Problem> {
         let finalized = self.look(|view, _| view.finalized_version()).await?;
         let is_panel = self.entrance == Entrance::Panel;
         Ok((finalized.version >= SECURITY_VERSION).then_some(GuessSource { id, is_panel }))
     }
 
-    /// The account of a name or of a confirmed e-mail address.
+    /// Finds an account by name or by verified email address.
     pub(super) async fn user_named(&self, typed: &str) -> Result<Option<User>, Problem> {
         if let Ok(name) = user_name(typed) {
             return self.look(move |view, _| view.user_by_name(&name)).await;
@@ -166,18 +169,19 @@ impl Desk {
         .await
     }
 
-    /// Waits until this node knows everything that was committed before.
+    /// Waits until this node has applied everything that was committed before the call.
     pub(crate) async fn confirm(&self) -> Result<(), Problem> {
         proposing::confirm(&*self.cluster).await
     }
 
-    /// Proposes a command, unless it is known to be refused; gives its log index.
+    /// Proposes a command and returns its log index. A command that the ledger is known to reject
+    /// is not proposed.
     pub(crate) async fn propose(&self, body: Body) -> Result<u64, Problem> {
         let outcome = self.submit(body).await?;
         outcome.map_err(|rejection| self.refused(&rejection))
     }
 
-    /// The same for who has words of his own for a refusal.
+    /// Like [`Self::propose`], but returns the rejection for the caller to handle.
     pub(super) async fn submit(&self, body: Body) -> Result<Result<u64, Rejection>, Problem> {
         if let Some(rejection) = self.refusal_of(body.clone()).await? {
             return Ok(Err(rejection));
@@ -188,13 +192,13 @@ impl Desk {
         Ok(rejection.map_or(Ok(index), Err))
     }
 
-    /// What the ledger would say, as far as this node knows it.
+    /// Returns the rejection that the ledger would give, based on this node's state.
     pub(super) async fn refusal_of(&self, body: Body) -> Result<Option<Rejection>, Problem> {
         let command = compose(AUTHOR, self.clock.now_ms(), body);
         self.look(move |view, _| view.refusal_of(&command)).await
     }
 
-    /// A refusal of the ledger as an answer, which says how long to wait where that helps.
+    /// Converts a ledger rejection to an API problem, with a retry delay where one applies.
     pub(super) fn refused(&self, rejection: &Rejection) -> Problem {
         use UserRejection::{Locked, TooOften};
         match rejection {
@@ -206,8 +210,8 @@ impl Desk {
         }
     }
 
-    /// A short read. The query gets the later of the node's clock and the ledger's time, because one of
-    /// them may be slow.
+    /// Runs a short read. The query receives the later of the node's clock and the ledger's time,
+    /// because either may lag.
     pub(super) async fn look<T: Send + 'static>(
         &self,
         query: impl FnOnce(&LedgerView<'_>, u64) -> Result<T, StateError> + Send + 'static,
@@ -217,19 +221,19 @@ impl Desk {
         Ok(read.await?.value)
     }
 
-    /// The pool's name in the branding. A failed read is no reason to withhold a code or a link, so
-    /// the configured name applies then as well.
+    /// Returns the pool's name from the branding. Returns `None` if the read fails, so that a code
+    /// or link is still sent with the configured name.
     pub(crate) async fn branding_name(&self) -> Option<String> {
         self.look(|view, _| view.branding_name()).await.ok()?
     }
 
-    /// The time by which sessions, challenges and links end.
+    /// Returns the time against which sessions, challenges and links expire.
     pub(super) async fn now_ms(&self) -> Result<u64, Problem> {
         self.look(|_, now_ms| Ok(now_ms)).await
     }
 
-    /// Refuses while nodes without accounts may be members, and at a node with a foreign key file: what
-    /// it sealed, no other node could open.
+    /// Fails if some member may not support accounts, or if this node has the wrong key file,
+    /// because no other node could decrypt its values.
     pub(super) async fn ready(&self) -> Result<(), Problem> {
         let accounts = self.accounts.clone();
         let read = self.look(move |view, _| {
@@ -252,7 +256,7 @@ pub(crate) fn key_missing() -> Problem {
     Problem::new(problem::KEY_MISSING, detail)
 }
 
-/// A refusal of the ledger as an answer.
+/// Converts a ledger rejection to an API problem.
 pub(crate) fn refusal(rejection: &Rejection) -> Problem {
     use UserRejection as Why;
     let kind = match rejection {

@@ -1,4 +1,4 @@
-//! Changing the password, the authenticator app, and the recovery codes.
+//! Endpoints that change the password, the authenticator app and the recovery codes.
 
 use axum::Json;
 use axum::response::Response;
@@ -121,7 +121,7 @@ pub(super) async fn renew_recovery_codes(_: Asked, caller: Caller) -> Result<Res
     Ok(told(index, texts))
 }
 
-/// Adds a second factor, in one command with recovery codes when the account has none.
+/// Adds a second factor. If the account has no recovery codes, the same command also sets them.
 pub(super) async fn add_factor(
     caller: &Caller,
     change: impl FnOnce(Option<RecoveryCodes>) -> Change,

@@ -1,7 +1,7 @@
-//! The one thread of a node that hashes passwords.
+//! The node's single password hashing thread.
 //!
-//! Anybody can ask for a hash, and each costs as much as many shares. So there is one thread with one
-//! piece of memory, the system runs it when nothing else wants the processor, and few may wait for it.
+//! Any client can trigger a hash, and each costs as much as many shares. Hashing therefore uses one
+//! thread and one memory buffer, runs at low priority, and has short queues.
 
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
@@ -14,31 +14,34 @@ use tokio::sync::{Semaphore, oneshot};
 use crate::problem::{self, Problem};
 use crate::rates::Rates;
 
-/// Most passwords of one lane that wait or are being hashed.
+/// Maximum number of queued or running hashes per lane.
 const WAITING_MAX: usize = 16;
-/// Longest wait; shorter than that of its request, so that the answer can say that nothing has changed.
+/// Maximum wait for a hash. Shorter than the request timeout, so that the response can state that
+/// nothing has changed.
 const WAIT_MAX: Duration = Duration::from_secs(25);
-/// Log-ins of one network in a minute that count as few; half of them may come at once.
+/// Logins per network and minute that may use the reserved lane. Half of them may come in a burst.
 const FEW_PER_MINUTE: u32 = 4;
-/// A hash takes some 30 ms; one that takes this long had to share its processor with shares.
+/// A hash normally takes about 30 ms. One that takes this long was competing with share
+/// verification for the CPU.
 const STARVED: Duration = Duration::from_millis(400);
-/// How long a lane is closed that was full after such a hash. Its passwords would wait in vain, take the
-/// little that the lowest priority still gets from shares, and hold up those of other lanes.
+/// How long a lane stays closed if it was full after a starved hash. Its jobs would time out, take
+/// the remaining CPU time from shares, and delay other lanes.
 const CLOSED_FOR: Duration = Duration::from_secs(10);
 
 type Job = Box<dyn FnOnce(&mut Hasher) + Send>;
 
-/// A way to the thread.
+/// A handle to the hashing thread, with a bounded lane of jobs.
 #[derive(Clone)]
 pub(super) struct Hashing {
-    /// Bounded by the places of all lanes.
+    /// Bounded by the permits of all lanes.
     jobs: mpsc::Sender<Job>,
     places: Arc<Semaphore>,
     closed_at: Arc<Mutex<Option<Instant>>>,
     hashes: IntCounter,
 }
 
-/// Places for the first few log-ins of each network, so that people get in beside those who keep guessing.
+/// A lane reserved for the first few logins of each network, so that users can log in during a
+/// guessing attack.
 pub(super) struct Reserved {
     lane: Hashing,
     tries: Option<Rates>,
@@ -49,7 +52,8 @@ impl Reserved {
         Self { lane: common.lane(), tries: Rates::new(FEW_PER_MINUTE) }
     }
 
-    /// Counts a log-in; gives the lane when it is one of the few and there is room.
+    /// Counts a login. Returns the lane if the network is within its quota and the lane has
+    /// capacity.
     pub(super) fn admit(&self, ip: IpAddr) -> Option<&Hashing> {
         let (_, refusal) = self.tries.as_ref()?.count(ip);
         (refusal.is_none() && self.lane.check_room().is_ok()).then_some(&self.lane)
@@ -75,7 +79,8 @@ impl Hashing {
         })
     }
 
-    /// The same thread with places of its own, so that a storm at one listener leaves room at another.
+    /// Creates a new lane on the same thread, so that a flood on one listener does not block
+    /// another.
     pub(super) fn lane(&self) -> Self {
         Self {
             places: Arc::new(Semaphore::new(WAITING_MAX)),
@@ -84,7 +89,7 @@ impl Hashing {
         }
     }
 
-    /// Refuses when no place is free, before anything is spent on the request.
+    /// Fails early if the lane is full or closed, before any work is spent on the request.
     pub(super) fn check_room(&self) -> Result<(), Problem> {
         match self.places.available_permits() == 0 || self.is_closed() {
             true => Err(busy()),
@@ -92,7 +97,7 @@ impl Hashing {
         }
     }
 
-    /// Has the thread do one hash; it is left undone when nobody waits for it any more.
+    /// Runs one hash on the thread. The job is skipped if the caller has stopped waiting.
     pub(super) async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce(&mut Hasher) -> T + Send + 'static,
@@ -137,7 +142,8 @@ fn busy() -> Problem {
     Problem::new(problem::TOO_MANY_REQUESTS, detail).retry_after(2)
 }
 
-/// Only on Linux is the nice value that of the calling thread, and not of the whole process.
+/// Lowers the calling thread's priority. Linux only, because elsewhere the nice value applies to
+/// the whole process.
 fn give_way(nice: i32) {
     if cfg!(target_os = "linux")
         && nice > 0

@@ -1,4 +1,5 @@
-//! What only an account knows of incentives: where its addresses stand together, and its referrals.
+//! Incentive data that is private to an account: the combined tier of its addresses, and its
+//! referrals.
 
 use axum::response::Response;
 use raftpool_ledger::StateError;
@@ -24,7 +25,7 @@ use crate::reading::At;
 use crate::referral_code;
 use crate::typed::without_blanks;
 
-/// Most days with a commission in the export of an account.
+/// Maximum number of commission days in an account export.
 const DAYS_EXPORTED_MAX: usize = 10_000;
 
 /// Returns the combined tier of the account's addresses and its referral earnings.
@@ -125,7 +126,7 @@ pub(super) async fn account_credits(
         let Some(owned) = addresses.find(|each| each.miner == miner && each.is_owned) else {
             return Ok(None);
         };
-        // The joint figures of earlier days are those of another account.
+        // The combined figures of earlier days belong to another account.
         let row = |credit: Credit| FullCredit::new(credit, credit.day >= day_of(owned.since_ms));
         let credits = view.credits(&miner, before, limit + 1)?;
         Ok(Some(PageBack::new(credits, limit, |row| row.day, row)))

@@ -1,5 +1,5 @@
-//! Opening and accepting an operator's invitation. Only the panel's listener serves these endpoints, and
-//! the link's secret takes the place of a session.
+//! Viewing and accepting an operator invitation. Only the panel's listener serves these endpoints,
+//! and the link's secret replaces a session.
 
 use axum::response::Response;
 use axum::routing::post;
@@ -22,7 +22,7 @@ pub(crate) fn router<S: Clone + Send + Sync + 'static>() -> Router<S> {
         .route("/admin/v1/invitation/accept", post(accept))
 }
 
-/// `POST /admin/v1/invitation`, which changes nothing: the secret must not be in a URL.
+/// `POST /admin/v1/invitation`. Read-only, but uses POST to keep the secret out of the URL.
 async fn show(
     _: Asked,
     visit: Visit,

@@ -1,4 +1,5 @@
-//! API tokens and read-only links: random texts that the books know by their hashes, as sessions.
+//! API tokens and read-only links. Like sessions, they are random secrets of which the ledger
+//! stores only hashes.
 
 use axum::response::Response;
 use base64::Engine;
@@ -99,7 +100,8 @@ pub(super) async fn revoke_account_link(
     end(&caller, id, &[CredentialKind::ReadLink], "link").await
 }
 
-/// 256 bits behind a beginning that says what they are, and what the ledger gets of them.
+/// Generates a 256-bit secret with a prefix for its kind, and the matching credential for the
+/// ledger.
 pub(super) fn draw(desk: &Desk, kind: CredentialKind) -> (String, NewCredential) {
     let [session, token, link] = ACCOUNT_SECRET_PREFIXES;
     let prefix = match kind {
@@ -116,7 +118,7 @@ pub(super) fn draw(desk: &Desk, kind: CredentialKind) -> (String, NewCredential)
     (text, credential)
 }
 
-/// Ends what has this id, if it is of one of these kinds.
+/// Revokes the credential with this ID if it is of one of `kinds`.
 pub(super) async fn end(
     caller: &Caller,
     id: u64,
@@ -145,7 +147,7 @@ async fn make(
     kind: CredentialKind,
     wanted: MakeAccountToken,
 ) -> Result<Response, Problem> {
-    // The ledger would take zero for "never".
+    // The ledger would interpret zero as "never expires".
     if wanted.expires_at_ms.is_some_and(|end| end <= caller.now_ms) {
         let why =
             "must be a future time in milliseconds since the Unix epoch, or null for no expiry";
@@ -163,7 +165,7 @@ async fn make(
     Ok(created(index, &AccountKeyMade { index, id, secret }))
 }
 
-/// The text is not repeated: it may be the secret instead of its id.
+/// Parses a credential ID. The error omits the input, which may be the secret instead of the ID.
 fn id_of(text: String) -> Result<u64, Problem> {
     let mut bytes = [0; 8];
     hex::decode_to_slice(text, &mut bytes).map_err(|_| {

@@ -1,7 +1,8 @@
-//! Passkeys: their challenges, adding and removing them, and checking what they answer.
+//! Passkeys: challenges, registration, removal and assertion checks.
 //!
-//! A challenge is its time, random bytes, and a keyed hash of both. The ledger keeps for each passkey the
-//! time of the last challenge that it answered and takes only later ones, so an answer counts once.
+//! A challenge consists of its creation time, random bytes, and a keyed hash of both. The ledger
+//! stores the time of each passkey's last used challenge and accepts only later ones, so an
+//! assertion cannot be replayed.
 
 use axum::Json;
 use axum::response::Response;
@@ -26,10 +27,9 @@ use crate::private::{Given, done, of_body};
 use crate::problem::{self, Problem};
 
 const CHALLENGE: Purpose = Purpose("passkey challenge");
-/// How long a challenge is good.
 const GOOD_FOR_MS: u64 = 300_000;
 const RANDOM_BYTES: usize = 16;
-/// What a challenge is bound to that is made before there is a session.
+/// Session binding of a challenge that is created before login.
 const NO_SESSION: &[u8] = &[];
 
 /// Creates a passkey challenge for login, step-up or password reset.
@@ -139,13 +139,13 @@ pub(super) async fn remove_passkey(
     Ok(done(caller.change(change).await?))
 }
 
-/// The account that an answer claims to be for.
+/// Returns the ID of the account that an assertion claims.
 pub(super) fn user_of(given: &PasskeyAssertion) -> Result<u64, Problem> {
     let handle = bytes_of("user_handle", &given.user_handle)?.try_into();
     handle.map(u64::from_be_bytes).map_err(|_| unknown())
 }
 
-/// Checks that a passkey of this account has answered a challenge of the pool.
+/// Verifies that one of this account's passkeys has signed a challenge issued by the pool.
 pub(super) async fn check(
     visit: &Visit,
     user: &User,
@@ -181,7 +181,8 @@ async fn challenge(desk: &Desk, session: &[u8]) -> Result<String, Problem> {
     Ok(URL_SAFE_NO_PAD.encode([&time, random, &hash].concat()))
 }
 
-/// When a challenge was made, if by a node of the pool, for this session, and not long ago.
+/// Verifies that a challenge was issued by the pool for this session and has not expired. Returns
+/// its creation time.
 async fn time_of(desk: &Desk, challenge: &[u8], session: &[u8]) -> Result<u64, Problem> {
     let now_ms = desk.now_ms().await?;
     let read = || {

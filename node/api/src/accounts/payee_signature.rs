@@ -70,7 +70,7 @@ pub(super) async fn sign_payee(
     Ok(done(index))
 }
 
-/// The address of the request's coin whose wallet must sign for a payee.
+/// Returns the address, in the request's coin, whose wallet must sign for a payee.
 async fn signer_for(caller: &Caller, payee: &str) -> Result<String, Problem> {
     let payee = payee.to_owned();
     let found = caller.read_own(None, move |view, caller| {

@@ -1,9 +1,8 @@
 //! Choosing between on-chain payouts and a payment gateway.
 //!
-//! A Stripe account is never typed. Onboarding returns it as a ticket that is encrypted for the user,
-//! so nobody can choose, or open the form of, an account that was created for someone else.
-//! The form is closed once it is complete, because it sets the bank account behind the ID for which
-//! the wallet signs.
+//! Users never enter a Stripe account ID. Onboarding returns it as a ticket encrypted for the user,
+//! so one user cannot select another's account or open its form. The form is closed once complete,
+//! because it sets the bank account behind the ID that the wallet signs.
 
 use axum::extract::State;
 use axum::response::Response;
@@ -32,9 +31,9 @@ use crate::reading::At;
 use crate::typed::trimmed;
 
 const TICKET: Purpose = Purpose("stripe onboarding");
-/// PayPal's limit for a receiver.
+/// PayPal's limit on the length of a receiver.
 const EMAIL_BYTES_MAX: usize = 127;
-/// The page to which Stripe sends the browser back.
+/// The page to which Stripe redirects the browser.
 const RETURN_PAGE: &str = "/account/payouts";
 
 /// Returns the terms of the pool's payment gateways and the payout method of each owned address.
@@ -150,7 +149,7 @@ pub(super) async fn start_stripe_onboarding(
         true => RETURN_PAGE.to_owned(),
         false => for_coin(RETURN_PAGE, &app.coin()?.name),
     };
-    // The session and the ticket belong to the origin that the browser is on.
+    // The session and the ticket are tied to the browser's current origin.
     let return_url = format!("{}{page}", caller.site().origin);
     let link_to = |account: &str, url| OnboardingLink {
         ticket: hex::encode(desk.seal(TICKET, caller.user, account.as_bytes())),
@@ -169,7 +168,7 @@ pub(super) async fn start_stripe_onboarding(
     Ok(not_kept(caller.read(None, move |_| Ok(link)).await?))
 }
 
-/// The payout method of each address of the view's coin that the caller owns.
+/// Returns the payout method of each address that the caller owns in the view's coin.
 pub(super) fn methods(
     view: &LedgerView<'_>,
     caller: &Caller,
@@ -193,7 +192,7 @@ pub(super) fn methods(
 }
 
 impl Accounts {
-    /// A user's destination in plain text, if this node has its key.
+    /// Decrypts a user's destination, if this node has its key.
     pub(crate) fn open_destination(&self, user: u64, destination: &Destination) -> Option<String> {
         let (keys, user) = (&self.parts.keys, user.to_be_bytes());
         let plain = keys.open(Purpose::DESTINATION, &user, &destination.sealed);
@@ -201,8 +200,8 @@ impl Accounts {
     }
 }
 
-/// The canonical address, if the caller owns it and the provider is offered. The ledger checks both
-/// again; this check keeps other requests away from the provider.
+/// Returns the canonical address if the caller owns it and the provider is offered. The ledger
+/// checks both again; this check keeps invalid requests from reaching the provider.
 async fn eligible(caller: &Caller, typed: &str, provider: Provider) -> Result<String, Problem> {
     let miner = canonical(&caller.desk, typed)?;
     if !addresses_in(&caller.record, caller.coin).any(|it| it.is_owned && it.miner == miner) {
@@ -217,7 +216,7 @@ async fn eligible(caller: &Caller, typed: &str, provider: Provider) -> Result<St
     Ok(miner)
 }
 
-/// The Stripe account of a ticket, if it can receive transfers.
+/// Returns a ticket's Stripe account if it can receive transfers.
 async fn onboarded(caller: &Caller, ticket: &str) -> Result<String, Problem> {
     caller.attempt()?;
     let account = account_of(caller, ticket)?;
@@ -231,7 +230,7 @@ async fn onboarded(caller: &Caller, ticket: &str) -> Result<String, Problem> {
     Ok(account)
 }
 
-/// Whether a Stripe account is one of the caller's destinations, or can become one.
+/// Returns whether a Stripe account is one of the caller's destinations, or is ready to become one.
 async fn is_form_closed(caller: &Caller, account: &str) -> Result<bool, Problem> {
     let accounts = &caller.desk.accounts;
     let stored = caller.record.addresses.iter().flat_map(|it| &it.destination);
@@ -251,7 +250,7 @@ fn account_of(caller: &Caller, ticket: &str) -> Result<String, Problem> {
     account.ok_or_else(|| bad_field("ticket", "expected the ticket of this user's onboarding"))
 }
 
-/// The error does not repeat the text, so that it cannot reach a log.
+/// Validates and normalizes an email address. The error omits the input, to keep it out of logs.
 fn email(typed: &str) -> Result<String, Problem> {
     let email = trimmed(typed).to_ascii_lowercase();
     let is_local = |c: char| c.is_ascii_graphic() && !"\"(),:;<>[\\]".contains(c);

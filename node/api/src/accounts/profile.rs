@@ -1,4 +1,4 @@
-//! An account as a whole: registering it, looking at it, taking its data along, deleting it.
+//! Endpoints that register, show, export and delete an account.
 
 use axum::Json;
 use axum::http::{HeaderValue, header};
@@ -110,11 +110,11 @@ pub(super) async fn register_account(
         name: name.clone(),
         sealed_password: desk.seal(Purpose::PASSWORD, user_id, &password::decoy()),
         network_hash: desk.network_hash(visit.ip),
-        // The browser names it unasked, so one that is not known is no reason to refuse.
+        // The browser sends the time zone automatically, so an unknown one is not an error.
         time_zone: given.time_zone.and_then(|name| notices::known_zone(&name)).unwrap_or_default(),
         session: Some(session.credential.clone()),
     };
-    // What would be refused anyway is not worth a hash.
+    // Avoid hashing the password if the command would be rejected anyway.
     if let Some(rejection) = desk.refusal_of(Body::RegisterUser(command.clone())).await? {
         return Err(desk.refused(&rejection));
     }
@@ -128,7 +128,8 @@ pub(super) async fn register_account(
         return Ok(created(index, &waiting));
     }
     if let Some(miner) = miner {
-        // The account is there whatever comes of this, also if the address has no shares yet.
+        // Registration succeeds even if this fails, for example because the address has no shares
+        // yet.
         let following = by_user(&session.credential.hash, addresses::following(miner));
         index = desk.propose(following).await.unwrap_or(index);
     }
@@ -211,7 +212,7 @@ pub(super) async fn delete_account(_: Asked, caller: Caller) -> Result<Response,
     Ok(logged_out(&caller, index))
 }
 
-/// `view` is that of the default coin.
+/// `view` must be the default coin's view.
 fn exported(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountExport, StateError> {
     let mut security = security(view, caller)?;
     for method in &mut security.recovery_methods {
@@ -260,7 +261,8 @@ fn overview(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountOverview, S
     let mut coins = view.coins()?;
     coins.retain(|coin| addresses_in(user, coin.params.id).next().is_some());
     Ok(AccountOverview {
-        // Who knows the name can keep its password locked.
+        // Hide the name from links, because it is enough to keep the password locked with failed
+        // logins.
         name: match caller.access {
             Access::Link => caller.credential.label.clone(),
             _ => user.name.clone(),
@@ -303,7 +305,7 @@ fn session(caller: &Caller, known: &Credential) -> AccountSession {
         id: text_of(known.id),
         is_current: known.id == caller.credential.id,
         is_panel: known.kind() == CredentialKind::PanelSession,
-        // A session can be seen and ended also when its key has left the key file.
+        // A session can be listed and ended even if its key was removed from the key file.
         client: match keys.open(Purpose::CLIENT, &user, &known.sealed_origin) {
             Ok(ip) => format!("{}, {}", known.label, String::from_utf8_lossy(&ip)),
             Err(_) => known.label.clone(),

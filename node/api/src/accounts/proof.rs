@@ -1,8 +1,8 @@
-//! Checks what somebody gives to show who he is, for a log-in, a step-up or a reset.
+//! Verifies authentication factors for a login, step-up or password reset.
 //!
-//! A wrong guess is in the log before it is answered, so that all nodes count together. A name without
-//! an account, a wrong password and a locked one cost the same hash, take the same time, and get the same
-//! words.
+//! A failed guess is committed before the response is sent, so that all nodes share one count. An
+//! unknown name, a wrong password and a locked password cost the same hash, take the same time and
+//! produce the same error.
 
 use std::time::Duration;
 
@@ -18,11 +18,11 @@ use super::{Desk, Visit, bad_field, passkeys};
 use crate::dto::account::{Factors, PasskeyAssertion};
 use crate::problem::{self, Problem};
 
-/// Least time from the hash of a wrong password to its answer. It hides the commit that only a name with
-/// an account causes.
+/// Minimum time from hashing a wrong password to responding. It hides the commit that happens only
+/// if the account exists.
 const WRONG_ANSWER_TIME: Duration = Duration::from_millis(400);
 
-/// Checks factors against an account, or against none when the name has none.
+/// Verifies factors against an account. `user` is `None` if the name has no account.
 pub(super) async fn check(
     visit: &Visit,
     lane: &Hashing,
@@ -41,7 +41,7 @@ pub(super) async fn check(
     Ok((user, Proof { has_password, ..proof }))
 }
 
-/// Checks a passkey or a code; refuses when the account wants one and none is given.
+/// Verifies a passkey or code. Fails if the account requires one and none is given.
 pub(super) async fn second_factor(
     visit: &Visit,
     user: &User,
@@ -72,7 +72,7 @@ pub(super) fn wrong(detail: impl Into<String>) -> Problem {
     Problem::new(problem::LOGIN_WRONG, detail)
 }
 
-/// Gives the account as it is afterwards.
+/// Verifies a password and returns the account as read after hashing.
 async fn check_password(
     visit: &Visit,
     lane: &Hashing,
@@ -90,7 +90,7 @@ async fn check_password(
     let answer_time = tokio::time::sleep(WRONG_ANSWER_TIME);
     match user {
         Some(checked) if is_right => {
-            // Guesses that waited for the thread before this one may have locked it meanwhile.
+            // Guesses that were queued earlier may have locked the password in the meantime.
             let present = desk.look(move |view, now_ms| {
                 Ok(view.user(checked.id)?.filter(|user| {
                     user.sealed_password == checked.sealed_password
@@ -111,7 +111,7 @@ async fn check_password(
     ))
 }
 
-/// Gives the step of the code.
+/// Verifies a TOTP code and returns its time step.
 async fn check_totp(
     visit: &Visit,
     user: &User,
@@ -123,7 +123,8 @@ async fn check_totp(
         return Err(desk.refused(&Rejection::User(UserRejection::Locked { until_ms })));
     }
     let secret = desk.open(Purpose::TOTP, user.id, &user.sealed_totp)?;
-    // Not by the ledger's time, which one fast clock may have put ahead of every phone.
+    // Use the node's clock, because one fast clock may have moved the ledger's time ahead of every
+    // phone.
     match totp::step_of(&secret, typed, desk.clock.now_ms()) {
         Some(step) if step > user.totp_step => Ok(step),
         Some(_) => Err(wrong("this code has already been used; wait for the next one")),
@@ -134,7 +135,7 @@ async fn check_totp(
     }
 }
 
-/// In a task of its own, so that a guess counts also when the guesser hangs up.
+/// Records a failed guess in a separate task, so that it counts even if the client disconnects.
 async fn note_failure(
     desk: &Desk,
     user_id: u64,

@@ -1,6 +1,6 @@
-//! A forgotten password, replaced on the word of an owned address's wallet or of a confirmed mailbox.
+//! Password reset, authorized by the wallet of an owned address or by a verified email address.
 //!
-//! Either stands in for the password and never for the second factor, and neither logs in.
+//! Either proof replaces only the password, never the second factor, and neither logs the user in.
 
 use std::sync::Arc;
 
@@ -28,14 +28,13 @@ use crate::private::{Given, done, of_body};
 use crate::problem::{self, Problem};
 
 const LINK: Purpose = Purpose("password reset");
-/// How long a link is good.
 const GOOD_FOR_MS: u64 = 1_800_000;
 
-/// What the link of a mail says, under a keyed hash.
+/// Contents of a reset link, authenticated by a keyed hash.
 struct Link {
     user: u64,
     contact: u64,
-    /// Rises with the reset, so that the link works once.
+    /// Incremented by the reset, so that the link works only once.
     secrets_version: u64,
     expires_at_ms: u64,
 }
@@ -108,7 +107,7 @@ pub(super) async fn reset_password(
     Ok(done(index))
 }
 
-/// Whether this node can send links.
+/// Returns whether this node can email reset links.
 pub(super) fn can_mail(desk: &Desk) -> bool {
     let accounts = &desk.accounts;
     accounts.site_url().is_some() && accounts.courier().ways().contains(&Way::Mail)
@@ -163,7 +162,7 @@ async fn by_wallet(
     owners::spend(app, &miner, signed, reset).await
 }
 
-/// The command with the new password and the second factor.
+/// Builds the reset command with the new password and the second factor's proof.
 async fn prepare(
     visit: &Visit,
     user: User,
@@ -171,8 +170,8 @@ async fn prepare(
 ) -> Result<ResetPassword, Problem> {
     let desk = &visit.desk;
     let (user_id, secrets_version) = (user.id, user.secrets_version);
-    // The hash comes first and the account is read anew after it, so that guesses of a code come one
-    // after the other and each meets the lock of those before.
+    // Hash first and then reload the account, so that code guesses are serialized and each sees the
+    // lockout caused by earlier ones.
     let sealed = desk.accounts.seal_password(&*desk.issuer, user_id, &user.name, &given.password);
     let sealed_password = sealed.await?;
     let present = desk.look(move |view, _| view.user(user_id)).await?;
@@ -203,7 +202,7 @@ async fn mail_all(visit: &Visit, name: String) -> Result<(), Problem> {
             ..CountMessage::default()
         });
         let is_mailbox = contact.channel() == Channel::Email && contact.confirmed_at_ms > 0;
-        // The ledger refuses when the mailbox has had enough for a day.
+        // The ledger rejects this once the mailbox has reached its daily limit.
         if is_mailbox && desk.submit(count).await?.is_ok() {
             mail(desk, &user, contact).await?;
         }
@@ -236,7 +235,7 @@ async fn mail(desk: &Desk, user: &User, contact: &Contact) -> Result<(), Problem
     let plain = desk.open(Purpose::CONTACT, user.id, &contact.sealed)?;
     let receiver = Receiver::of_plain(Way::Mail, &plain);
     let sent = desk.accounts.courier().send(receiver, letter).await;
-    // Without the server's words, which often repeat the mailbox.
+    // Omit the server's error message, which often contains the email address.
     if sent.is_err() {
         tracing::warn!(
             account = user.id,

@@ -1,4 +1,4 @@
-//! An account's sales. They stay with the account that made them when an address changes its owner.
+//! An account's sales. They stay with the selling account when an address changes owner.
 
 use axum::response::Response;
 use raftpool_ledger::StateError;

@@ -1,4 +1,4 @@
-//! Whether this node's key is the pool's, and moving sealed values to it.
+//! Checks that this node's key matches the pool's, and re-encrypts sealed values with it.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -13,29 +13,28 @@ use super::Accounts;
 use crate::issuer::TokenIssuer;
 use crate::notices::{Receiver, Way, fingerprints};
 
-/// Values that are opened on trial.
+/// Number of values to try to decrypt when checking a key.
 const TRIALS: usize = 8;
-/// Accounts of one read.
+/// Number of accounts per read.
 const USERS_AT_ONCE: usize = 256;
-/// How long a failed check is believed.
+/// How long a failed check is cached.
 const RECHECK_AFTER: Duration = Duration::from_secs(10);
 
-/// The newest result of [`is_key_right`] for the key that seals, and when it was found.
+/// The latest result of [`is_key_correct`] for the sealing key, and its time.
 #[derive(Default)]
 pub(super) struct KeyCheck(Mutex<Option<(bool, Instant)>>);
 
-/// A sealed value of an account; that of a contact with its channel.
+/// A sealed value of an account. For a contact, it includes the transport.
 struct Value {
     purpose: Purpose,
     sealed: Vec<u8>,
     way: Option<Way>,
 }
 
-/// Whether a key opens most of what is sealed under its id, among the first `users_max` accounts; none
-/// when they have nothing under it. A mistyped key has the id of the right one.
+/// Returns whether a key decrypts at least half of a sample of the values sealed under its ID in
+/// the first `users_max` accounts, or `None` if there are no such values.
 ///
-/// # Errors
-/// When the ledger cannot be read.
+/// The ID alone is not enough, because a mistyped key has the same ID as the correct one.
 pub fn is_key_right(
     view: &LedgerView<'_>,
     keys: &Keyring,
@@ -65,7 +64,8 @@ pub fn is_key_right(
 }
 
 impl Accounts {
-    /// Whether this node may seal: what a mistyped key sealed, no other node could open.
+    /// Returns whether this node may seal values. No other node could decrypt values sealed with a
+    /// mistyped key.
     pub(crate) fn may_seal(&self, view: &LedgerView<'_>) -> Result<bool, StateError> {
         let mut last = self.key_check.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((is_right, at)) = *last
@@ -79,7 +79,8 @@ impl Accounts {
         Ok(is_right != Some(false))
     }
 
-    /// The values of an account that another key has sealed and this node can open, sealed anew.
+    /// Re-encrypts an account's values that were sealed with another key, skipping those that this
+    /// node cannot decrypt.
     pub(crate) fn resealed(
         &self,
         view: &LedgerView<'_>,
@@ -103,7 +104,7 @@ impl Accounts {
         Ok(resealed.collect())
     }
 
-    /// The id of the key that seals.
+    /// Returns the ID of the current sealing key.
     pub(crate) fn sealing_id(&self) -> u32 {
         self.parts.keys.sealing_id()
     }

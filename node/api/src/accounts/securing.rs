@@ -48,7 +48,7 @@ pub(super) async fn secure_account(
     Ok(logged_out(&caller, index))
 }
 
-/// The recovery methods that have these IDs, as a command without a password.
+/// Builds the command that removes the recovery methods with these IDs. The password is left empty.
 async fn removals(caller: &Caller, ids: &[String]) -> Result<SecureAndRemove, Problem> {
     let methods = caller.read_own(None, recovery_methods).await?.value;
     if !ids.iter().all(|id| methods.iter().any(|it| it.id == *id)) {
@@ -65,7 +65,7 @@ async fn removals(caller: &Caller, ids: &[String]) -> Result<SecureAndRemove, Pr
     Ok(command)
 }
 
-/// The methods that can reset the password, and that securing the account would keep.
+/// Returns the methods that can reset the password and that securing the account would keep.
 pub(super) fn recovery_methods(
     view: &LedgerView<'_>,
     caller: &Caller,
@@ -92,7 +92,7 @@ pub(super) fn recovery_methods(
     Ok(wallets.chain(emails).collect())
 }
 
-/// What has not taken full effect yet, the soonest first.
+/// Returns the changes that have not taken full effect yet, soonest first.
 pub(super) fn pending(
     view: &LedgerView<'_>,
     caller: &Caller,

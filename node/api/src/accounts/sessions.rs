@@ -1,4 +1,4 @@
-//! Logging in and out, showing again who one is, and ending sessions.
+//! Login, logout, step-up and session revocation.
 
 use axum::http::header;
 use axum::response::Response;
@@ -19,7 +19,7 @@ use crate::problem::{self, Problem};
 const HOUR_MS: u64 = 3_600_000;
 const DAY_MS: u64 = 24 * HOUR_MS;
 
-/// A session that is about to be opened: its text is here and nowhere else.
+/// A session that is about to be created. Its secret is stored nowhere else.
 pub(super) struct NewSession {
     text: String,
     time_ms: u64,
@@ -45,7 +45,7 @@ pub(super) async fn log_in(
     let result = match &answer {
         Ok(_) => "accepted",
         Err(problem) if problem.is(problem::LOGIN_WRONG) => {
-            // Without the name: people type their passwords there.
+            // Do not log the name, because users sometimes enter their password in that field.
             tracing::info!(ip = %visit.ip, entrance = ?visit.desk.entrance, "login failed");
             "wrong"
         }
@@ -125,7 +125,7 @@ pub(super) async fn end_session(
     keys::end(&caller, id, &kinds, "session").await
 }
 
-/// The answer that has the browser forget its session.
+/// Returns a response that clears the session cookie.
 pub(super) fn logged_out(visit: &Visit, index: u64) -> Response {
     let mut response = done(index);
     let cookie = visit.set_cookie("", 0);
@@ -151,7 +151,7 @@ impl NewSession {
         Ok(Self { text, time_ms, credential })
     }
 
-    /// The answer that gives it to the browser.
+    /// Returns a response that sets the session cookie.
     pub(super) fn opened(&self, visit: &Visit, index: u64, name: String) -> Response {
         let logged_in =
             LoggedIn { index, name, expires_at_ms: Some(self.credential.expires_at_ms) };
@@ -167,10 +167,10 @@ async fn open(visit: &Visit, given: AccountLogIn) -> Result<Response, Problem> {
     let desk = &visit.desk;
     let lane = desk.lane_for(visit.ip);
     if given.passkey.is_none() {
-        // Most of a storm ends here, without a question to the leader.
+        // Most of a login flood is rejected here, without contacting the leader.
         lane.check_room()?;
     }
-    // The account or its password may be new at another node.
+    // The account or its password may have just been set through another node.
     desk.confirm().await?;
     let user = user_meant(visit, &given).await?;
     let factors = Factors { password: given.password, code: given.code, passkey: given.passkey };

@@ -1,5 +1,5 @@
-//! What holds for every request about an account, whoever makes it: it came a way that nobody can read,
-//! and no page of another site has made it.
+//! Checks that apply to every account request: the connection must be confidential, and changes
+//! must not be cross-site.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
@@ -14,7 +14,7 @@ use crate::problem::{self, Problem};
 use crate::server::https::SIGNS_OF_PROXIES;
 use crate::visitor::is_among;
 
-/// A request about an account, by anybody.
+/// An account request, not necessarily authenticated.
 #[derive(Clone)]
 pub(crate) struct Visit {
     pub(crate) desk: Desk,
@@ -23,17 +23,18 @@ pub(crate) struct Visit {
     headers: HeaderMap,
 }
 
-/// How a request came from its browser.
+/// Security of the connection from the browser.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Transport {
     Encrypted,
-    /// In plain, but without leaving the machine.
+    /// Unencrypted, but local to the machine.
     Loopback,
     Readable,
 }
 
 impl Desk {
-    /// Lets the extractors of accounts serve a request. It must still have its peer's own address.
+    /// Adds the extensions that the account extractors need. The request must still have its direct
+    /// peer's address.
     pub(crate) fn admit(&self, request: &mut Request) {
         let transport = self.transport_of(request);
         request.extensions_mut().insert(transport);
@@ -52,8 +53,9 @@ impl Desk {
         if is_encrypted {
             return Transport::Encrypted;
         }
-        // A proxy on this machine brings strangers from the loopback address, too. A bare `proxy_pass`
-        // of nginx adds no header and rewrites `Host`, but speaks HTTP/1.0, as no browser does.
+        // A local proxy also delivers remote clients from the loopback address. A bare nginx
+        // `proxy_pass` adds no header and rewrites `Host`, but it uses HTTP/1.0, which no browser
+        // does.
         let is_local = peer.is_some_and(|peer| peer.is_loopback())
             && !is_from_proxy
             && request.version() != axum::http::Version::HTTP_10
@@ -116,7 +118,8 @@ impl Visit {
         Ok(visit)
     }
 
-    /// Counts an attempt that costs a hash or could guess a secret; refuses a network that makes many.
+    /// Counts an attempt that costs a hash or could guess a secret. Fails if the client's network
+    /// exceeds its rate limit.
     pub(super) fn attempt(&self) -> Result<(), Problem> {
         let attempts = self.desk.attempts.as_ref();
         let refusal = attempts.and_then(|attempts| attempts.count(self.ip).1);
@@ -127,16 +130,16 @@ impl Visit {
         text(&self.headers, name)
     }
 
-    /// The session in the cookie of this listener.
+    /// Returns the session secret from this listener's cookie.
     pub(super) fn cookie(&self) -> Option<&str> {
         let lines = self.headers.get_all(header::COOKIE).iter();
-        // Other programs of the same host may have set cookies that are no ASCII.
+        // Other applications on the same host may have set non-ASCII cookies.
         let pairs = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
         let mut pairs = pairs.filter_map(|pair| str::from_utf8(pair).ok()?.trim().split_once('='));
         pairs.find_map(|(name, value)| (name == self.cookie_name()).then_some(value))
     }
 
-    /// What has a browser keep a session for so long; for no time, forget it.
+    /// Returns a `Set-Cookie` value that stores a session for `time_ms`. Zero deletes the cookie.
     pub(super) fn set_cookie(&self, session: &str, time_ms: u64) -> HeaderValue {
         let secure = match self.transport {
             Transport::Loopback => "",
@@ -151,8 +154,8 @@ impl Visit {
         cookie
     }
 
-    /// The site as the browser sees it. Naming another one wins nothing: a passkey is stored with the
-    /// site that it was made for.
+    /// Returns the relying party as the browser sees it. Forging it gains nothing, because a
+    /// passkey is stored with the site for which it was created.
     pub(super) fn site(&self) -> RelyingParty {
         let origin = self.header("origin");
         let origin = origin.map_or_else(|| self.own_origin(), str::to_owned);
@@ -160,15 +163,15 @@ impl Visit {
         RelyingParty { id, origin }
     }
 
-    /// What authenticators call the pool.
+    /// Returns the pool's name for authenticators.
     pub(super) async fn pool_name(&self) -> String {
         let name = self.desk.branding_name().await;
         let name = name.or_else(|| self.desk.accounts.parts.pool_name.clone());
         name.unwrap_or_else(|| self.site().id)
     }
 
-    /// Cookies know no ports, so the listeners need two names; and not every browser takes `Secure`,
-    /// which `__Host-` needs, from `http://localhost`.
+    /// Cookies are not scoped by port, so each listener needs its own name. Loopback names omit
+    /// `__Host-`, because it requires `Secure`, which some browsers reject from `http://localhost`.
     fn cookie_name(&self) -> &'static str {
         match (self.desk.entrance, self.transport) {
             (Entrance::Public, Transport::Loopback) => "raftpool",
@@ -178,7 +181,7 @@ impl Visit {
         }
     }
 
-    /// `SameSite` alone would let in other ports, and other hosts of the same domain.
+    /// `SameSite` alone would admit other ports, and other hosts of the same domain.
     fn is_of_this_site(&self) -> bool {
         match (self.header("sec-fetch-site"), self.header("origin")) {
             (Some(site), _) => site == "same-origin",
@@ -200,14 +203,14 @@ fn text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     headers.get(name)?.to_str().ok()
 }
 
-/// Whether the browser came over TLS, if a proxy says so. The first word is about the browser, and a
-/// visitor who writes it himself gives away nothing but his own secrets.
+/// Returns whether the browser used TLS according to `X-Forwarded-Proto`. The first value describes
+/// the browser's connection. A client that forges it exposes only its own secrets.
 fn forwarded_as_https(headers: &HeaderMap) -> Option<bool> {
     let first = text(headers, "x-forwarded-proto")?.split(',').next()?;
     Some(first.trim().eq_ignore_ascii_case("https"))
 }
 
-/// The host of an origin, or of a host with its port.
+/// Returns the host of an origin or of a `host:port` string.
 fn host_of(text: &str) -> Option<String> {
     Some(text.parse::<Uri>().ok()?.host()?.to_ascii_lowercase())
 }

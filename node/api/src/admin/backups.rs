@@ -1,4 +1,4 @@
-//! `POST /admin/v1/backups`: a backup of this node's books.
+//! `POST /admin/v1/backups`: creates a backup of this node's ledger.
 
 use axum::extract::State;
 use axum::routing::post;
@@ -10,7 +10,6 @@ use crate::backups::BackupMade;
 use crate::paths;
 use crate::problem::{self, Problem};
 
-/// The path about backups.
 pub(super) fn router() -> Router<Admin> {
     Router::new().route(paths::BACK_UP.path(), post(make))
 }

@@ -1,4 +1,4 @@
-//! Bans: listing and lifting them.
+//! Listing and lifting bans.
 
 use axum::Extension;
 use axum::extract::State;
@@ -78,7 +78,7 @@ pub(super) async fn lift(
     }
 }
 
-/// The network that a request names.
+/// Parses a network as a ban target.
 pub(super) fn network_of(text: &str) -> Answer<BanTarget> {
     match trimmed(text).parse::<IpNetwork>() {
         Ok(network) => Ok(BanTarget::Network(network)),
@@ -134,7 +134,7 @@ async fn lift_worker(
     admin.propose(author, ChangeKind::BanLifted, body).await
 }
 
-/// The answer when nothing is in the ledger.
+/// Returns the response for a ban that is not in the ledger.
 async fn lifted_here(
     admin: &Admin,
     author: &Author,

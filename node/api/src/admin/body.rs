@@ -1,4 +1,4 @@
-//! What operators send, and how it is refused.
+//! Parsing and validation of admin requests.
 
 use axum::extract::Path;
 use axum::extract::rejection::PathRejection;
@@ -9,13 +9,13 @@ use crate::problem::{self, Problem};
 
 pub(super) type Answer<T> = Result<T, Problem>;
 
-/// The spelling that an address of a body is known under.
+/// Returns the canonical form of an address in a request body.
 pub(super) fn address_of(admin: &Admin, text: &str) -> Answer<String> {
     let address = admin.issuer.canonical_address(text);
     address.map_err(|error| Problem::field("address", error))
 }
 
-/// The same for the address that a path names.
+/// Returns the canonical form of an address in a request path.
 pub(super) fn address_in(
     admin: &Admin,
     path: Result<Path<String>, PathRejection>,

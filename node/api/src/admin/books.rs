@@ -1,4 +1,4 @@
-//! The books as a whole: exported, verified, and listed by account.
+//! Ledger-wide endpoints: export, account balances and block simulation.
 
 use std::io;
 use std::ops::ControlFlow;
@@ -25,16 +25,16 @@ use crate::parameters::{Asked, takes};
 use crate::reading::At;
 use crate::routes;
 
-/// Bytes of lines that are handed on together.
+/// Size at which buffered lines are sent as a chunk.
 const CHUNK_BYTES: usize = 64 * 1024;
-/// Chunks that wait for a slow reader before the export waits for it.
+/// Number of chunks buffered for a slow client before the export blocks.
 const CHUNKS_WAITING: usize = 8;
 
-/// `GET /admin/v1/ledger/export?account=&miner=&block=&payout=&since_ms=&until_ms=`: every line of
-/// the books, or those of the journal that all of this holds for, as of one moment.
+/// `GET /admin/v1/ledger/export?account=&miner=&block=&payout=&since_ms=&until_ms=`
 ///
-/// The lines come out of one consistent view, which is kept until the last one is written. What
-/// breaks off on the way breaks the answer off too, so that nobody takes a part for the whole.
+/// Streams the whole ledger, or the journal entries that match all filters. The lines come from one
+/// consistent view, which is held until the last line is written. A failure aborts the response, so
+/// that a partial export is not mistaken for a complete one.
 pub(super) async fn export_all(
     State(admin): State<Admin>,
     asked: Asked<Selected>,
@@ -47,7 +47,7 @@ pub(super) async fn export_all(
         read(cluster.as_ref(), |state| {
             export(&LedgerView::new(state), &selection, &mut |row| lines.write(&row))
         })?;
-        // Who no longer reads misses nothing.
+        // A failure only means that the client has disconnected.
         let _ = lines.flush();
         Ok(())
     });
@@ -86,7 +86,7 @@ fn selection(admin: &Admin, wanted: Selected) -> Answer<Selection> {
     })
 }
 
-/// Lines that wait to be sent, and what reads more of them until it has ended.
+/// The queued chunks, and the task that produces them until it has been joined.
 type Reading = (mpsc::Receiver<Bytes>, Option<JoinHandle<Result<(), ReadError>>>);
 
 async fn next_chunk((mut receiver, reading): Reading) -> Option<(io::Result<Bytes>, Reading)> {
@@ -119,7 +119,7 @@ impl Lines {
         }
     }
 
-    /// Breaks when nobody reads any more.
+    /// Sends the buffered lines. Breaks if the client has disconnected.
     fn flush(&mut self) -> ControlFlow<()> {
         let chunk = Bytes::from(std::mem::take(&mut self.waiting));
         match self.sender.blocking_send(chunk) {
@@ -129,7 +129,7 @@ impl Lines {
     }
 }
 
-/// `GET /admin/v1/accounts`: every account, and how safe the reserve is.
+/// `GET /admin/v1/accounts`: all accounts and the reserve's risk.
 pub(super) async fn accounts(
     State(admin): State<Admin>,
     asked: Asked,
@@ -140,7 +140,7 @@ pub(super) async fn accounts(
 
 /// `GET /admin/v1/blocks/simulation?amount_atomic=&after=&limit=`
 ///
-/// What a PPLNS block would pay if it were found now.
+/// Returns the distribution of a PPLNS block if it were found now.
 pub(super) async fn simulate_block(
     State(admin): State<Admin>,
     asked: Asked<Parts>,

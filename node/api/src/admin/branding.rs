@@ -23,7 +23,7 @@ use crate::problem::{self, Problem};
 use crate::reading::At;
 use crate::typed::without_blanks;
 
-/// Room for the largest logo in base64 together with the longest terms.
+/// Fits the largest logo in base64 together with the longest terms.
 const BODY_BYTES_MAX: usize = 256 * 1024;
 
 pub(super) fn router() -> Router<Admin> {
@@ -76,7 +76,8 @@ fn command_of(request: BrandingRequest, coin: CoinId) -> Answer<SetBranding> {
     })
 }
 
-/// Pasted text and emoji bring invisible characters, which the ledger would reject.
+/// Removes invisible characters, which pasted text and emoji often contain and the ledger would
+/// reject.
 fn line(typed: &str) -> String {
     shown(typed).trim().to_owned()
 }

@@ -1,4 +1,4 @@
-//! Making a change: who asks, one at a time, and what is known of its fate.
+//! Shared handling of operator changes: authorship, serialization and outcome reporting.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -32,50 +32,47 @@ use crate::proposing::{self, Audience};
 use crate::reading::{At, Reader};
 use crate::typed::trimmed;
 
-/// Most bytes of an author's name.
+/// Maximum length of an author's name.
 const AUTHOR_BYTES_MAX: usize = 64;
-/// Most bytes of a reason; it is kept for ever.
+/// Maximum length of a reason, which is stored permanently.
 const REASON_BYTES_MAX: usize = 500;
-/// Most reads of the ledger at the same time.
+/// Maximum number of concurrent ledger reads.
 const READS_MAX: usize = 4;
-/// Longest time `min_index` waits.
+/// Maximum wait for `min_index`.
 const MIN_INDEX_TIMEOUT: Duration = Duration::from_secs(3);
-/// Longest time a change waits for the one before it.
+/// Maximum time that a change waits for the previous one.
 const TURN_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What the admin socket works with.
+/// Dependencies of the admin socket.
 pub struct AdminParts {
-    /// The cluster; read, and proposed to.
     pub cluster: Arc<dyn Cluster>,
-    /// Wall-clock time, which goes into the commands.
+    /// Provides the timestamps of commands.
     pub clock: Arc<dyn Clock>,
-    /// Taking this node out of service, and back.
+    /// Takes this node out of service and back.
     pub drain: Arc<dyn DrainControl>,
-    /// The coins, beginning with the default coin. Each is served from the moment the ledger has it.
+    /// The coins, starting with the default coin. Each is served as soon as the ledger has it.
     pub coins: Vec<AdminCoinParts>,
-    /// Making backups.
     pub backups: Arc<dyn BackupControl>,
-    /// Verification of the ledger and its archive.
+    /// Verifies the ledger and its archive.
     pub verifier: Arc<dyn super::Verifier>,
-    /// What seals passwords; `None` while accounts are off.
+    /// Seals passwords. `None` if accounts are disabled.
     pub accounts: Option<Accounts>,
 }
 
-/// What the admin socket works with for one coin.
+/// Per-coin dependencies of the admin socket.
 pub struct AdminCoinParts {
-    /// The coin.
     pub id: CoinId,
-    /// The nodes as far as they concern this coin, and the way to change who they are.
+    /// Node status for this coin, and membership changes.
     pub control: Arc<dyn ClusterControl>,
-    /// What making tokens takes.
+    /// Provides the address checks and randomness for creating tokens.
     pub issuer: Arc<dyn TokenIssuer>,
-    /// What this node refuses by itself.
+    /// Bans that are local to this node.
     pub bans: Arc<dyn LocalBans>,
-    /// What this node's payout duty knows.
+    /// State of this node's payout task.
     pub payouts: Arc<dyn PayoutInsight>,
 }
 
-/// What the handlers of one coin share.
+/// State shared by the handlers of one coin.
 #[derive(Clone)]
 pub(crate) struct Admin {
     pub(crate) coin_id: CoinId,
@@ -95,39 +92,40 @@ pub(crate) struct Admin {
     pub(crate) clock: Arc<dyn Clock>,
     pub(super) forecasts: Arc<Unfinished>,
     pub(super) census: Arc<Census>,
-    /// Held from the look at what is in force to the answer, so that changes through this node
-    /// come one after the other. Each coin has its own, because a change may wait for a wallet.
+    /// Serializes changes through this node. Held from reading the current state until the
+    /// response. Each coin has its own lock, because a change may wait for a wallet.
     turn: Arc<Mutex<()>>,
 }
 
-/// Who is at the other end.
+/// The client of an admin request.
 #[derive(Clone)]
 pub(crate) enum Peer {
-    /// A user of this machine, by the word of the system.
+    /// A local user, identified by the socket's peer credentials.
     Socket { uid: u32 },
     /// An operator who is logged in to the panel.
     Panel(Arc<Caller>),
 }
 
-/// Who asks for a change: on the socket by his own word, in the panel by his session.
+/// The author of a change: self-declared on the socket, and taken from the session in the panel.
 pub(super) struct Author {
     pub(super) name: String,
-    /// None in the panel.
+    /// `None` in the panel.
     pub(super) uid: Option<u32>,
-    /// None on the socket.
+    /// `None` on the socket.
     session_hash: Option<[u8; 32]>,
-    /// The settings that an operator in the panel saw, when the change is meant for no others.
+    /// The settings that the panel showed the operator, if the change is conditional on them.
     pub(super) seen: Option<Settings>,
 }
 
 impl Author {
-    /// Checks the name and the reason: both are kept for ever and shown on terminals and pages.
+    /// Validates the name and the reason, which are stored permanently and shown in terminals and
+    /// pages.
     pub(super) fn new(name: String, reason: &str, peer: Peer) -> Result<Self, Problem> {
         check_line("reason", reason, REASON_BYTES_MAX)?;
         Self::without_reason(name, peer)
     }
 
-    /// For what is not kept in the books.
+    /// Creates an author for a change that is not stored in the ledger.
     pub(super) fn without_reason(name: String, peer: Peer) -> Result<Self, Problem> {
         let (name, uid, session_hash) = match peer {
             Peer::Socket { uid } => (name, Some(uid), None),
@@ -143,7 +141,8 @@ impl Author {
         Ok(Self { name, uid, session_hash, seen: None })
     }
 
-    /// What comes from the panel has its session and role judged at its place in the log.
+    /// Wraps a command from the panel, so that the ledger checks its session and role at its log
+    /// position.
     fn wrap(&self, body: Body) -> Body {
         match (&self.session_hash, &self.seen) {
             (None, _) => body,
@@ -154,7 +153,7 @@ impl Author {
 }
 
 impl Admin {
-    /// One value for each coin, in the order of the parts. They share their read turns.
+    /// Creates one value per coin, in the order of `deps.coins`. They share their read permits.
     pub(super) fn for_each_coin(parts: AdminParts) -> Vec<Self> {
         let reader = Reader::new(Arc::clone(&parts.cluster), READS_MAX, MIN_INDEX_TIMEOUT);
         let coins = Coins::new(&reader, parts.coins.iter().map(|coin| coin.id));
@@ -185,23 +184,23 @@ impl Admin {
         admins.collect()
     }
 
-    /// The currency of this coin's amounts.
+    /// Returns the currency of this coin's amounts.
     pub(super) fn currency(&self) -> Result<Currency, Problem> {
         Ok(self.coins.get(self.coin_id)?.params.currency)
     }
 
-    /// The time that goes into commands.
+    /// Returns the timestamp for commands.
     pub(crate) fn now_ms(&self) -> u64 {
         self.clock.now_ms()
     }
 
-    /// Catches up with the leader, if there is one, and says so.
+    /// Tries to catch up with the leader, and reports whether this node is current.
     pub(super) async fn source(&self) -> Source {
         let is_current = self.cluster.linearize().await.is_ok();
         Source::new(self.cluster.leadership(), is_current)
     }
 
-    /// The settings in force, as this node knows them.
+    /// Returns the current settings as known to this node.
     pub(super) async fn settings(
         &self,
         min_index: Option<u64>,
@@ -209,7 +208,7 @@ impl Admin {
         self.reader.read(min_index, |view| view.settings()).await
     }
 
-    /// The open payout, for a request that names none.
+    /// Returns the ID of the only open payout, for requests that do not specify one.
     pub(super) async fn open_payout_id(&self) -> Result<u64, Problem> {
         self.catch_up().await?;
         let open = self.reader.read(None, |view| view.open_payouts()).await?;
@@ -226,7 +225,7 @@ impl Admin {
         Err(problem.at(open.index))
     }
 
-    /// Waits for the change before this one.
+    /// Waits for the previous change to finish and takes the change lock.
     pub(super) async fn turn(&self) -> Result<MutexGuard<'_, ()>, Problem> {
         let turn = tokio::time::timeout(TURN_TIMEOUT, self.turn.lock()).await;
         turn.map_err(|_| {
@@ -234,7 +233,7 @@ impl Admin {
         })
     }
 
-    /// Proposes a change and says what became of it.
+    /// Proposes a change, and logs and returns its outcome.
     pub(super) async fn propose(
         &self,
         author: &Author,
@@ -263,7 +262,7 @@ impl Admin {
         }
     }
 
-    /// Waits until this node knows everything that was committed before.
+    /// Waits until this node has applied everything that was committed before the call.
     pub(super) async fn catch_up(&self) -> Result<(), Problem> {
         let caught_up = self.cluster.linearize().await;
         caught_up.map(drop).map_err(|error| {
@@ -286,7 +285,7 @@ pub(super) fn check_line(field: &str, given: &str, bytes_max: usize) -> Result<(
     } else if given.len() > bytes_max {
         format!("is {} bytes long; the maximum is {bytes_max}", given.len())
     } else if given.chars().any(is_break) {
-        // What else nobody sees comes with pictures and some scripts, and the ledger leaves it out.
+        // Other invisible characters occur in emoji and some scripts, and the ledger strips them.
         "must be a single line without control characters".to_owned()
     } else {
         return Ok(());

@@ -1,4 +1,4 @@
-//! Distributing a stray block, and the preview of that. Both build the same command.
+//! Distributing a stray block and previewing the distribution. Both build the same command.
 
 use std::cmp::Reverse;
 
@@ -22,7 +22,7 @@ use crate::problem::{self, Problem};
 use crate::reading::At;
 use crate::typed::{shorten, trimmed};
 
-/// Parts that a preview lists.
+/// Maximum number of miners listed in a preview.
 const PARTS_MAX: usize = 100;
 
 takes! {
@@ -71,7 +71,7 @@ pub(super) async fn distribute(
     let _turn = admin.turn().await?;
     let wanted = Wanted { hash: Some(request.hash), scheme: request.scheme, miner: request.miner };
     let plan = plan(&admin, wanted, request.reason).await?;
-    // Whoever acknowledged it may have entered its amount as a deposit.
+    // The operator who acknowledged the block may have recorded its amount as a deposit.
     if plan.stray.acknowledgement.is_some() && !request.is_forced {
         check_in_wallet(&admin, plan.stray.amount_atomic).await?;
     }
@@ -121,7 +121,7 @@ fn read_scheme(name: Option<&str>) -> Answer<Scheme> {
     })
 }
 
-/// `view` has the block adopted.
+/// Describes the distribution. The block must already be adopted in `view`.
 fn describe(view: &LedgerView<'_>, plan: &Plan) -> Result<Distribution, StateError> {
     let (amount_atomic, mined_at_ms) = (plan.stray.amount_atomic, plan.command.mined_at_ms);
     let mut shares = view.block_shares(&plan.stray.hash, amount_atomic)?;

@@ -1,4 +1,4 @@
-//! Taking this node out of service, and back.
+//! Taking this node out of service and back.
 
 use std::time::Duration;
 
@@ -13,10 +13,9 @@ use crate::parameters::Asked;
 use crate::paths;
 use crate::problem::{self, Problem};
 
-/// Longest time over which miners may go: a day.
+/// Maximum duration of a drain: one day.
 const OVER_MS_MAX: u64 = 86_400_000;
 
-/// The paths about this node.
 pub(super) fn router() -> Router<Admin> {
     Router::new()
         .route(paths::NODE.path(), get(status))

@@ -16,7 +16,7 @@ use crate::parameters::{Asked, takes};
 use crate::paths;
 use crate::reading::At;
 
-/// Journal entries after which a page of income ends.
+/// Maximum number of journal entries read for one page of income.
 const INCOME_ENTRIES_MAX: usize = 20_000;
 
 pub(super) fn router() -> Router<Admin> {
@@ -55,7 +55,7 @@ async fn withdraw(
     let author = Author::new(request.author, &request.reason, peer)?;
     let body = Body::WithdrawFees(WithdrawFees {
         miner: address_of(&admin, &request.address)?,
-        // The ledger rejects an amount this large, and names the limit.
+        // The ledger rejects an amount this large and reports the limit.
         amount_atomic: u64::try_from(request.amount_atomic.0).unwrap_or(u64::MAX),
         number: request.number,
         reason: request.reason,

@@ -1,6 +1,8 @@
-//! What incentives would have cost. Reading every miner of a large pool takes longer than a request may,
-//! so each request reads a part, and the next one for the same settings goes on there. Nothing is read
-//! for somebody who has gone.
+//! Forecasts the cost of incentive settings.
+//!
+//! Reading every miner of a large pool takes longer than a request may. Each request therefore
+//! reads one part, and the next request for the same settings continues from there. No work is done
+//! after a client stops polling.
 
 use axum::extract::State;
 use raftpool_ledger::command::Settings;
@@ -16,13 +18,13 @@ use crate::problem::{self, Problem};
 use crate::reading::At;
 
 const STEPS_PER_REQUEST: usize = 16;
-/// Most forecasts that wait for their next request; the oldest is dropped, and would begin anew.
+/// Maximum number of forecasts kept between requests. The oldest is dropped and has to start over.
 const UNFINISHED_MAX: usize = 16;
 
-/// The settings, and the day on which they are asked about.
+/// The settings and the day of a forecast.
 type Question = (Settings, u64);
 
-/// Forecasts between two requests, newest first.
+/// Unfinished forecasts, newest first.
 #[derive(Default)]
 pub(super) struct Unfinished(Mutex<Vec<(Question, Forecast)>>);
 

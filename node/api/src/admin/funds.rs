@@ -60,7 +60,7 @@ pub(super) async fn reverse(
     admin.propose(&author, ChangeKind::MoveReversed, body).await
 }
 
-/// Rejects an amount that the wallet does not hold on top of the ledger's accounts (promise P4).
+/// Rejects an amount that exceeds the wallet's surplus over the ledger's accounts (guarantee P4).
 pub(super) async fn check_in_wallet(admin: &Admin, amount_atomic: u64) -> Answer<()> {
     let currency = admin.currency()?;
     let problem = match admin.payouts.wallet_surplus_atomic().await {

@@ -32,7 +32,7 @@ pub(super) fn router() -> Router<Admin> {
         .route(paths::CONFIRM_DESTINATION.path(), post(confirm))
 }
 
-/// Proposes a change of a gateway, a sale or a destination.
+/// Proposes a change to a gateway, sale or destination.
 pub(super) async fn propose(admin: &Admin, author: &Author, body: Body) -> Answer<Changed> {
     let _turn = admin.turn().await?;
     admin.propose(author, ChangeKind::GatewayChanged, body).await

@@ -17,7 +17,7 @@ use crate::number::Decimal;
 use crate::paths;
 use crate::problem::{self, Problem};
 
-/// Holds a full batch of the longest addresses.
+/// Fits a full batch of the longest addresses.
 const BODY_BYTES_MAX: usize = 1 << 20;
 
 pub(super) fn router() -> Router<Admin> {
@@ -47,7 +47,7 @@ async fn import(
     let balances = balances.collect::<Answer<Vec<_>>>()?;
     let _turn = admin.turn().await?;
     if !request.is_undo && !request.is_forced {
-        // A repeated batch needs no coins: the ledger owes them already.
+        // A repeated batch needs no funds, because the ledger already owes its amounts.
         let miners = balances.iter().map(|balance| balance.miner.clone());
         let known = opening_balances(&admin, miners.collect()).await?;
         let new = balances.iter().zip(known.amounts_atomic);

@@ -18,7 +18,7 @@ use crate::dto::names::ChangeKind;
 use crate::naming;
 use crate::problem::{self, INDEX_HEADER, Problem};
 
-/// Whom a request bans.
+/// The target of a ban request.
 #[derive(Clone)]
 enum Target {
     Worker { miner: String, worker: String },
@@ -78,7 +78,7 @@ impl Target {
         }
     }
 
-    /// Why the ban may not do what the operator expects.
+    /// Returns a warning if the ban may not have the expected effect.
     fn warning(&self, view: &LedgerView<'_>, until_ms: u64) -> Result<Option<String>, StateError> {
         let is_outlasted = match self {
             Self::Worker { miner, worker } => view.worker_ban(miner, worker, until_ms)?.is_some(),
@@ -115,7 +115,7 @@ impl Target {
                 }
             }
         };
-        // With a session, the older command is audited too, and it needs no finalized upgrade.
+        // From the panel, the older command is audited too, and it needs no finalized upgrade.
         if is_panel && !ban.worker.is_empty() {
             let ban =
                 BanWorker { miner: ban.miner, worker: ban.worker, reason: ban.reason, until_ms };

@@ -1,4 +1,4 @@
-//! The cluster's members: how they are, and changing who they are.
+//! Cluster status and membership changes.
 
 use axum::extract::{Path, State};
 use axum::{Extension, Json};

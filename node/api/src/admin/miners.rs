@@ -1,5 +1,5 @@
-//! Finding miners by what people give of an address: all of it, its start, a part, or both ends as
-//! pages shorten it.
+//! Searches for miners by a full address, a prefix, a substring, or both ends of an address as
+//! pages abbreviate it.
 
 use axum::extract::State;
 use raftpool_ledger::StateError;
@@ -14,7 +14,7 @@ use crate::parameters::{Asked, Rows, takes};
 use crate::reading::At;
 use crate::typed::trimmed;
 
-/// Most miners that one page of a search looks at.
+/// Maximum number of miners scanned for one page of results.
 const LOOKED_AT_MAX: usize = 10_000;
 
 takes! {
@@ -49,7 +49,7 @@ fn find(
     limit: usize,
 ) -> Result<Page<MinerFound>, StateError> {
     let parts: Vec<_> = search.split('…').flat_map(|part| part.split("...")).collect();
-    // What has the network's prefix is the start of an address, so only that range is read.
+    // A term with the network prefix is the start of an address, so only that range is scanned.
     let start = parts.first().copied().filter(|part| part.contains(':'));
     let row = |miner: Miner| {
         let terms = view.terms(&miner.address);

@@ -1,4 +1,4 @@
-//! The main figures of a coin, for the admin panel, whose listener does not serve the public API.
+//! A coin's key statistics for the admin panel, whose listener does not serve the public API.
 
 use axum::extract::State;
 use raftpool_ledger::series::Step;

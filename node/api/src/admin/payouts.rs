@@ -1,5 +1,5 @@
-//! Payouts as operators decide about them: approvals, holds, giving up, preferences, the history,
-//! and what a run would do now.
+//! Operator endpoints for payouts: approvals, holds, abandonment, preferences, history and
+//! simulation.
 
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
@@ -30,7 +30,7 @@ use crate::problem::{self, Problem};
 use crate::readers::payment_proof;
 use crate::reading::At;
 
-/// The paths about payouts beside pausing, resuming and releasing.
+/// Returns the payout routes other than pause, resume and release.
 pub(super) fn router() -> Router<Admin> {
     Router::new()
         .route(paths::PAYOUTS.path(), get(history))
@@ -110,7 +110,8 @@ async fn reject(
     approve_or_reject(&admin, peer, body, ChangeKind::PayoutRejected, make).await
 }
 
-/// What both decisions have in common; `make` turns the payout and the reason into the command.
+/// Shared handler for both decisions. `build` creates the command from the payout ID and the
+/// reason.
 async fn approve_or_reject(
     admin: &Admin,
     peer: Peer,
@@ -137,13 +138,14 @@ async fn abandon(
     } else {
         check_nonce_gone(&admin, payout_id)?;
     }
-    // By force, nobody knows that the nonce is gone: the next payout finds out, and takes it if it
-    // is free, so that at most one of both executes.
+    // When forced, the nonce may still be unused. The next payout checks and reuses it if so, which
+    // ensures that at most one of the two executes.
     let body = Body::AbandonPayout(AbandonPayout { payout_id, reason, keeps_nonce: is_forced });
     decide(&admin, &author, ChangeKind::PayoutAbandoned, payout_id, body).await
 }
 
-/// Only what the leader has seen on the chain allows to give a signed payout up.
+/// A signed payout may be abandoned only if the leader has observed on the chain that another
+/// transaction superseded it.
 fn check_nonce_gone(admin: &Admin, payout_id: u64) -> Answer<()> {
     let detail = match admin.payouts.nonce_of(payout_id) {
         Some(seen) if seen.is_used_by_another => return Ok(()),

@@ -23,7 +23,7 @@ pub(super) fn router() -> Router<Admin> {
 
 /// `GET /admin/v1/price`
 async fn show(State(admin): State<Admin>, asked: Asked) -> Answer<At<PriceStatus>> {
-    // Catches up with the leader, if there is one.
+    // Catch up with the leader, if there is one.
     admin.source().await;
     let now_ms = admin.now_ms();
     admin

@@ -1,4 +1,4 @@
-//! Comparing restored books with the chain and the wallet, and booking what they lack.
+//! Compares a restored ledger with the chain and the wallet, and records the missing payouts.
 
 use axum::extract::State;
 use axum::routing::get;
@@ -17,7 +17,6 @@ use crate::payouts::Finding;
 use crate::problem::{self, Problem};
 use crate::reading::At;
 
-/// The path about it.
 pub(super) fn router() -> Router<Admin> {
     Router::new().route(paths::RECONCILIATION.path(), get(look).post(reconcile))
 }
@@ -41,7 +40,7 @@ async fn reconcile(
     for transfer in &mut paid {
         transfer.address = address_of(&admin, &transfer.address)?;
     }
-    // Looked at anew: the chain has gone on since the operator saw it.
+    // Compare again, because the chain has advanced since the operator's preview.
     let mut found = find(&admin, paid, write_off).await?;
     found.problems.append(&mut found.payee_problems);
     if !found.problems.is_empty() {

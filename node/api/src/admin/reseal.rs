@@ -1,4 +1,5 @@
-//! Rotating the accounts key, in steps that the command line repeats.
+//! Rotation of the accounts key, in batches. The CLI repeats the request until all accounts are
+//! done.
 
 use axum::Extension;
 use axum::extract::State;
@@ -14,10 +15,10 @@ use crate::dto::panel::{ResealRequest, ResealStep};
 use crate::problem::{self, Problem};
 use crate::proposing;
 
-/// Most accounts of one step.
+/// Maximum number of accounts per batch.
 const USERS_MAX: usize = 100;
 
-/// The accounts of a node whose key is the right one.
+/// Returns the accounts service, provided that this node has the correct sealing key.
 pub(super) async fn sealer(admin: &Admin) -> Answer<Accounts> {
     let detail = "accounts are disabled on this node; set `accounts.key_file`";
     let accounts = admin.accounts.clone();

@@ -1,4 +1,4 @@
-//! Reviews a change of settings, for the admin panel and for `raftpool pool apply`.
+//! Reviews a proposed settings change for the admin panel and `raftpool pool apply`.
 
 use axum::Extension;
 use axum::extract::State;
@@ -15,9 +15,9 @@ use super::settings::whole;
 use crate::dto::finance::{ReviewRequest, SettingError, SettingsReview};
 use crate::reading::At;
 
-/// Raising a fee above this is implausible.
+/// Raising a fee above this value triggers a warning.
 const USUAL_FEE_BPS_MAX: u32 = 1_000;
-/// So is multiplying a fee by this factor, if that adds at least [`JUMP_BPS`].
+/// Multiplying a fee by this factor triggers a warning, if the increase is at least [`JUMP_BPS`].
 const JUMP_FACTOR: u32 = 3;
 const JUMP_BPS: u32 = 200;
 

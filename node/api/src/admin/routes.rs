@@ -1,6 +1,7 @@
-//! The resources under `/admin/v1` that read the books or propose a command; those of the cluster's
-//! members are in `members`, those of bans in `bans`, those of stray blocks in `strays`, and the
-//! operator's decisions about payouts in `payouts`.
+//! The `/admin/v1` router, and general handlers that read the ledger or propose a command.
+//!
+//! Membership handlers are in `members`, bans in `bans`, stray blocks in `strays`, and operator
+//! decisions on payouts in `payouts`.
 
 use axum::extract::{DefaultBodyLimit, OriginalUri, State};
 use axum::http::Method;
@@ -30,13 +31,14 @@ use crate::problem::{self, Problem};
 use crate::reading::At;
 use crate::typed::shorten;
 
-/// Most bytes of a body; the largest useful one has two sets of settings with 200 addresses each.
+/// Maximum request body size. The largest valid body has two sets of settings with 200 addresses
+/// each.
 pub(crate) const BODY_BYTES_MAX: usize = 64 * 1024;
 
-/// Most changes that one page of a search looks at.
+/// Maximum number of audit log entries scanned for one page of search results.
 const CHANGES_LOOKED_AT_MAX: usize = 5_000;
 
-/// One coin's paths on the admin socket.
+/// Returns one coin's router for the admin socket.
 pub(super) fn router(admin: Admin) -> Router {
     resources()
         .fallback(unknown_path)
@@ -45,7 +47,8 @@ pub(super) fn router(admin: Admin) -> Router {
         .with_state(admin)
 }
 
-/// The handlers, which find who asks as a [`Peer`] among the extensions and judge no rights.
+/// Returns the admin routes. Handlers read the caller from the [`Peer`] request extension and do
+/// not check permissions.
 pub(crate) fn resources() -> Router<Admin> {
     Router::new()
         .route(paths::COINS.path(), get(coins))
@@ -101,7 +104,7 @@ async fn coins(State(admin): State<Admin>, asked: Asked) -> Answer<At<CoinList>>
 async fn status(State(admin): State<Admin>, client: Client, asked: Asked) -> Answer<At<Status>> {
     let source = admin.source().await;
     let nonce = admin.payouts.nonce();
-    // Only who leads knows why a payout does not move.
+    // Only the leader knows why a payout is stalled.
     let ClusterStatus { nodes, leader_id, .. } = admin.control.status().await;
     let leader = nodes.into_iter().find(|node| Some(node.id) == leader_id);
     admin
@@ -131,7 +134,7 @@ takes! {
 
 /// `GET /admin/v1/changes?search=&before=&limit=`
 ///
-/// Everything that was changed by hand, newest first; a change of settings with the whole set.
+/// Returns the audit log, newest first. A settings change includes the complete settings.
 async fn changes(
     State(admin): State<Admin>,
     client: Client,
@@ -143,7 +146,7 @@ async fn changes(
         .reader
         .read(asked.min_index, move |view| {
             let read = |before, limit| view.audits(before, limit);
-            // The rows of one command stay on one page, since they share its index.
+            // All rows of a command stay on the same page, because they share its log index.
             let page = PageBack::some(before, limit, CHANGES_LOOKED_AT_MAX, read, |audit| {
                 let mut rows = ChangeByHand::rows(view, audit)?;
                 rows.retain(|row| row.has_words(&search));
@@ -208,7 +211,8 @@ async fn release(
         Some(id) => id,
         None => admin.open_payout_id().await?,
     };
-    // Taken now, so that the ledger refuses the command when it is written in another term.
+    // Capture the term now, so that the ledger rejects the command if it is appended in another
+    // term.
     let term = admin.cluster.leadership().term;
     let finalized = admin.reader.read(None, |view| view.finalized_version()).await?;
     let body = Body::ReleasePayout(ReleasePayout {
@@ -221,7 +225,7 @@ async fn release(
     Ok(Changed { payout_id: Some(payout_id), ..released })
 }
 
-/// Everything that has no resource.
+/// Fallback for unknown paths.
 async fn unknown_path(
     unserved: Option<Extension<Unserved>>,
     OriginalUri(uri): OriginalUri,
@@ -234,7 +238,7 @@ async fn unknown_path(
     Problem::new(problem::UNKNOWN_PATH, detail)
 }
 
-/// Every other method on a resource.
+/// Fallback for unsupported methods on a known path.
 pub(crate) async fn wrong_method(method: Method, OriginalUri(uri): OriginalUri) -> Problem {
     let (method, path) = (shorten(method.as_str()), shorten(uri.path()));
     Problem::new(problem::WRONG_METHOD, format!("method {method} is not allowed for {path}"))

@@ -1,4 +1,4 @@
-//! Sales: listing them, and the operators' decisions about them.
+//! Handlers for listing sales and for operator decisions on them.
 
 use axum::extract::State;
 use axum::routing::{get, post};
@@ -52,7 +52,7 @@ takes! {
 async fn list(State(admin): State<Admin>, asked: Asked<SalesQuery>) -> Answer<At<SalesPage>> {
     let SalesQuery { address, before, limit } = asked.by;
     let miner = address.map(|typed| address_of(&admin, &typed)).transpose()?;
-    // Catches up with the leader, if there is one.
+    // Catch up with the leader, if there is one.
     admin.source().await;
     let read = admin.reader.read(asked.min_index, move |view| {
         let sales = match &miner {

@@ -1,8 +1,8 @@
 //! The monthly accounting export.
 //!
-//! A sale is listed in the month in which it was paid. If it is taken back later, a second row with
-//! negative amounts is listed in that month, so that a reversal does not change a closed month.
-//! A refund is listed in the same way, in the month in which it was settled.
+//! A sale is listed in the month in which it was paid. If it is reversed later, a second row with
+//! negative amounts is listed in the month of the reversal, so that a closed month never changes. A
+//! refund is listed the same way, in the month in which it was settled.
 
 use axum::Json;
 use axum::extract::State;
@@ -64,7 +64,7 @@ pub(super) async fn export(
         None => time(admin.now_ms()).chars().take("2026-11".len()).collect(),
     };
     let coin = admin.currency()?;
-    // Catches up with the leader, if there is one.
+    // Catch up with the leader, if there is one.
     admin.source().await;
     let read = admin.reader.read(asked.min_index, move |view| view.sales(before, SALES_READ_MAX));
     let read = read.await?;
@@ -76,7 +76,7 @@ pub(super) async fn export(
         csv,
         next_before: sales.get(SALES_READ_MAX - 1).map(|sale| sale.id),
     });
-    // The usual serializer would replace the line breaks with spaces.
+    // The default response serializer would replace the line breaks with spaces.
     Ok(([(INDEX_HEADER, part.index.to_string())], Json(part)))
 }
 
@@ -138,7 +138,8 @@ fn row(sale: &Sale, coin: Currency, is_reversal: bool) -> [String; 16] {
     ]
 }
 
-/// The pool keeps its fee and the spread, so the row reverses a purchase without either.
+/// Returns the row for a refund. The pool keeps its fee and the spread, so the row reverses a
+/// purchase without either.
 fn refund_row(sale: &Sale, coin: Currency, refund: &Refund) -> [String; 16] {
     let purchase = Sale {
         changed_at_ms: refund.settled_at_ms,
@@ -154,7 +155,7 @@ fn refund_row(sale: &Sale, coin: Currency, refund: &Refund) -> [String; 16] {
     cells
 }
 
-/// RFC 3339 in UTC, which begins with the month.
+/// Formats a time as RFC 3339 in UTC. The result starts with the year and month.
 fn time(at_ms: u64) -> String {
     let second = i64::try_from(at_ms / 1_000).ok();
     let time = second.and_then(|second| Timestamp::from_second(second).ok());

@@ -1,4 +1,4 @@
-//! The pool's settings: shown as far as a client bears them, and changed.
+//! Reads and updates the pool settings, omitting keys that older clients reject.
 
 use std::convert::Infallible;
 
@@ -19,7 +19,8 @@ use crate::parameters::Asked;
 use crate::problem::{self, Problem};
 use crate::reading::At;
 
-/// Who is told settings. One that does not say otherwise may be the command line of 0.1.0.
+/// Describes which settings a client accepts. A client that does not opt in to all keys is assumed
+/// to be the 0.1.0 CLI.
 pub(super) struct Client {
     bears_all: bool,
 }
@@ -36,7 +37,7 @@ impl<S: Sync> FromRequestParts<S> for Client {
 }
 
 impl Client {
-    /// Takes out what it could not read.
+    /// Removes the keys that the client cannot parse.
     pub(super) fn spare(&self, settings: &mut Option<AdminSettings>) {
         if let Some(AdminSettings(all)) = settings {
             all.retain(|key, _| self.bears_all || !is_newer(key));
@@ -93,7 +94,8 @@ pub(super) async fn change(
     admin.propose(&author, ChangeKind::SettingsChanged, body).await
 }
 
-/// What was sent as the ledger would hold it; what its sender does not know stays as it is.
+/// Converts submitted settings to the ledger's representation. Newer keys that the client omitted
+/// keep their current values.
 pub(super) fn whole(
     admin: &Admin,
     sent: AdminSettings,

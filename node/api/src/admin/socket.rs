@@ -1,5 +1,5 @@
-//! The socket's file: made private, never taken from a living process, never put over a file of
-//! another kind.
+//! Binds the admin socket with owner-only permissions. Never replaces a socket that is in use, or a
+//! file of another type.
 
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::{FileTypeExt, MetadataExt, PermissionsExt};
@@ -7,69 +7,52 @@ use std::path::{Path, PathBuf};
 
 use tokio::net::{UnixListener, UnixStream};
 
-/// Read and write for the owner: to connect takes the right to write.
+/// Read and write for the owner only. Connecting requires write permission.
 const MODE: u32 = 0o600;
 
-/// Why the admin socket was not made.
+/// An error while creating the admin socket.
 #[derive(Debug, thiserror::Error)]
 pub enum AdminError {
-    /// The list of coins is wrong.
     #[error("cannot start the admin socket: the first coin must be the default coin")]
     NoDefaultCoin,
-    /// The directory it is to lie in does not exist.
     #[error("the admin socket directory {} does not exist", .0.display())]
     NoDirectory(PathBuf),
-    /// The system bounds the length of a socket's path.
     #[error("the admin socket path {} is too long: the limit is about 100 bytes", .0.display())]
     PathTooLong(PathBuf),
-    /// Something that is no socket has the name.
     #[error("the admin socket path {} exists and is not a socket; move it away", .0.display())]
     NotASocket(PathBuf),
-    /// A living process listens there.
     #[error("another process is listening on the admin socket {}; stop it first", .0.display())]
     InUse(PathBuf),
-    /// It cannot be told whether somebody listens there.
     #[error("cannot check whether a process is listening on {}", path.display())]
     Probe {
-        /// The socket.
         path: PathBuf,
-        /// What the system said.
         #[source]
         source: io::Error,
     },
-    /// The socket of a dead process stays.
     #[error("cannot remove the stale admin socket {}", path.display())]
     Remove {
-        /// The socket.
         path: PathBuf,
-        /// What the system said.
         #[source]
         source: io::Error,
     },
-    /// The socket cannot be made.
     #[error("cannot listen on the admin socket {}", path.display())]
     Listen {
-        /// The socket.
         path: PathBuf,
-        /// What the system said.
         #[source]
         source: io::Error,
     },
-    /// The socket cannot be made private.
     #[error("cannot restrict access to {} to its owner", path.display())]
     Protect {
-        /// The socket.
         path: PathBuf,
-        /// What the system said.
         #[source]
         source: io::Error,
     },
 }
 
-/// A socket that is listened on.
+/// A bound admin socket.
 pub(super) struct Socket {
     pub(super) listener: UnixListener,
-    /// User id of the file's owner, who is the user of this process.
+    /// UID of the socket file's owner, which is the user running this process.
     pub(super) owner_id: u32,
 }
 
@@ -99,7 +82,7 @@ fn check_place(path: &Path) -> Result<(), AdminError> {
     }
 }
 
-/// Removes the socket of a process that has ended: nobody accepts connections there.
+/// Removes a socket left behind by a dead process, detected by a refused connection.
 async fn remove_stale(path: &Path) -> Result<(), AdminError> {
     let probe_failed = |source| AdminError::Probe { path: path.into(), source };
     match std::fs::symlink_metadata(path) {
@@ -109,7 +92,7 @@ async fn remove_stale(path: &Path) -> Result<(), AdminError> {
         Err(error) => return Err(probe_failed(error)),
     }
     match UnixStream::connect(path).await {
-        // A full queue means that somebody is there, only slow.
+        // A full backlog means that the listener is alive but slow.
         Err(error) if error.kind() == ErrorKind::WouldBlock => Err(AdminError::InUse(path.into())),
         Ok(_) => Err(AdminError::InUse(path.into())),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),

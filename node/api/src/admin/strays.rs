@@ -1,4 +1,5 @@
-//! Blocks that wait for an operator: stray ones, and recorded ones that cannot be settled.
+//! Handlers for blocks that need an operator: stray blocks, and recorded blocks that cannot be
+//! settled.
 
 use axum::Extension;
 use axum::extract::State;
@@ -66,8 +67,8 @@ pub(super) async fn discard(
 
 /// `POST /admin/v1/blocks/confirm`
 ///
-/// Settles a block that waits because its fees are more than one daemon's word is enough for. The
-/// daemons are asked anew, and the operator must know the same amount from elsewhere.
+/// Settles a block whose fees are too high to accept from a single daemon. The daemons are queried
+/// again, and the operator must supply the same amount from an independent source.
 pub(super) async fn confirm(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,

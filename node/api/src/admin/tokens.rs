@@ -1,4 +1,4 @@
-//! Tokens of addresses: made, listed, revoked, and required.
+//! Handlers that create, list, revoke and require mining tokens.
 
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
@@ -28,7 +28,6 @@ use crate::problem::{self, INDEX_HEADER, Problem};
 use crate::reading::At;
 use crate::typed::shorten;
 
-/// The paths about tokens.
 pub(super) fn router() -> Router<Admin> {
     Router::new()
         .route(paths::TOKEN_RULES.path(), get(rules))

@@ -1,5 +1,5 @@
-//! People's accounts as operators find and manage them. The paths say "users", because "accounts" are
-//! those of the books there.
+//! Handlers for finding and managing user accounts. The paths say "users" because "accounts" means
+//! ledger accounts in the admin API.
 
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
@@ -29,7 +29,6 @@ use crate::problem::{self, Problem};
 use crate::reading::At;
 use crate::typed::{shorten, trimmed};
 
-/// The paths about people's accounts.
 pub(super) fn router() -> Router<Admin> {
     use ChangeKind as C;
     Router::new()
@@ -63,7 +62,7 @@ takes! {
     }
 }
 
-/// Which accounts are listed.
+/// Filter for the user list.
 enum Selection {
     Named(String),
     Following(String),
@@ -205,7 +204,7 @@ async fn suspend(
     order.give(action, change).await
 }
 
-/// The handler of a change that takes nothing but the account's name.
+/// Returns a handler for an action whose only argument is the username.
 fn doing(action: Action, change: ChangeKind) -> MethodRouter<Admin> {
     post(move |State(admin): State<Admin>, Extension(peer), body: Given<UserRequest>| async move {
         let request = of_body(body)?;
@@ -214,7 +213,7 @@ fn doing(action: Action, change: ChangeKind) -> MethodRouter<Admin> {
     })
 }
 
-/// Who changes which account, and why.
+/// The target, author and reason of a change to a user account.
 struct Order<'a> {
     admin: &'a Admin,
     author: Author,

@@ -1,4 +1,4 @@
-//! Verification of the ledger, and the state of its archive.
+//! Handlers for ledger verification and archive status.
 
 use axum::Router;
 use axum::extract::State;
@@ -18,21 +18,15 @@ use crate::problem::Problem;
 use crate::reading::At;
 use crate::typed::shorten;
 
-/// Checks that need the node's files: its checkpoint and its archive. The methods block.
+/// Checks that need the node's checkpoint and archive files. The methods may block.
 pub trait Verifier: Send + Sync + 'static {
-    /// Verifies every coin, from the last checkpoint unless `is_full`.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Verifies every coin, starting from the last checkpoint unless `is_full` is set.
     fn verify(&self, view: &LedgerView<'_>, is_full: bool) -> Result<Verified, StateError>;
 
-    /// The progress of the latest verification.
+    /// Returns the progress of the latest verification.
     fn progress(&self) -> VerifyProgress;
 
-    /// The segments, and the state of their files.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns the archive segments and the state of their files.
     fn archive(&self, view: &LedgerView<'_>) -> Result<ArchiveStatus, StateError>;
 }
 

@@ -1,5 +1,5 @@
-//! Moving a coin to another wallet. It redirects all future rewards, so the panel never serves it
-//! (promise P13).
+//! Moves a coin to another wallet. This redirects all future rewards, so the panel never exposes it
+//! (guarantee P13).
 
 use axum::Extension;
 use axum::extract::State;

@@ -1,4 +1,4 @@
-//! Who is mining: the largest miners, and one miner's workers with their connections on all nodes.
+//! Handlers for the largest miners, and for a miner's workers with their connections on all nodes.
 
 use std::collections::BTreeMap;
 
@@ -64,7 +64,7 @@ pub(super) async fn list(
     let query = ConnectionsQuery {
         address: address_in(&admin, path)?,
         after,
-        // One more shows whether another page follows.
+        // Request one extra row to detect whether another page follows.
         workers_max: limit + 1,
     };
     let connections = admin.control.connections(query.clone()).await;

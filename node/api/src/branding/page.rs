@@ -2,9 +2,9 @@
 
 use crate::dto::branding::Branding;
 
-/// The page with the pool's name as its title and the headline as its description, followed by the
-/// branding as a JSON data block. Browsers do not run such a block, so the content security policy
-/// needs no entry for it.
+/// Sets the page's title to the pool name and its description to the headline, and embeds the
+/// branding as a JSON data block. Browsers do not execute data blocks, so the content security
+/// policy needs no entry for it.
 pub(crate) fn with_branding(html: &str, branding: &Branding) -> Option<String> {
     let mut html = html.to_owned();
     for (name, text) in [
@@ -18,7 +18,7 @@ pub(crate) fn with_branding(html: &str, branding: &Branding) -> Option<String> {
     let (before, rest) = html.split_once("<title>")?;
     let (_, after) = rest.split_once("</title>")?;
     let title = escaped(&branding.name);
-    // Only `<` can end the element, and JSON has it only inside strings.
+    // Only `<` can close the script element, and in JSON it occurs only inside strings.
     let data = serde_json::to_string(branding).ok()?;
     let data = data.replace('<', "\\u003c");
     Some(format!(
@@ -27,14 +27,15 @@ pub(crate) fn with_branding(html: &str, branding: &Branding) -> Option<String> {
     ))
 }
 
-/// Replaces the content of a `meta` element, in which it must directly follow the name.
+/// Replaces the `content` attribute of a `meta` element. The attribute must directly follow the
+/// name.
 fn with_meta(html: &str, name: &str, text: &str) -> Option<String> {
     let (before, rest) = html.split_once(&format!("=\"{name}\""))?;
     let (_, after) = rest.trim_start().strip_prefix("content=\"")?.split_once('"')?;
     Some(format!("{before}=\"{name}\" content=\"{}\"{after}", escaped(text)))
 }
 
-/// Text for an element or a quoted attribute.
+/// Escapes text for use in an element or a quoted attribute.
 fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('"', "&quot;")
 }

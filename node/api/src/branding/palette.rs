@@ -11,9 +11,9 @@ const BLACK: Rgb = [0; 3];
 const WHITE: Rgb = [0xff; 3];
 /// `--surface` of the dark theme in the dashboard's `styles.css`.
 const DARK_SURFACE: Rgb = [0x13, 0x19, 0x17];
-/// WCAG AA requires 4.5; the rest covers buttons, which fade slightly under the pointer.
+/// WCAG AA requires 4.5. The margin covers buttons, which fade slightly on hover.
 const CONTRAST_MIN: f64 = 4.7;
-/// The accent's part in its tinted background, in percent.
+/// Proportion of the accent in its tinted background.
 const TINT_PERCENT: u32 = 10;
 
 pub(crate) fn palette(accent: Rgb) -> Palette {
@@ -21,7 +21,7 @@ pub(crate) fn palette(accent: Rgb) -> Palette {
 }
 
 fn theme(accent: Rgb, surface: Rgb, opposite: Rgb) -> ThemeColours {
-    // No background of the theme, tinted or not, is closer to the text than this one.
+    // No background in the theme, tinted or not, has less contrast with the text than this one.
     let worst_background = mix(surface, opposite, TINT_PERCENT);
     let readable = (0..=100)
         .map(|percent| mix(accent, opposite, percent))
@@ -37,7 +37,7 @@ fn mix(base: Rgb, other: Rgb, percent: u32) -> Rgb {
     })
 }
 
-/// The contrast ratio as WCAG 2 defines it.
+/// Returns the contrast ratio as defined by WCAG 2.
 fn contrast(one: Rgb, other: Rgb) -> f64 {
     let (one, other) = (luminance(one) + 0.05, luminance(other) + 0.05);
     one.max(other) / one.min(other)
@@ -66,7 +66,7 @@ mod tests {
 
     const STYLES: &str = include_str!("../../../../dashboard/src/app/styles.css");
 
-    /// A colour of the dashboard in its light (0) or dark (1) theme.
+    /// Returns a dashboard colour in the light (0) or dark (1) theme.
     fn style(name: &str, theme: usize) -> Rgb {
         let start = format!("--{name}: light-dark(");
         let (_, rest) = STYLES.split_once(&start).unwrap();

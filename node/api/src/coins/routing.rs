@@ -1,7 +1,7 @@
-//! Sends `/api/v1/coins/{name}/REST` and `/admin/v1/coins/{name}/REST` to that coin's router.
+//! Routes `/api/v1/coins/{name}/REST` and `/admin/v1/coins/{name}/REST` to that coin's router.
 //!
 //! The prefix is removed before any route, guard or role check sees the request, so each of them
-//! treats it exactly as it treats the same request for the default coin.
+//! treats it exactly like the same request for the default coin.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,11 +19,11 @@ use super::Coins;
 use crate::paths::{API_ROOTS, COIN_PREFIX};
 use crate::problem::Problem;
 
-/// The one endpoint outside the API roots that each coin has.
+/// The only per-coin endpoint outside the API roots.
 const READYZ: &str = "/readyz";
 
-/// Why the coin of a request is not served. The default coin's router responds with it, after its own
-/// access checks and rate limit.
+/// The error for a request whose coin is not served. The default coin's router returns it after its
+/// own access checks and rate limit.
 #[derive(Clone)]
 pub(crate) struct Unserved(pub(crate) Problem);
 
@@ -39,14 +39,14 @@ impl Unserved {
     }
 }
 
-/// One router for all coins. Paths without a coin go to the default coin's router.
+/// Combines the routers of all coins. Paths without a coin go to the default coin's router.
 pub(crate) fn by_coin(coins: Arc<Coins>, by_id: BTreeMap<CoinId, Router>) -> Router {
     let default = by_id.get(&CoinId::DEFAULT).cloned().unwrap_or_default();
     let routers = Arc::new(Routers { coins, by_id });
     Router::new().fallback_service(default).layer(middleware::from_fn_with_state(routers, dispatch))
 }
 
-/// The coin's name and the rest of a path that begins with `/coins/{name}`.
+/// Splits a path that starts with `/coins/{name}` into the coin name and the remainder.
 pub(crate) fn split_page(path: &str) -> Option<(&str, &str)> {
     let named = path.strip_prefix(COIN_PREFIX)?;
     let (name, rest) = named.split_at(named.find('/').unwrap_or(named.len()));
@@ -74,7 +74,8 @@ async fn dispatch(
     response
 }
 
-/// The coin's name, and the URI without it. The authority stays, because the panel checks it.
+/// Returns the coin name and the URI without the coin prefix. The authority is kept because the
+/// panel checks it.
 fn split(uri: &Uri) -> Option<(String, Uri)> {
     let path = uri.path();
     let root = API_ROOTS.into_iter().find(|root| path.starts_with(*root))?;
@@ -89,8 +90,8 @@ fn split(uri: &Uri) -> Option<(String, Uri)> {
     Some((name.to_owned(), Uri::from_parts(parts).ok()?))
 }
 
-/// A client that has seen a new coin on another node must not get a 404 from one that lags. The
-/// handler reports an invalid value.
+/// Parses `min_index`, so that a client that has seen a new coin on another node does not get a 404
+/// from a lagging one. Invalid values are left for the handler to report.
 fn min_index(uri: &Uri) -> Option<u64> {
     let mut pairs = uri.query()?.split('&');
     let value = pairs.find_map(|pair| pair.strip_prefix("min_index="))?;

@@ -6,7 +6,7 @@ use raftpool_ledger::view::{SeriesQuery, Span};
 pub(super) const HOUR_MS: u64 = Step::Hour.length_ms();
 pub(super) const DAY_MS: u64 = Step::Day.length_ms();
 
-/// A span that has run for less than this has too few shares for a rate.
+/// Minimum elapsed time of a span. A younger span has too few shares for a meaningful rate.
 const ELAPSED_MIN_MS: u64 = 60_000;
 
 /// The time range of a chart, which ends now.
@@ -25,13 +25,12 @@ pub(super) struct Sample {
 }
 
 impl Chart {
-    /// The running span of ten minutes and the one before it.
+    /// Returns a chart of the current ten-minute span and the previous one.
     pub(super) fn recent(now_ms: u64) -> Self {
         let step = Step::TenMinutes;
         Self { step, range_ms: step.length_ms() + now_ms % step.length_ms(), now_ms }
     }
 
-    /// What to read from the ledger.
     pub(super) fn query(self) -> SeriesQuery {
         SeriesQuery {
             step: self.step,
@@ -40,14 +39,14 @@ impl Chart {
         }
     }
 
-    /// The mean share rate over the whole range.
+    /// Returns the mean share rate over the whole range.
     pub(super) fn shares_per_second(self, spans: &[Span]) -> f64 {
         let shares: f64 = spans.iter().map(|span| span.shares as f64).fold(0.0, |a, b| a + b);
         shares * 1_000.0 / self.range_ms as f64
     }
 
-    /// One sample per step from the first span on, oldest first. The ledger omits idle spans; they
-    /// become zeros here, because clients draw the samples at equal distances.
+    /// Returns one sample per step, starting at the first span. The ledger omits idle spans; they
+    /// become zeros here, because clients plot samples at equal intervals.
     pub(super) fn samples(self, spans: &[Span]) -> Vec<Sample> {
         let step_ms = self.step.length_ms();
         let mut start_ms = spans.first().map_or(u64::MAX, |span| span.start_ms);

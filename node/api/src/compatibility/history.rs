@@ -6,25 +6,24 @@ use raftpool_ledger::view::{self, LedgerView, PayoutStatus};
 use crate::dto::Hash;
 use crate::dto::page::Numbered;
 
-/// The most blocks that one request scans, as in `/api/v1/blocks`.
+/// Maximum number of blocks that one request scans, as in `/api/v1/blocks`.
 pub(super) const BLOCKS_SCANNED_MAX: usize = 2_000;
 
-/// The most payouts that one request scans, as in `/api/v1/payouts`.
+/// Maximum number of payouts that one request scans, as in `/api/v1/payouts`.
 const PAYOUTS_SCANNED_MAX: usize = 500;
 
-/// Rows per read. It is small because a payout is read with its signed transactions.
+/// Rows per read. Kept small because each payout is read with its signed transactions.
 const CHUNK_ROWS: usize = 20;
 
 /// A confirmed payout.
 pub(super) struct Payment {
     pub(super) transaction: Hash,
     pub(super) time_ms: u64,
-    /// Addresses, and what each received in atomic units.
+    /// Recipient addresses and amounts, in atomic units.
     pub(super) transfers: Vec<(String, u64)>,
 }
 
 impl Payment {
-    /// The sum of the transfers.
     pub(super) fn amount_atomic(&self) -> u128 {
         self.transfers.iter().map(|(_, amount)| u128::from(*amount)).sum()
     }

@@ -16,7 +16,6 @@ use crate::app::App;
 use crate::coins::Coins;
 use pools::Pools;
 
-/// Every path with its handler.
 pub(super) fn routes(coins: &Arc<Coins>, apps: &[App]) -> Router<App> {
     let unversioned = [
         ("", get(pool::pools)),

@@ -1,4 +1,4 @@
-//! The figures of the pool and of one miner that both APIs report.
+//! Pool and miner statistics that both compatibility APIs report.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::Currency;
@@ -13,7 +13,7 @@ use crate::facts::TemplateFacts;
 use crate::problem::Problem;
 use crate::reading::At;
 
-/// The pool, from the same sources as `/api/v1/pool`.
+/// Pool statistics, from the same sources as `/api/v1/pool`.
 pub(super) struct Overview<'a> {
     pub(super) currency: Currency,
     pub(super) pool: Pool,
@@ -22,13 +22,12 @@ pub(super) struct Overview<'a> {
 }
 
 impl Overview<'_> {
-    /// The scheme of miners that choose none.
     pub(super) fn default_scheme(&self) -> Option<&OfferedScheme> {
         let schemes = &self.pool.settings.as_ref()?.schemes;
         schemes.iter().find(|scheme| scheme.is_default)
     }
 
-    /// The fee of the default scheme.
+    /// Returns the fee of the default scheme.
     pub(super) fn fee_percent(&self) -> Option<f64> {
         Some(f64::from(self.default_scheme()?.fee_bps) / 100.0)
     }
@@ -40,7 +39,7 @@ impl Overview<'_> {
     }
 }
 
-/// Builds a response in one read of the ledger. `build` also gets the current time.
+/// Builds a response from a single ledger read. `build` also receives the current time.
 pub(super) async fn read(
     app: &App,
     build: impl FnOnce(&LedgerView<'_>, u64) -> Result<Value, StateError> + Send + 'static,
@@ -68,7 +67,7 @@ pub(super) async fn read_overview(
     respond(overview_value(app, build).await?)
 }
 
-/// Builds a part of such a response.
+/// Like [`read_overview`], but returns the JSON value instead of a response.
 pub(super) async fn overview_value(
     app: &App,
     build: impl FnOnce(&LedgerView<'_>, &Overview<'_>, u64) -> Result<Value, StateError>
@@ -89,8 +88,8 @@ pub(super) async fn overview_value(
     .await
 }
 
-/// What the pool owes a miner. It includes an open payout, which would otherwise be missing from both
-/// the balance and the amount paid until it is confirmed.
+/// Returns the amount owed to a miner. It includes an open payout, which would otherwise be missing
+/// from both the balance and the amount paid until it is confirmed.
 pub(super) fn unpaid_atomic(miner: &view::Miner) -> u64 {
     miner.balance_atomic.saturating_add(miner.in_flight_atomic)
 }

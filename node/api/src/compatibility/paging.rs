@@ -12,27 +12,26 @@ pub(super) struct Pager {
 }
 
 impl Pager {
-    /// `page` counts from 0.
+    /// `page` is zero-based.
     pub(super) fn new(page: usize, size: usize, is_counted: bool) -> Self {
         Self { offset: page.saturating_mul(size), size, is_counted, count: 0, rows: Vec::new() }
     }
 
-    /// The number of rows before the page.
+    /// Returns the number of rows before the page.
     pub(super) fn offset(&self) -> usize {
         self.offset
     }
 
-    /// The maximum number of rows on the page.
     pub(super) fn size(&self) -> usize {
         self.size
     }
 
-    /// Whether the response includes the number of all rows.
+    /// Returns whether the response includes the total row count.
     pub(super) fn is_counted(&self) -> bool {
         self.is_counted
     }
 
-    /// Whether another row could change the response.
+    /// Returns whether another row could change the response.
     pub(super) fn needs_more(&self) -> bool {
         self.is_counted || self.rows.len() < self.size
     }
@@ -50,7 +49,7 @@ impl Pager {
         (self.rows, self.count) = (rows, count);
     }
 
-    /// The response body: an array, or the envelope of `/api/v2`.
+    /// Returns the response body: an array, or the `/api/v2` envelope.
     pub(super) fn finish(self) -> Value {
         if !self.is_counted {
             return self.rows.into();
@@ -59,7 +58,7 @@ impl Pager {
             "result": self.rows,
             "success": true,
             "itemCount": self.count,
-            // Miningcore rounds down, and its clients allow for that.
+            // Miningcore rounds down, and its clients expect that.
             "pageCount": self.count.checked_div(self.size),
         })
     }

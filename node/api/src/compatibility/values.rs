@@ -10,41 +10,41 @@ use crate::json;
 use crate::problem::{self, INDEX_HEADER, Problem};
 use crate::reading::{At, entity_tag};
 
-/// The result of a handler.
 pub(super) type Reply = Result<Response, Problem>;
 
-/// An amount in whole coins. It is printed exactly as long as it has at most 15 digits.
+/// Converts an amount to whole coins. The result prints exactly if it has at most 15 digits.
 pub(super) fn coins(currency: Currency, atomic: impl Into<u128>) -> f64 {
     atomic.into() as f64 / currency.one_atomic() as f64
 }
 
-/// The same for a change of a balance.
+/// Like [`coins`], for a signed balance change.
 pub(super) fn signed_coins(currency: Currency, atomic: i64) -> f64 {
     atomic as f64 / currency.one_atomic() as f64
 }
 
-/// Decimal text of `/api/v1` as a number.
+/// Parses a decimal string from `/api/v1`.
 pub(super) fn number(text: &str) -> Option<f64> {
     text.parse().ok()
 }
 
-/// A time in ISO 8601, in UTC.
+/// Formats a time as ISO 8601 in UTC.
 pub(super) fn iso_time(time_ms: u64) -> Option<String> {
     let time = Timestamp::from_millisecond(i64::try_from(time_ms).ok()?).ok()?;
     Some(time.to_string())
 }
 
-/// A time in seconds since the Unix epoch.
+/// Converts a time to seconds since the Unix epoch.
 pub(super) fn unix_time(time_ms: u64) -> u64 {
     time_ms / 1_000
 }
 
-/// A link to an explorer, if the operator configured one.
+/// Returns an explorer link, if the operator configured a template.
 pub(super) fn link(template: Option<&str>, placeholder: &str, value: &str) -> Option<String> {
     template.map(|template| template.replace(placeholder, value))
 }
 
-/// A response without null fields. The log index is only in a header, because many bodies are arrays.
+/// Builds a response without null fields. The log index is sent only in a header, because many
+/// bodies are arrays.
 pub(super) fn respond(At { index, mut value, .. }: At<Value>) -> Reply {
     remove_nulls(&mut value);
     let body = json::to_text(&value).map_err(|error| {

@@ -20,11 +20,10 @@ use crate::number::blocks_of_work;
 use crate::parameters::places::{Named, OfMiner, Place};
 use crate::problem::Problem;
 
-/// The lengths of the lists, as in the original.
+/// List lengths, as in the original.
 const BLOCKS_MAX: usize = 100;
 const WITHDRAWALS_MAX: usize = 50;
 
-/// Every path with its handler.
 pub(super) fn routes() -> Vec<(String, MethodRouter<App>)> {
     vec![
         ("/ping".into(), get(|| async { "pong" })),
@@ -105,7 +104,7 @@ async fn miner_stats(State(app): State<App>, Named(address): Named<OfLogin>) -> 
                 "hr_chart": [], "withdrawals": [],
             }));
         };
-        // The ledger bounds the number of workers per miner.
+        // The ledger limits the number of workers per miner.
         let workers = view.workers(&address, None, usize::MAX)?;
         let hashrates = workers.iter().map(|worker| worker.hashrate);
         let chart = day_chart(now_ms);
@@ -130,7 +129,7 @@ fn last_block(block: &view::Block) -> Value {
     json!({
         "height": block.height,
         "timestamp": unix_time(block.found_at_ms),
-        // This is the one amount that the original reports in atomic units.
+        // This is the only amount that the original reports in atomic units.
         "reward": amount_of(block),
         "hash": Hash(block.hash),
     })

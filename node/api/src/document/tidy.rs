@@ -1,17 +1,17 @@
-//! Makes the document as plain as the answers are.
+//! Normalizes the generated OpenAPI document to match the actual responses.
 //!
-//! The generator writes the fields of a generic type out wherever it is used, and takes a field that
-//! may be null for one that may be missing. Here what has a name is referred to by it, and every
-//! field of an answer is required, because answers leave nothing out.
+//! The generator inlines the fields of a generic type wherever it is used, and treats nullable
+//! fields as optional. This module replaces inlined schemas with references and marks every
+//! response field as required, because responses never omit fields.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
 
-/// The one answer whose optional fields may really be left out, as those of requests may.
+/// The only response whose optional fields can be omitted, like those of requests.
 const PROBLEM: &str = "Problem";
 
-/// What is sent to change something, and must change something.
+/// A request body that must have at least one field.
 const CHANGE: &str = "ChangeSettings";
 
 /// Rewrites the schemas of a document.
@@ -30,13 +30,13 @@ pub(crate) fn tidy(document: &mut Value) {
         }
         rewrite(schema, is_answer);
         if let (CHANGE, Value::Object(fields)) = (name.as_str(), schema) {
-            // The generator has no word for it: a change of nothing is refused.
+            // The generator cannot express that an empty change is rejected.
             fields.insert("minProperties".into(), 1.into());
         }
     }
 }
 
-/// Names of the schemas that bodies of requests are made of.
+/// Returns the names of the schemas reachable from request bodies.
 fn sent(document: &Value) -> BTreeSet<String> {
     let operations = inside(&document["paths"]).flat_map(inside);
     let mut left: Vec<&Value> = operations.map(|each| &each["requestBody"]).collect();
@@ -57,13 +57,13 @@ fn inside(value: &Value) -> impl Iterator<Item = &Value> {
     fields.chain(value.as_array().into_iter().flatten())
 }
 
-/// Names of the schemas with fields, by what they say.
+/// Maps the serialized form of each schema that has properties to its name.
 fn named(schemas: &Map<String, Value>) -> BTreeMap<String, String> {
     let with_fields = schemas.iter().filter(|(_, schema)| schema.get("properties").is_some());
     with_fields.map(|(name, schema)| (schema.to_string(), name.clone())).collect()
 }
 
-/// Puts a reference wherever a named schema is written out.
+/// Replaces inlined copies of named schemas with references.
 fn refer(value: &mut Value, named: &BTreeMap<String, String>) {
     if value.get("properties").is_some()
         && let Some(name) = named.get(&value.to_string())
@@ -99,8 +99,11 @@ fn rewrite(value: &mut Value, is_answer: bool) {
     }
 }
 
-/// Returns whether a schema is that of a map with known keys, which stay optional. Both keywords allow
-/// further keys, but for `additionalProperties` generators emit types that accept a misspelt one.
+/// Rewrites `additionalProperties` to `unevaluatedProperties` in a map with known keys, and returns
+/// whether the schema is such a map. Its keys stay optional.
+///
+/// Both keywords allow further keys, but for `additionalProperties`, client generators emit types
+/// that accept misspelt keys.
 fn rewrite_map(fields: &mut Map<String, Value>) -> bool {
     let is_map = fields.contains_key("properties")
         && fields.get("additionalProperties").is_some_and(Value::is_object);
@@ -110,8 +113,8 @@ fn rewrite_map(fields: &mut Map<String, Value>) -> bool {
     is_map
 }
 
-/// The generator calls every number of 64 bits `int64`; those of the pool have no sign, and the largest
-/// ones that may be sent to it are above those that have one.
+/// Changes the format of unsigned integers to `uint64`. The generator labels every 64-bit integer
+/// `int64`, but requests may contain values above `i64::MAX`.
 fn take_sign_off(fields: &mut Map<String, Value>, is_answer: bool) {
     let is_unsigned = fields.get("minimum") == Some(&json!(0));
     if is_unsigned && fields.get("format") == Some(&json!("int64")) {
@@ -122,7 +125,7 @@ fn take_sign_off(fields: &mut Map<String, Value>, is_answer: bool) {
     }
 }
 
-/// What is said of a field that may be null belongs to the field and not to one of its forms.
+/// Moves the description of a nullable field from its `oneOf` variant to the field itself.
 fn raise_description(fields: &mut Map<String, Value>) {
     let Some(Value::Array(forms)) = fields.get_mut("oneOf") else {
         return;

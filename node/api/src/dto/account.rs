@@ -1,5 +1,7 @@
-//! What the holder of an account sends and is told. Whatever holds a secret cannot be printed for
-//! debugging, so that it gets into no log. Bytes are base64url without padding.
+//! Request and response types for user accounts.
+//!
+//! Types that contain a secret do not implement `Debug`, to keep it out of logs. Binary values are
+//! base64url without padding.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

@@ -1,6 +1,7 @@
-//! What operators ask over the admin socket, and what they are answered.
+//! Request and response types for the admin socket.
 //!
-//! These types are read as well as written: the command line uses the same ones ([`crate::paths`]).
+//! The CLI uses the same types (see [`crate::paths`]), so they are both serialized and
+//! deserialized.
 
 use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
@@ -128,13 +129,11 @@ pub struct MoveRequest {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MoveWalletRequest {
-    /// The operator's name.
     pub author: String,
-    /// Reason for the change.
     pub reason: String,
     /// The network, as in the configuration.
     pub network: String,
-    /// The address of the new wallet.
+    /// Address of the new wallet.
     pub address: String,
 }
 

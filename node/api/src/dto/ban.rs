@@ -1,4 +1,4 @@
-//! Bans, as operators see and lift them.
+//! Types for listing, imposing and lifting bans.
 
 use std::net::IpAddr;
 
@@ -190,7 +190,7 @@ impl NodeBan {
         }
     }
 
-    /// An IP address, or a /64 by its first one.
+    /// Creates a ban of an IP address, or of a /64 identified by its first address.
     pub fn of_ip(ip: IpAddr, reason: String, until_ms: u64) -> Self {
         Self { kind: BanKind::Ip.into(), miner: None, worker: None, ip: Some(ip), reason, until_ms }
     }

@@ -90,7 +90,7 @@ pub struct MinerShare {
     pub share_atomic: Decimal,
 }
 
-/// What a block paid, or is expected to pay.
+/// Returns a block's actual reward, or its expected reward while it is maturing.
 pub(crate) fn amount_of(block: &view::Block) -> u64 {
     match block.status {
         BlockStatus::Settled { amount_atomic, .. } => amount_atomic,

@@ -1,4 +1,4 @@
-//! Every account as operators see it.
+//! Ledger account balances for operators.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

@@ -1,4 +1,4 @@
-//! The pool's branding, as visitors see it and operators change it.
+//! Types for reading and updating the pool's branding.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -173,7 +173,7 @@ fn links_of(stored: &ledger::Branding) -> Vec<BrandLink> {
     links.collect()
 }
 
-/// The changed fields with their new values, for the audit log.
+/// Describes the changed fields and their new values, for the audit log.
 pub(super) fn summary(change: &BrandingChanged) -> String {
     let before = fields(change.before.as_deref().cloned().unwrap_or_default());
     let after = fields(change.after.as_deref().cloned().unwrap_or_default());

@@ -1,4 +1,4 @@
-//! What was changed by hand, by whom, and why.
+//! Audit log entries.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::bans::BanTarget;
@@ -44,7 +44,7 @@ pub struct ChangeByHand {
 }
 
 impl ChangeByHand {
-    /// One row for each change of a command, the last first.
+    /// Returns one row per change made by a command, last change first.
     pub(crate) fn rows(view: &LedgerView<'_>, mut audit: Audit) -> Result<Vec<Self>, StateError> {
         let mut changes = std::mem::take(&mut audit.more);
         changes.insert(0, audit.change.clone());
@@ -52,7 +52,8 @@ impl ChangeByHand {
         changes.into_iter().rev().map(row).collect()
     }
 
-    /// With the name of the account that it is about, for as long as there is that account.
+    /// Converts an audit record, using the affected account's current name if the account still
+    /// exists.
     fn read(view: &LedgerView<'_>, mut audit: Audit) -> Result<Self, StateError> {
         if let view::Change::UserManaged(managed) = &mut audit.change
             && let Some(user) = view.user(managed.user_id)?
@@ -66,7 +67,8 @@ impl ChangeByHand {
         })
     }
 
-    /// Whether each word of a search is in its author, kind, subject or reason, in any case.
+    /// Returns whether every search term occurs in the author, kind, subject or reason, ignoring
+    /// case.
     pub(crate) fn has_words(&self, search: &str) -> bool {
         let about = self.about.as_deref().unwrap_or_default();
         let text =
@@ -170,7 +172,7 @@ fn amount(view: &LedgerView<'_>, change: &view::Change) -> Result<Option<u64>, S
     })
 }
 
-/// What a change is about, in a word.
+/// Returns a short description of the subject of a change.
 fn about(change: &view::Change) -> Option<String> {
     use view::Change as C;
     match change {

@@ -1,4 +1,4 @@
-//! The nodes of the cluster: what operators see and ask for, and what visitors see.
+//! Cluster status for operators and the public, and membership changes.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -124,7 +124,7 @@ pub struct ClusterNode {
 }
 
 impl ClusterNode {
-    /// Release and commit as one word, such as `0.3.0+1a2b3c4d5`.
+    /// Returns the version and commit as one string, such as `0.3.0+1a2b3c4d5`.
     pub fn build(&self) -> Option<String> {
         let version = self.version.as_ref()?;
         Some(match &self.revision {
@@ -257,76 +257,71 @@ impl From<ClusterNode> for PublicNode {
     }
 }
 
-/// A change of the members.
+/// A membership change or other cluster-wide operation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case", deny_unknown_fields)]
 pub enum MemberChange {
-    /// Found a cluster on the node that is asked, which waits in an empty data directory.
+    /// Bootstraps a cluster on the receiving node, which must be waiting with an empty data
+    /// directory.
     Init,
-    /// Add a node that waits in an empty data directory; it gets no vote.
+    /// Adds a node that is waiting with an empty data directory, as a learner.
     Add {
-        /// Its id, which its certificate says as well.
+        /// Must match the ID in the node's certificate.
         node_id: u64,
-        /// Where the other nodes reach it.
+        /// The node's peer address.
         address: String,
     },
-    /// Give added nodes a vote.
+    /// Promotes learners to voters.
     Promote {
-        /// Their ids.
         node_ids: Vec<u64>,
-        /// Even if that makes two voters.
+        /// Proceed even if the result is two voters.
         #[serde(default)]
         is_forced: bool,
     },
-    /// Give the place of one node to another one that waits in an empty data directory.
+    /// Replaces a member with a node that is waiting with an empty data directory.
     Replace {
-        /// The node that leaves.
         old_node_id: u64,
-        /// The node that takes its place.
         new_node_id: u64,
-        /// Where the other nodes reach the new one.
+        /// The new node's peer address.
         address: String,
     },
-    /// Remove a node for ever.
+    /// Removes a node permanently.
     Remove {
-        /// Its id.
         node_id: u64,
-        /// Even if that leaves two voters.
+        /// Proceed even if two voters remain.
         #[serde(default)]
         is_forced: bool,
     },
-    /// Have another node lead.
+    /// Transfers leadership to another node.
     Transfer {
-        /// Its id.
         node_id: u64,
     },
-    /// Refuse every certificate of a member that is older than the one it uses now.
+    /// Revokes all of a member's certificates that are older than its current one.
     Revoke {
-        /// Its id.
         node_id: u64,
     },
-    /// Let commands be used up to the newest version that the node that is asked knows, when every
-    /// member knows it.
+    /// Enables commands up to the highest version that the receiving node supports, provided that
+    /// every member supports it.
     Finalize {
-        /// Only say whether that could be done.
+        /// Only check whether finalizing is possible.
         #[serde(default)]
         is_check: bool,
-        /// Why, one line; kept in the books, unless it is only a check.
+        /// One line, recorded in the ledger unless `is_check` is set.
         #[serde(default)]
         reason: String,
     },
-    /// Set the ledger's time back to the clock of the node that is asked.
+    /// Rewinds the ledger time to the receiving node's clock.
     SetTime {
-        /// Why, one line; kept in the ledger.
+        /// One line, recorded in the ledger.
         reason: String,
-        /// Trust that clock although neither the chain nor the other nodes confirm it.
+        /// Trust that clock even if neither the chain nor the other nodes confirm it.
         #[serde(default)]
         is_forced: bool,
     },
 }
 
 impl MemberChange {
-    /// Last part of the path it is asked for at, under `/admin/v1/cluster/`.
+    /// Returns the last segment of the endpoint's path under `/admin/v1/cluster/`.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Init => "init",
@@ -342,21 +337,20 @@ impl MemberChange {
     }
 }
 
-/// The body of `POST /admin/v1/cluster/...`.
+/// Request body for `POST /admin/v1/cluster/...`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MemberRequest {
-    /// Who asks.
     pub author: String,
-    /// What for; its kind must be the path's last part.
+    /// Its kind must match the last segment of the path.
     pub change: MemberChange,
 }
 
-/// The answer to a change.
+/// Response to a [`MemberRequest`].
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct MemberAnswer {
-    /// Whether it is made; otherwise it is under way, and must be asked for again.
+    /// If false, the change is still in progress and the request must be repeated.
     pub is_done: bool,
-    /// In words.
+    /// Description for the operator.
     pub detail: String,
 }

@@ -1,4 +1,4 @@
-//! What miners copy into their configuration, and what pages need to know of the pool beside it.
+//! Connection details for miners, and pool metadata for the site.
 
 use serde::Serialize;
 use utoipa::ToSchema;

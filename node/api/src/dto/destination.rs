@@ -1,4 +1,4 @@
-//! A payment destination, as its address's owner and the operators see it. It is never public.
+//! Payment destinations. They are visible only to the address's owner and to operators.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::sales::{Destination, awaits_signature};
@@ -24,7 +24,7 @@ pub struct PaymentDestination {
 }
 
 impl PaymentDestination {
-    /// The destination of an address of the view's coin.
+    /// Reads the destination of an address in the view's coin.
     pub(crate) fn read(
         view: &LedgerView<'_>,
         accounts: Option<&Accounts>,

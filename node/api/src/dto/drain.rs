@@ -1,44 +1,41 @@
-//! Taking a node out of service: what operators ask for and see.
+//! Request and response types for draining a node.
 
 use serde::{Deserialize, Serialize};
 
 use super::names::DrainPhaseName;
 
-/// The answer of `GET /admin/v1/node` and of its changes.
+/// Response of `GET /admin/v1/node` and of the drain and undrain endpoints.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DrainStatus {
-    /// The node that answers.
+    /// ID of the responding node.
     pub node_id: u64,
-    /// How far it is in letting go of its work; null while it does not drain.
+    /// Null if the node is not draining.
     pub drain_phase: Option<DrainPhaseName>,
-    /// When that phase began.
+    /// Start time of the current phase.
     pub since_ms: Option<u64>,
-    /// Open connections of miners.
+    /// Number of open miner connections.
     pub connections: u64,
-    /// Whether it leads.
     pub is_leader: bool,
-    /// Whether it serves miners.
+    /// Whether the node is serving miners.
     pub serving: bool,
 }
 
-/// The body of `POST /admin/v1/node/drain`.
+/// Request body for `POST /admin/v1/node/drain`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DrainRequest {
-    /// Who asks.
     pub author: String,
-    /// Time over which miners go; the configured one when not given.
+    /// Period over which miners are disconnected. Defaults to the configured value.
     #[serde(default)]
     pub over_ms: Option<u64>,
-    /// Even if another member drains or does not answer.
+    /// Drain even if another member is draining or unreachable.
     #[serde(default)]
     pub is_forced: bool,
 }
 
-/// The body of `POST /admin/v1/node/undrain`.
+/// Request body for `POST /admin/v1/node/undrain`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct UndrainRequest {
-    /// Who asks.
     pub author: String,
 }

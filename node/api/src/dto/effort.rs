@@ -1,6 +1,7 @@
-//! How much work blocks took, and how lucky that is. Nothing is rescaled: a block that took twice
-//! the expected work has an effort of 2 and a luck of a half, and blocks that were given up count
-//! like others.
+//! Block effort and luck.
+//!
+//! Values are never rescaled: a block that took twice the expected work has an effort of 2 and a
+//! luck of 0.5. Orphaned blocks count like any other.
 
 use raftpool_ledger::view;
 use serde::Serialize;
@@ -8,7 +9,7 @@ use utoipa::ToSchema;
 
 use crate::number::{blocks_of_work, ratio};
 
-/// Expected work of a block over the work it took.
+/// Returns the expected work of a block divided by the actual work.
 pub(super) fn luck(effort_score: u128) -> Option<String> {
     ratio(1 << 64, effort_score)
 }

@@ -1,4 +1,4 @@
-//! What the stream of events says.
+//! Payloads of the event stream.
 
 use serde::Serialize;
 use utoipa::ToSchema;

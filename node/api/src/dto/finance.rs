@@ -1,4 +1,4 @@
-//! The pool's own fees and income, as operators see them.
+//! The pool's fees and income, for operators.
 
 use raftpool_ledger::{Rejection, view};
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Payment gateways as operators see and manage them. Nothing here contains a stored destination.
+//! Types for managing payment gateways. None of them contains a stored destination.
 
 use raftpool_ledger::command::Provider;
 use raftpool_ledger::sales::{Gateway, Sale, awaits_approval, fiat_value};
@@ -141,16 +141,14 @@ pub struct SaleResolution {
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RefundSettlement {
-    /// Author of the change.
     #[serde(default)]
     pub author: String,
-    /// Reason for the change.
     pub reason: String,
-    /// Sale ID.
     pub sale_id: u64,
-    /// The unsettled amount, such as "12.34"; the request is rejected if the ledger has another one.
+    /// The unsettled amount, such as "12.34". The request is rejected if the ledger's amount
+    /// differs.
     pub amount: String,
-    /// Name of the ledger account that pays its value in coins; without it, nothing is credited.
+    /// Name of the ledger account that funds the credit in coins. If omitted, nothing is credited.
     #[serde(default)]
     pub from: Option<String>,
 }

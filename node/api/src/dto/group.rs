@@ -1,4 +1,4 @@
-//! Workers as an account sees them: in groups, under names of its own.
+//! An account's worker groups and private worker names.
 
 use std::collections::BTreeMap;
 

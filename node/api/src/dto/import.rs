@@ -1,4 +1,4 @@
-//! Importing balances from another pool, on the admin socket.
+//! Admin socket types for importing balances from another pool.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,29 +8,27 @@ use crate::number::Decimal;
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ImportRequest {
-    /// Who makes the change.
     pub author: String,
-    /// Why; shown in the miners' statements.
+    /// Shown in the miners' statements.
     pub reason: String,
-    /// At most 1,000.
+    /// At most 1,000 balances.
     pub balances: Vec<ImportedBalance>,
-    /// Take back the opening balances of these addresses instead.
+    /// Reverse the opening balances of these addresses instead of importing them.
     #[serde(default)]
     pub is_undo: bool,
-    /// Do not check that the wallet covers the balances.
+    /// Skip the check that the wallet covers the balances.
     #[serde(default)]
     pub is_forced: bool,
 }
 
-/// What another pool owed one miner.
+/// A miner's unpaid balance at another pool.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ImportedBalance {
     /// The miner's address.
     pub miner: String,
-    /// The unpaid balance, in atomic units.
     pub amount_atomic: Decimal,
-    /// The miner's payout threshold, in atomic units; 0 for the pool's.
+    /// The miner's payout threshold, or 0 to use the pool's.
     pub threshold_atomic: Decimal,
 }
 
@@ -45,43 +43,42 @@ pub struct ImportLookup {
 /// Response of `POST /admin/v1/imports/lookup`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct OpeningBalances {
-    /// For each address in order, the amount imported earlier, in atomic units, or null.
+    /// The previously imported amount of each requested address, in order; null if there is none.
     pub amounts_atomic: Vec<Option<Decimal>>,
-    /// The pool's payout threshold, in atomic units; lower ones are not imported.
+    /// The pool's payout threshold. Lower thresholds are not imported.
     pub pool_threshold_atomic: Decimal,
 }
 
 /// Response of `GET /admin/v1/imports/wallet`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ImportWallet {
-    /// What the wallet holds beyond the ledger's accounts, in atomic units; 0 if it holds less.
+    /// Wallet balance in excess of the ledger's accounts; 0 if there is a shortfall.
     pub surplus_atomic: Decimal,
-    /// What the wallet sent before this pool's first payout.
     #[serde(flatten)]
     pub history: PastPayments,
 }
 
-/// What the wallet sent before this pool's first payout.
+/// Payments that the wallet sent before this pool's first payout.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct PastPayments {
     /// The known transfers, by recipient.
     pub recipients: Vec<PastRecipient>,
-    /// The number of transactions whose recipients the wallet does not know.
+    /// Number of transactions whose recipients are unknown to the wallet.
     #[serde(default)]
     pub unexplained_transactions: u64,
 }
 
-/// What the wallet sent to one recipient.
+/// The wallet's past transfers to one recipient.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct PastRecipient {
     /// The plain address.
     pub address: String,
     /// The data of an integrated address, as JSON text.
     pub data: Option<String>,
-    /// Sum of all transfers, in atomic units.
+    /// Sum of all transfers.
     pub total_atomic: Decimal,
-    /// The latest transfer, in atomic units.
+    /// Amount of the latest transfer.
     pub last_atomic: Decimal,
-    /// Hash of the transaction of the latest transfer.
+    /// Transaction hash of the latest transfer.
     pub last_tx_hash: String,
 }

@@ -1,6 +1,7 @@
-//! Fee tiers, referrals and bonuses. Days are those of UTC, counted from the Unix epoch.
+//! Fee tiers, referrals and bonuses. Days are UTC days, counted from the Unix epoch.
 //!
-//! Who is referred, and what the addresses of an account have together, is in no public type.
+//! No public type reveals which addresses were referred, or the combined figures of an account's
+//! addresses.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -363,11 +364,9 @@ pub struct SignedPayee {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PayeeConfirmation {
-    /// The operator's name.
     pub author: String,
-    /// The reason for the audit log.
     pub reason: String,
-    /// The account's name.
+    /// Username.
     pub name: String,
     /// The new commission address that the account has chosen, in any coin.
     pub payee: String,

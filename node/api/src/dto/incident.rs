@@ -1,4 +1,4 @@
-//! What happened to the pool that visitors should know.
+//! Public incidents, derived from the audit log.
 
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::view::{Audit, Change};
@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 use super::names::{IncidentKind, IncidentName};
 use super::settings::AdminSettings;
 
-/// The settings that determine what miners earn and when they are paid.
+/// The settings that determine miners' earnings and the timing of their payouts.
 const PUBLIC_SETTINGS: [&str; 11] = [
     "schemes",
     "default_scheme",
@@ -55,7 +55,7 @@ pub struct ChangedSetting {
 }
 
 impl ChangedSetting {
-    /// The differences that affect miners; none if there are none.
+    /// Returns the changed settings that affect miners, or `None` if there are none.
     pub(crate) fn between(before: Settings, after: Settings) -> Option<Vec<Self>> {
         let [before, after] = [before, after].map(|settings| AdminSettings::from(settings).0);
         let keys = PUBLIC_SETTINGS.into_iter();
@@ -81,8 +81,8 @@ fn public_text(value: &Value) -> Option<String> {
 }
 
 impl Incident {
-    /// What visitors should know of a change; nothing of those that are the operators' or one miner's
-    /// affair.
+    /// Converts an audit record to a public incident. Returns `None` for changes that concern only
+    /// operators or a single miner.
     pub(crate) fn of(audit: Audit) -> Option<Self> {
         let (what, payout_id) = match audit.change {
             Change::Paused => (IncidentKind::PayoutsPaused, None),
@@ -120,7 +120,7 @@ impl Incident {
             | Change::StrayAcknowledged { .. }
             | Change::BlockConfirmed { .. } => return None,
         };
-        // The pool says so itself while payouts are paused.
+        // The reason for a pause is already public while payouts are paused.
         let is_public = what == IncidentKind::PayoutsPaused;
         Some(Self {
             index: audit.index,

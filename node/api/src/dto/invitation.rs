@@ -1,4 +1,5 @@
-//! Invitations of operators. Types with a link's secret do not implement `Debug`, to keep it out of logs.
+//! Operator invitations. Types that contain a link's secret do not implement `Debug`, to keep it
+//! out of logs.
 
 use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
@@ -60,11 +61,9 @@ pub struct InvitationLookup {
 /// Response of `POST /admin/v1/invitation`.
 #[derive(Debug, Serialize)]
 pub struct InvitationOffer {
-    /// The invitation.
     pub invitation: Invitation,
     /// Whether operators need two-factor authentication to make changes.
     pub requires_second_factor: bool,
-    /// Minimum length of a password.
     pub password_chars_min: usize,
 }
 

@@ -1,4 +1,4 @@
-//! The journal, what a miner's part of it is, and the proof of a block.
+//! Journal entries, miner statements and block proofs.
 
 use std::collections::BTreeMap;
 
@@ -108,11 +108,11 @@ pub struct BlockProof {
     pub parts: Page<ProofPart>,
 }
 
-/// What the weights of a block are part of.
+/// The PPLNS window that a block's weights were taken from.
 pub(crate) struct Weights {
-    /// Window in force, in thousandths of the expected work of a block.
+    /// Window size, in thousandths of the expected work of a block.
     pub(crate) window_milli: u32,
-    /// Their sum, in 2^-64 of it.
+    /// Sum of the weights, in units of 2^-64 of the expected work of a block.
     pub(crate) total: u128,
 }
 
@@ -190,7 +190,7 @@ impl StatementLine {
 
 fn paid_per_block_atomic(line: &view::JournalLine) -> Option<Decimal> {
     let paid = line.amounts.get(&Account::Mature).copied()?;
-    // No miner's work of an hour is paid with as much as 2^64 units.
+    // One hour of a miner's work never earns 2^64 atomic units or more.
     let paid = u128::from(u64::try_from(paid).ok()?) << 64;
     paid.checked_div(line.score).map(Decimal::from)
 }
@@ -207,7 +207,8 @@ impl From<view::BlockPart> for ProofPart {
 }
 
 impl BlockProof {
-    /// The proof of a recorded block, or of one that would be found now.
+    /// Builds the proof for a recorded block or, if `block` is `None`, for a hypothetical block
+    /// found now.
     pub(crate) fn new(
         block: Option<&view::Block>,
         fee_bps: u32,

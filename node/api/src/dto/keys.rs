@@ -8,7 +8,7 @@ use utoipa::{PartialSchema, ToSchema};
 
 use super::word::one_of;
 
-/// Declares types that have only a schema.
+/// Declares marker types that only provide a schema.
 macro_rules! schemas {
     ($($name:ident = $schema:expr;)+) => {$(
         pub(super) enum $name {}
@@ -42,7 +42,7 @@ fn reject_reasons() -> impl Iterator<Item = &'static str> {
     reasons.map(reject_reason_name)
 }
 
-/// Any key may be absent, and a later release may add keys.
+/// Builds a map schema in which any key may be absent and a later release may add keys.
 fn map<V: PartialSchema>(about: &str, keys: impl Iterator<Item = &'static str>) -> RefOr<Schema> {
     let open =
         ObjectBuilder::new().description(Some(about)).additional_properties(Some(V::schema()));

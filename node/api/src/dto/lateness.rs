@@ -1,4 +1,4 @@
-//! What became of found blocks, by how many heights late their shares were.
+//! Block outcomes, grouped by how many heights late each block's share was.
 
 use raftpool_ledger::view::{self, Fate, LATENESS_BLOCKS_MAX, LATENESS_CLASSES};
 use serde::Serialize;
@@ -90,18 +90,19 @@ fn final_blocks(fate: Fate) -> u128 {
     u128::from(fate.settled) + u128::from(fate.orphaned)
 }
 
-/// What final blocks paid beyond as many on time, rounded to the late ones' favour; those on time
-/// differ by nothing from themselves.
+/// Returns the amount paid by a class's final blocks minus the amount for the same number of
+/// on-time blocks. Rounds in favour of the late blocks, and is exactly zero for the on-time class.
 pub(crate) fn difference(fate: Fate, on_time: Fate) -> Option<i128> {
     let (blocks, blocks_on_time) = (final_blocks(fate), final_blocks(on_time));
     let usual = (on_time.amount_atomic * blocks).checked_div(blocks_on_time)?;
-    // Amounts are at most the supply.
+    // Amounts never exceed the coin supply.
     let signed = |amount: u128| i128::try_from(amount).unwrap_or(i128::MAX);
     Some(signed(fate.amount_atomic) - signed(usual))
 }
 
-/// Mean amount of a final block over the mean of one that was on time. Amounts are at most the
-/// supply, and blocks at most what is added up, so the products stay far inside their type.
+/// Returns the mean reward of a final block in this class divided by that of an on-time block. The
+/// products cannot overflow, because amounts are bounded by the coin supply and counts by
+/// [`LATENESS_BLOCKS_MAX`].
 fn worth(fate: Fate, on_time: Fate) -> Option<String> {
     let (blocks, blocks_on_time) = (final_blocks(fate), final_blocks(on_time));
     if blocks == 0 {

@@ -138,7 +138,7 @@ pub struct WorkerSums {
 }
 
 impl Miner {
-    /// `window_score` is the score of the whole window at the same moment.
+    /// `window_score` is the total score of the window, from the same ledger read.
     pub(crate) fn new(miner: view::Miner, window_score: u128) -> Self {
         Self {
             address: miner.address,

@@ -1,5 +1,5 @@
-//! Miners and their workers as operators see them. The public API never serves these types, because
-//! they contain IP addresses and miners that are hidden from the rankings.
+//! Miner and worker details for operators. The public API never serves these types, because they
+//! contain IP addresses and hidden miners.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

@@ -1,5 +1,4 @@
-//! The closed sets of words in answers: those of the API itself, and those whose words the ledger
-//! gives.
+//! String enums in API responses: those defined by the API, and those that wrap ledger enums.
 
 use raftpool_ledger::command::{
     BonusPeriod, NetworkFeePayer, Provider, Registration, Role as OperatorRole, SaleState, Scheme,
@@ -14,13 +13,13 @@ use raftpool_ledger::view::{BlockStatus, EntryKind, PayoutStatus, entry_kind_nam
 
 use super::word::{Word, Words};
 
-/// Declares sets of the API's own, with the name that the document has for each.
+/// Declares API enums, each with its OpenAPI schema name.
 macro_rules! words {
     ($($(#[doc = $doc:literal])+ $set:ident as $document:literal {
         $($(#[doc = $about:literal])* $item:ident = $word:literal,)+
     })+) => {$(
         $(#[doc = $doc])+
-        // Most words say all there is to say.
+        // Most variants are self-explanatory.
         #[allow(missing_docs)]
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub enum $set {
@@ -230,7 +229,7 @@ words! {
     }
 }
 
-/// Declares sets of the ledger, with the name that the document has for each.
+/// Exposes ledger enums in the API, each with its OpenAPI schema name.
 macro_rules! words_of_the_ledger {
     ($($(#[doc = $doc:literal])+ $name:ident of $set:ty: $all:expr, $word:path;)+) => {$(
         $(#[doc = $doc])+
@@ -316,13 +315,13 @@ pub type LeftOutName = Word<LeftOutReason>;
 pub type RankingName = Word<Ranking>;
 /// The reason that the client must fetch all data again.
 pub type ResetReasonName = Word<ResetReason>;
-/// How far a node is that lets go of its work.
+/// Drain phase of a node.
 pub type DrainPhaseName = Word<DrainPhase>;
 /// Mining protocol.
 pub type ProtocolName = Word<Protocol>;
 /// Whether miner connections use TLS.
 pub type EncryptionName = Word<Encryption>;
-/// How a worker is.
+/// State of a worker.
 pub type WorkerStateName = Word<WorkerState>;
 /// Cause of a rejection whose error code has several.
 pub type ProblemReasonName = Word<ProblemReason>;
@@ -354,7 +353,7 @@ pub(crate) const ENTRY_KINDS: [EntryKind; 22] = [
     EntryKind::SaleReturned,
 ];
 
-/// Name of whoever bears the network fee, as in the configuration.
+/// Returns the name of the network fee payer, as used in the configuration.
 pub(crate) fn payer_name(payer: NetworkFeePayer) -> &'static str {
     match payer {
         NetworkFeePayer::Miners => "miners",
@@ -362,7 +361,7 @@ pub(crate) fn payer_name(payer: NetworkFeePayer) -> &'static str {
     }
 }
 
-/// Name of a level as it appears in the API and the metrics.
+/// Returns the name of a reserve level, as used in the API and metrics.
 pub(crate) fn level_name(level: ReserveLevel) -> &'static str {
     match level {
         ReserveLevel::Safe => "safe",

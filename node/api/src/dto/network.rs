@@ -1,4 +1,4 @@
-//! What the network's blocks pay in fees, with everything that the published average follows from.
+//! Chain state and the network's average transaction fees, with the samples behind the average.
 
 use raftpool_ledger::view;
 use serde::Serialize;

@@ -1,4 +1,4 @@
-//! What the answering node says about itself.
+//! Local state and readiness of the responding node.
 
 use raftpool_ledger::cluster::Leadership;
 use serde::{Deserialize, Serialize};
@@ -66,25 +66,23 @@ pub struct Template {
     pub age_ms: u64,
 }
 
-/// Whether the node is ready, condition by condition.
+/// Readiness of the node, with the result of each condition.
 #[derive(Debug, Serialize)]
 pub struct Readiness {
-    /// Whether all conditions hold but for hints.
+    /// Whether all conditions other than hints are met.
     pub ready: bool,
-    /// Each condition.
     pub conditions: Vec<ConditionState>,
 }
 
-/// One condition of readiness or liveness.
+/// A readiness or liveness condition.
 #[derive(Debug, Serialize)]
 pub struct ConditionState {
     /// Name in snake case.
     pub name: &'static str,
-    /// Whether it holds.
     pub met: bool,
-    /// What was seen.
+    /// The observed state.
     pub detail: String,
-    /// Whether the node is ready without it.
+    /// Whether the condition is advisory and does not affect readiness.
     pub is_hint: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Notices as an account sees them: where they go, which it wants, and what became of each.
+//! An account's notification contacts, settings and delivery history.
 
 use raftpool_ledger::command::{Channel, NoticeKind};
 use raftpool_ledger::notices::{KINDS, kind_name};
@@ -277,7 +277,7 @@ pub enum NoticeState {
 }
 
 impl Way {
-    /// The way that the ledger means; none for one that this program does not know.
+    /// Converts from the ledger's channel. Returns `None` for a channel unknown to this version.
     pub fn of(channel: Channel) -> Option<Self> {
         match channel {
             Channel::Unspecified => None,
@@ -290,7 +290,7 @@ impl Way {
         }
     }
 
-    /// What the ledger calls it.
+    /// Converts to the ledger's channel.
     pub fn channel(self) -> Channel {
         match self {
             Self::Mail => Channel::Email,

@@ -1,4 +1,4 @@
-//! What an owner of an address sends and is told.
+//! Request and response types for the owner of an address.
 
 use raftpool_ledger::view::{self, Beginning};
 use serde::{Deserialize, Deserializer, Serialize};
@@ -31,7 +31,7 @@ pub struct OpenSession {
 }
 
 /// A newly created session.
-// No `Debug`, so that the session gets into no log.
+// No `Debug`, to keep the session secret out of logs.
 #[derive(Serialize, ToSchema)]
 pub struct SessionOpened {
     /// Log index at which the session was created.
@@ -146,7 +146,7 @@ pub struct MakeOwnToken {
 }
 
 /// A newly created mining token.
-// No `Debug`, so that the token gets into no log.
+// No `Debug`, to keep the token out of logs.
 #[derive(Serialize, ToSchema)]
 pub struct OwnTokenMade {
     /// Log index at which it was created.
@@ -157,7 +157,7 @@ pub struct OwnTokenMade {
     pub token: String,
 }
 
-/// Tells what is null from what is absent.
+/// Distinguishes a null field, `Some(None)`, from an absent one, `None`.
 fn given<'de, T, D>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
 where
     T: Deserialize<'de>,
@@ -167,7 +167,7 @@ where
 }
 
 impl ChangeSettings {
-    /// Whether it names nothing.
+    /// Returns whether no field is set.
     pub(crate) fn is_empty(&self) -> bool {
         self.payout_threshold_atomic.is_none()
             && self.scheme.is_none()

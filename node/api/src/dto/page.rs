@@ -1,4 +1,4 @@
-//! Pages of lists.
+//! Cursor-based pagination.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::incentives::Bonus;
@@ -7,9 +7,9 @@ use raftpool_ledger::view::{self, Audit};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// Rows of a page when the request does not say.
+/// Default page size.
 pub(crate) const ROWS_DEFAULT: usize = 50;
-/// Most rows of a page.
+/// Maximum page size.
 pub(crate) const ROWS_MAX: usize = 100;
 
 /// One page of a list in ascending order.
@@ -31,12 +31,12 @@ pub struct PageBack<T> {
 }
 
 impl<T> Page<T> {
-    /// A page of these items, which the page behind `next_after` goes on.
     pub(crate) fn up_to(items: Vec<T>, next_after: Option<String>) -> Self {
         Self { items, next_after }
     }
 
-    /// A page of at most `limit` rows, from one row more than that if there is one.
+    /// Builds a page of at most `limit` rows. Pass `limit + 1` rows if there are more, so that the
+    /// cursor is set.
     pub(crate) fn new<R>(
         mut rows: Vec<R>,
         limit: usize,
@@ -51,7 +51,7 @@ impl<T> Page<T> {
 }
 
 impl<T> Page<T> {
-    /// A page of those of at most `limit` rows that `row` makes something of.
+    /// Like [`Page::new`], but drops the rows for which `row` returns `None`.
     pub(crate) fn some<R>(
         rows: Vec<R>,
         limit: usize,
@@ -65,12 +65,12 @@ impl<T> Page<T> {
 }
 
 impl<T> PageBack<T> {
-    /// The rows alone.
     pub(crate) fn into_items(self) -> Vec<T> {
         self.items
     }
 
-    /// A page of at most `limit` rows, from one row more than that if there is one.
+    /// Builds a page of at most `limit` rows. Pass `limit + 1` rows if there are more, so that the
+    /// cursor is set.
     pub(crate) fn new<R>(
         mut rows: Vec<R>,
         limit: usize,
@@ -84,9 +84,8 @@ impl<T> PageBack<T> {
     }
 }
 
-/// What has a number that lists go back by.
+/// A record with a number that serves as the cursor for reverse pagination.
 pub(crate) trait Numbered {
-    /// The number.
     fn number(&self) -> u64;
 }
 
@@ -121,8 +120,8 @@ impl Numbered for Audit {
 }
 
 impl<T> PageBack<T> {
-    /// A page of at most `limit` rows that `row` makes, out of at most `looked_at_max` that `read`
-    /// finds below a number; where it ends is where to go on.
+    /// Scans backwards from `before` with `read`, and collects at most `limit` rows for which `row`
+    /// returns `Some`. Stops after `scanned_max` records; the cursor marks where the scan ended.
     pub(crate) fn some<R: Numbered>(
         before: Option<u64>,
         limit: usize,
@@ -131,7 +130,7 @@ impl<T> PageBack<T> {
         mut row: impl FnMut(R) -> Result<Option<T>, StateError>,
     ) -> Result<Self, StateError> {
         let (mut items, mut before, mut looked_at) = (Vec::new(), before, 0);
-        // Most pages are full after as many, and one more that tells whether there is another page.
+        // `limit` rows usually fill the page, and one more shows whether another page follows.
         let mut wanted = ROWS_MAX.min(limit.saturating_add(1));
         loop {
             let chunk = wanted.min(looked_at_max - looked_at);
@@ -145,9 +144,10 @@ impl<T> PageBack<T> {
                 looked_at += 1;
                 items.extend(row(one)?);
             }
-            // Rows that are not wanted are rare or the rule: twice as many tell soon which.
+            // Filters tend to drop either few rows or most of them, so double the number scanned
+            // each round.
             wanted = ROWS_MAX.min(looked_at.max(limit - items.len() + 1));
-            // A full chunk that was cut by the bound is not the end.
+            // Reaching the scan limit does not mean that the list has ended.
             let is_cut = looked_at == looked_at_max;
             if is_last || is_cut {
                 let next_before = before.filter(|number| is_cut && *number > 1);

@@ -1,4 +1,4 @@
-//! What operators see of accounts, miners and the pool's health, and what they change of accounts.
+//! Types for operators: accounts, miners, pool health and account management.
 
 use raftpool_ledger::command::{CredentialKind, Role, UserState};
 use raftpool_ledger::{users, view};
@@ -97,7 +97,7 @@ pub struct HealthFinding {
 }
 
 impl HealthFinding {
-    /// As one line of text, with its node.
+    /// Formats the finding as one line, prefixed with its node and fault name.
     pub fn line(&self) -> String {
         let node = self.node_id.map(|id| format!("node {id}"));
         let parts = node.iter().chain(&self.fault).chain([&self.summary]);
@@ -267,20 +267,16 @@ pub struct UserAddress {
     pub destination: Option<PaymentDestination>,
 }
 
-/// The body of `POST /admin/v1/users/create`. It cannot be printed for debugging, so that a password
-/// gets into no log.
+/// Request body for `POST /admin/v1/users/create`. No `Debug`, to keep the password out of logs.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CreateUserRequest {
-    /// Who asks.
     pub author: String,
-    /// Why.
     pub reason: String,
-    /// The account's name.
+    /// Username.
     pub name: String,
-    /// Its password.
     pub password: String,
-    /// Its role; null or "none" for a miner's account.
+    /// Null or "none" for a miner's account.
     pub role: Option<String>,
 }
 
@@ -316,17 +312,15 @@ pub struct SuspendRequest {
     pub is_suspended: bool,
 }
 
-/// The body of `POST /admin/v1/users/password`; it cannot be printed either.
+/// Request body for `POST /admin/v1/users/password`. No `Debug`, to keep the password out of logs.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PasswordRequest {
-    /// Who asks.
     pub author: String,
-    /// Why.
     pub reason: String,
-    /// The account's name.
+    /// Username.
     pub name: String,
-    /// Its password from now on.
+    /// The new password.
     pub password: String,
 }
 

@@ -1,4 +1,4 @@
-//! Payouts and the transactions that carry them.
+//! Payouts and their transactions.
 
 use raftpool_ledger::command::Payee;
 use raftpool_ledger::view::{self, PayoutStatus};
@@ -168,7 +168,6 @@ impl From<view::Payout> for PayoutDetail {
     }
 }
 
-/// Payees as the API shows them.
 pub fn transfers_of(payees: Vec<Payee>) -> Vec<Transfer> {
     let transfer = |payee: Payee| Transfer {
         address: payee.address,
@@ -183,7 +182,7 @@ impl MinerPayout {
         Self::of_addresses(payout, &[address])
     }
 
-    /// The payout, with the total amounts for several recipients.
+    /// Summarizes a payout, with the amounts totalled over `addresses`.
     pub(crate) fn of_addresses(payout: &view::Payout, addresses: &[&str]) -> Self {
         let own =
             || payout.payees.iter().filter(|payee| addresses.contains(&payee.address.as_str()));

@@ -1,4 +1,4 @@
-//! The pool as a whole.
+//! Pool-wide settings, balances and statistics.
 
 use std::collections::BTreeMap;
 
@@ -43,8 +43,8 @@ pub struct Pool {
 }
 
 impl Pool {
-    /// Removes a price that has expired by the node's clock, because an idle ledger's time stands
-    /// still.
+    /// Removes the price if it has expired by the node's clock. Ledger time cannot be used, because
+    /// it does not advance while the ledger is idle.
     pub(crate) fn expire_price(&mut self, now_ms: u64) {
         self.price.take_if(|price| price.expires_at_ms <= now_ms);
     }

@@ -35,7 +35,7 @@ impl From<Price> for command::Price {
     fn from(price: Price) -> Self {
         Self {
             currency: price.currency,
-            // The ledger rejects the maximum as out of range.
+            // On overflow, saturate: the ledger rejects `u64::MAX` as out of range.
             price_nano: u64::try_from(price.price_nano.0).unwrap_or(u64::MAX),
             set_at_ms: price.set_at_ms,
             expires_at_ms: price.expires_at_ms,

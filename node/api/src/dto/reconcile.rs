@@ -1,4 +1,4 @@
-//! What stands between restored books and the chain.
+//! Types for reconciling a restored ledger with the chain.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,12 +8,10 @@ use super::Decimal;
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ReconcileRequest {
-    /// Who asks.
     #[serde(default)]
     pub author: String,
-    /// Reason for the change.
     pub reason: String,
-    /// The transfers whose payees are unknown, or wrongly guessed.
+    /// Transfers whose payees are unknown or were guessed incorrectly.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paid: Vec<StatedTransfer>,
     /// Hashes of transactions without known transfers, to record without charging any miner.
@@ -21,61 +19,58 @@ pub struct ReconcileRequest {
     pub write_off: Vec<String>,
 }
 
-/// A transfer as the operator states it.
+/// A transfer specified by the operator.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct StatedTransfer {
-    /// The transaction.
     pub tx_hash: String,
-    /// The payee.
+    /// The payee's address.
     pub address: String,
-    /// What it received.
+    /// Amount that the payee received.
     pub amount_atomic: Decimal,
 }
 
-/// The answer of `GET /admin/v1/payouts/reconciliation`.
+/// Response of `GET /admin/v1/payouts/reconciliation`.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Reconciliation {
-    /// Whether payouts can only be resumed after this.
+    /// Whether a reconciliation is required before payouts can resume.
     pub is_wanted: bool,
-    /// Why it cannot be booked now; empty when it can.
+    /// Reasons why the reconciliation cannot be recorded now; empty if it can.
     pub problems: Vec<String>,
-    /// The first nonce that the books do not know as used.
+    /// The first nonce that the ledger has not recorded as used.
     pub books_nonce: u64,
-    /// The account's next nonce where the chain is stable.
+    /// The account's next nonce at the stable topoheight.
     pub stable_nonce: u64,
-    /// The same at the top.
+    /// The account's next nonce at the tip of the chain.
     pub top_nonce: u64,
-    /// Up to this topoheight the chain does not change.
+    /// Topoheight up to which the chain is final.
     pub stable_topoheight: u64,
-    /// What the wallet holds.
+    /// Wallet balance.
     pub wallet_atomic: Decimal,
-    /// What the books owe to miners, before this is booked.
+    /// Total owed to miners before the reconciliation.
     pub owed_atomic: Decimal,
-    /// Transactions that the books do not have, by rising nonce.
+    /// Transactions missing from the ledger, in ascending order of nonce.
     pub spends: Vec<Spend>,
-    /// What used a nonce without paying anybody, in words: there is nothing to book of it.
+    /// Descriptions of transactions that used a nonce but paid no one, and so need no ledger entry.
     #[serde(default)]
     pub unbooked: Vec<String>,
 }
 
-/// A transaction that the books do not have.
+/// A transaction that is missing from the ledger.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Spend {
-    /// The nonce that it used up.
     pub nonce: u64,
-    /// Its hash.
     pub tx_hash: String,
-    /// Where it was executed.
+    /// Topoheight of the block that executed the transaction.
     pub topoheight: u64,
-    /// What the network took for it.
+    /// Network fee.
     pub fee_atomic: Decimal,
-    /// What it sent to payees that are unknown and must be stated.
+    /// Amount sent to unknown payees, which the operator must specify.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unexplained_atomic: Option<Decimal>,
-    /// Whom it paid, including guesses.
+    /// The payees, including guessed ones.
     pub payees: Vec<PaidTo>,
-    /// Its transfers whose payees are guessed or unknown.
+    /// Transfers whose payees are guessed or unknown.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub uncertain: Vec<UncertainTransfer>,
 }
@@ -85,23 +80,21 @@ pub struct Spend {
 pub struct UncertainTransfer {
     /// The plain address.
     pub address: String,
-    /// The data as JSON text; `null` if the wallet cannot read it.
+    /// The integrated data as JSON text; `null` if the wallet cannot read it.
     pub data: String,
-    /// The amount.
     pub amount_atomic: Decimal,
-    /// The address that is charged unless another is stated; null if one must be stated.
+    /// The address that is charged unless the operator specifies another; null if the operator must
+    /// specify one.
     pub guess: Option<String>,
-    /// Without a guess, some addresses that it may have paid.
+    /// Some possible payees, if there is no guess.
     pub candidates: Vec<String>,
 }
 
-/// A payee of such a transaction.
+/// A payee of a [`Spend`].
 #[derive(Debug, Serialize, Deserialize)]
 pub struct PaidTo {
-    /// Who.
     pub address: String,
-    /// How much.
     pub amount_atomic: Decimal,
-    /// The balance in the books, before this is booked; null when they do not know the address.
+    /// Ledger balance before the reconciliation; null if the address is not in the ledger.
     pub balance_atomic: Option<Decimal>,
 }

@@ -1,4 +1,4 @@
-//! What a node refused to workers, as only that node knows.
+//! Rejected logins and shares that only the responding node knows about.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,8 @@ use utoipa::ToSchema;
 
 use super::keys::RejectCounts;
 
-/// Most workers of an answer. Anybody may use anybody's address, so the number has no bound.
+/// Maximum number of workers in a response. Anyone can log in with any address, so the number is
+/// otherwise unbounded.
 const WORKERS_MAX: usize = 100;
 
 /// Response of `/api/v1/miners/{address}/refusals`: rejections of a miner's workers by the

@@ -1,4 +1,4 @@
-//! What blocks brought a miner.
+//! A miner's rewards per block.
 
 use serde::Serialize;
 use utoipa::ToSchema;

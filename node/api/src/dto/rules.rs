@@ -1,5 +1,4 @@
-//! The rules of payouts, as operators see and change them: approvals, holds, preferences of single
-//! miners, the history, and the simulation.
+//! Operator types for payouts: approvals, holds, miner preferences, history and simulation.
 
 use std::collections::BTreeMap;
 
@@ -28,18 +27,16 @@ pub struct DecisionRequest {
     pub payout_id: u64,
 }
 
-/// The body of `POST /admin/v1/payouts/abandon`.
+/// Request body for `POST /admin/v1/payouts/abandon`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct AbandonRequest {
-    /// Who asks.
     pub author: String,
-    /// Why; it is public.
+    /// The reason is public.
     pub reason: String,
-    /// The payout that is meant.
     pub payout_id: u64,
-    /// Whether the operator answers for it that none of its transactions can execute, whatever the
-    /// node knows.
+    /// Whether the operator asserts that none of the payout's transactions can execute, overriding
+    /// the node's own check.
     #[serde(default)]
     pub is_forced: bool,
 }

@@ -1,6 +1,6 @@
-//! Payment gateways as an account sees them: terms, payout methods and receipts.
+//! Payment gateway types for accounts: terms, payout methods and receipts.
 //!
-//! Fiat amounts are decimal text in whole units of the currency, such as "12.34" or "1800".
+//! Fiat amounts are decimal strings in whole units of the currency, such as "12.34" or "1800".
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::sales::{Quote, Sale, fiat_value};
@@ -204,7 +204,7 @@ pub struct ExportedSales {
 }
 
 impl GatewayTerms {
-    /// The terms in effect, if any provider is offered.
+    /// Returns the current terms, or `None` if no provider is offered.
     pub(crate) fn read(view: &LedgerView<'_>, now_ms: u64) -> Result<Option<Self>, StateError> {
         let terms = view.gateway_settings()?;
         let providers: Vec<_> = terms.providers().map(ProviderName::from).collect();

@@ -1,4 +1,4 @@
-//! Work over time.
+//! Time series of shares and work.
 
 use std::collections::BTreeMap;
 

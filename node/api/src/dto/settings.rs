@@ -1,5 +1,7 @@
-//! The pool's settings as they travel between a node and its operators: by key, so that a program passes
-//! on those that only a newer one knows. `table` says which there are.
+//! Wire format of the pool settings between a node and its operators.
+//!
+//! Settings are a key-value map, so that a client can pass through keys that only a newer version
+//! knows. `table` defines the keys.
 
 mod gateway;
 pub mod incentives;
@@ -21,10 +23,11 @@ pub use table::SettingsSection;
 pub(crate) use table::fields;
 pub use values::{Choice, SettingField};
 
-/// The header by which a client of the admin socket says that it bears any setting, and its value.
+/// Name and value of the header with which an admin socket client declares that it accepts any key.
 pub const ALL_SETTINGS: (&str, &str) = ("x-raftpool-settings", "all");
 
-/// The settings of 0.1.0, whose command line refuses any other, in the order in which it lists them.
+/// The keys of version 0.1.0, in the order in which its CLI lists them. That CLI rejects any other
+/// key.
 #[rustfmt::skip]
 const FIRST: [&str; 18] = [
     "network", "pool_address", "pplns_fee_bps", "solo_fee_bps", "pplns_window_milli", "schemes",
@@ -32,10 +35,10 @@ const FIRST: [&str; 18] = [
     "pps_fee_bps", "fpps_fee_bps", "reserve_ruin_per_million", "reserve_floor_atomic", "donation_bps",
     "payout_daily_limit_atomic", "payout_approval_above_atomic", "network_fee_payer",
 ];
-/// So many of them every set has; the rest have their defaults when they are left out.
+/// Number of leading [`V0_1_KEYS`] that are required. All other keys have defaults.
 const REQUIRED: usize = 15;
 
-/// A setting that is unknown, missing or unreadable.
+/// A setting that is unknown, missing or invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{key}: {problem}")]
 pub struct SettingsError {
@@ -55,7 +58,7 @@ impl From<SettingsError> for Problem {
 pub struct AdminSettings(pub BTreeMap<String, Value>);
 
 impl AdminSettings {
-    /// Every setting with its value as the configuration has it.
+    /// Returns every setting, with its value in the format of the configuration file.
     pub fn entries(&self) -> Vec<(&str, Value)> {
         let mut entries: Vec<_> = self
             .0
@@ -68,14 +71,14 @@ impl AdminSettings {
         entries
     }
 
-    /// What this program can read of them; the rest has its default.
+    /// Returns the settings that this version can parse, with defaults for the rest.
     pub fn known(&self) -> SettingsSection {
         let entries = self.0.iter();
         let known = entries.filter_map(|(key, value)| Some((key, checked(key, value).ok()?)));
         serde_json::from_value(known.collect()).unwrap_or_default()
     }
 
-    /// The same, with those in force of the settings after 0.1.0 that it does not name.
+    /// Fills in omitted keys introduced after 0.1.0 from `current`.
     pub fn keeping(mut self, in_force: &Self) -> Self {
         for (key, value) in in_force.0.iter().filter(|(key, _)| is_newer(key)) {
             self.0.entry(key.clone()).or_insert_with(|| value.clone());
@@ -99,7 +102,8 @@ impl From<Settings> for AdminSettings {
 impl TryFrom<AdminSettings> for Settings {
     type Error = SettingsError;
 
-    /// Only what cannot be said in the ledger's own terms fails; the ledger judges the rest.
+    /// Fails only if the settings cannot be represented in the ledger's type. The ledger validates
+    /// the rest.
     fn try_from(mut sent: AdminSettings) -> Result<Self, SettingsError> {
         if let Some(key) = FIRST[..REQUIRED].iter().find(|key| !sent.0.contains_key(**key)) {
             return Err(wrong(key, "is missing: provide the complete settings"));
@@ -115,25 +119,26 @@ impl TryFrom<AdminSettings> for Settings {
     }
 }
 
-/// Whether a setting came after 0.1.0.
+/// Returns whether a key was introduced after 0.1.0.
 pub(crate) fn is_newer(key: &str) -> bool {
     !FIRST.contains(&key)
 }
 
-/// The scheme of a name, in any case of letters.
+/// Parses a scheme name, ignoring case.
 pub(crate) fn scheme(key: &str, name: &str) -> Result<Scheme, SettingsError> {
     let scheme = Choice::named(name).map_err(|problem| wrong(key, problem));
     Ok(scheme?.0)
 }
 
-/// A value that the section takes. Each is tried alone, so that an error has its key.
+/// Checks that a value deserializes into the section. Keys are checked one at a time, so that an
+/// error names its key.
 fn checked(key: &str, sent: &Value) -> Result<Value, SettingsError> {
     let value = written(key, sent)?;
     SettingsSection::deserialize(json!({key: value})).map_err(|error| wrong(key, error))?;
     Ok(value)
 }
 
-/// A value with its amounts as numbers.
+/// Converts the amounts in a value from decimal strings to numbers.
 fn written(key: &str, sent: &Value) -> Result<Value, SettingsError> {
     let mut value = sent.clone();
     for (key, text) in amounts(key, &mut value) {
@@ -144,7 +149,7 @@ fn written(key: &str, sent: &Value) -> Result<Value, SettingsError> {
     Ok(value)
 }
 
-/// The numbers in a value that travel as text, with their keys.
+/// Returns the numbers within a value that are sent as strings, with their keys.
 fn amounts<'a>(key: &'a str, value: &'a mut Value) -> Vec<(&'a str, &'a mut Value)> {
     match value {
         Value::Object(table) => {

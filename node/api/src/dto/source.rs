@@ -1,4 +1,4 @@
-//! Where an answer to an operator comes from.
+//! Identifies the node that produced an admin response.
 
 use raftpool_ledger::cluster::Leadership;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Blocks that pay the pool and are not in its books, as operators see and acknowledge them.
+//! Types for reviewing stray blocks, which pay the pool but are not in the ledger.
 
 use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};

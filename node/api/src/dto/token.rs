@@ -1,6 +1,6 @@
-//! Tokens of addresses, as operators make, see and revoke them.
+//! Types for creating, listing and revoking mining tokens.
 //!
-//! A token is in one answer and nowhere else: the one to the request that made it.
+//! A token's secret appears only in the response to the request that created it.
 
 use raftpool_ledger::view::{self, Beginning};
 use serde::{Deserialize, Serialize};
@@ -127,7 +127,7 @@ pub struct RequireTokenRequest {
 }
 
 /// Response of `POST /admin/v1/tokens/make`.
-// No `Debug`, so that the token gets into no log.
+// No `Debug`, to keep the token out of logs.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct TokenMade {
     /// Log index of the change.

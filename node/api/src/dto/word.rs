@@ -1,7 +1,7 @@
-//! Words of closed sets, as answers have them.
+//! String enums in API responses.
 //!
-//! A set is closed for the program that writes the answer. Whoever reads it may be older, so that a
-//! word it does not know is kept as it is and fails nothing.
+//! A client may be older than the node, so unknown values are preserved instead of failing
+//! deserialization.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -14,31 +14,28 @@ use utoipa::{PartialSchema, ToSchema};
 use super::settings::Choice;
 use crate::problem::Problem;
 
-/// A closed set, each of which has a word in answers.
+/// An enum that the API represents as a string.
 pub trait Words: Copy + PartialEq + 'static {
-    /// Name of the set in the document of the API.
+    /// Schema name in the OpenAPI document.
     const NAME: &'static str;
-    /// What the document says of it.
+    /// Schema description in the OpenAPI document.
     const ABOUT: &'static str;
 
-    /// All of them, in the order of the document.
+    /// Returns all variants, in the order in which the OpenAPI document lists them.
     fn all() -> impl Iterator<Item = Self>;
 
-    /// Its word.
+    /// Returns the variant's string representation.
     fn word(self) -> &'static str;
 }
 
-/// One of a set, or a word that only a newer program knows.
+/// A variant of `T`, or a value that only a newer version knows.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Word<T> {
-    /// One of the set.
     Known(T),
-    /// Something that this program has no name for.
     Unknown(Box<str>),
 }
 
 impl<T: Words> Word<T> {
-    /// The word itself.
     pub fn as_str(&self) -> &str {
         match self {
             Self::Known(known) => known.word(),
@@ -46,7 +43,7 @@ impl<T: Words> Word<T> {
         }
     }
 
-    /// The value of a request's field, in any case of letters.
+    /// Parses the value of the request field `field` as a known variant, ignoring case.
     pub(crate) fn known(&self, field: &str) -> Result<T, Problem> {
         let named = Choice::<T>::named(self.as_str()).map(|choice| choice.0);
         named.map_err(|why| Problem::field(field, why))
@@ -108,7 +105,7 @@ impl<T: Words> ToSchema for Word<T> {
     }
 }
 
-/// Text that is one of these.
+/// Returns the schema of a string that has one of the given values.
 pub(crate) fn one_of(about: &str, words: impl IntoIterator<Item = &'static str>) -> RefOr<Schema> {
     let text = ObjectBuilder::new()
         .schema_type(SchemaType::new(Type::String))

@@ -1,4 +1,4 @@
-//! How miners and workers are doing: their speed over several times, a state in words, sessions.
+//! Worker states, sessions, and hashrates over several periods.
 
 use std::collections::BTreeMap;
 
@@ -130,7 +130,8 @@ pub struct WorkerCounts {
 }
 
 impl Hashrates {
-    /// From the current hashrate, the work of all time, and spans of ten minutes, the oldest first.
+    /// Computes the rates from the current hashrate, the lifetime work, and ten-minute spans
+    /// ordered oldest first.
     pub(crate) fn new(ten_minutes: u64, work: u128, spans: &[view::Span], now_ms: u64) -> Self {
         let (hour, shares_of_hour) = rate_since(spans, now_ms, HOUR_MS);
         let (day, _) = rate_since(spans, now_ms, DAY_MS);
@@ -146,7 +147,8 @@ impl Hashrates {
     }
 }
 
-/// Work per second and shares since the first span that begins within the last `window_ms`.
+/// Returns the hashrate and share count since the first span that starts within the last
+/// `window_ms`.
 fn rate_since(spans: &[view::Span], now_ms: u64, window_ms: u64) -> (u64, u64) {
     let step_ms = Step::TenMinutes.length_ms();
     let start_ms = now_ms.saturating_sub(window_ms).div_ceil(step_ms) * step_ms;
@@ -159,7 +161,7 @@ fn rate_since(spans: &[view::Span], now_ms: u64, window_ms: u64) -> (u64, u64) {
     (u64::try_from(rate).unwrap_or(u64::MAX), shares)
 }
 
-/// The last day in spans of ten minutes.
+/// Returns a query for the last 24 hours in ten-minute spans.
 pub(crate) fn last_day(now_ms: u64) -> SeriesQuery {
     SeriesQuery {
         step: Step::TenMinutes,

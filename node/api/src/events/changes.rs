@@ -1,4 +1,4 @@
-//! What happened to blocks and payouts, from the journal.
+//! Reads block and payout events from the journal.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{EntryKind, JournalEntry, JournalQuery, LedgerView};
@@ -9,23 +9,22 @@ use crate::dto::event::{BlockChange, PayoutChange};
 use crate::json::to_text;
 use crate::privacy::redact_payout;
 
-/// Most changes of one read. A pool that was looked away from for longer is looked at anew.
+/// Maximum number of changes per read. A client that is further behind must fetch its data again.
 pub(super) const CHANGES_MAX: usize = 200;
 
-/// Most entries that one read looks at: a daily run may write thousands, none of which is a change.
+/// Maximum number of entries scanned per read. A daily run may write thousands that are not events.
 const ENTRIES_MAX: usize = 10_000;
 
-/// Entries of the journal read at a time.
+/// Number of journal entries per chunk.
 const CHUNK: usize = 100;
 
-/// What a change is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum About {
     Blocks,
     Payouts,
 }
 
-/// One change, ready to be told.
+/// A serialized change.
 #[derive(Debug, Clone)]
 pub(super) struct Change {
     /// Log index of the command.
@@ -35,8 +34,8 @@ pub(super) struct Change {
     pub(super) json: String,
 }
 
-/// What happened after the command of an index, in the order of the log; nothing when it is more than
-/// [`CHANGES_MAX`], or lies behind [`ENTRIES_MAX`] entries.
+/// Returns the changes after `index`, in log order. Returns `None` if there are more than
+/// [`CHANGES_MAX`] changes or the scan reaches [`ENTRIES_MAX`] entries.
 pub(super) fn changes_after(
     view: &LedgerView<'_>,
     index: u64,
@@ -51,7 +50,8 @@ pub(super) fn changes_after(
             if entry.index <= index {
                 continue;
             }
-            // Paid work is gathered under the index of an hour's first command, and is no event.
+            // Paid work is aggregated under the index of an hour's first command, and is not an
+            // event.
             let change = match (entry.kind, entry.block_number, entry.payout_id) {
                 (EntryKind::WorkPaid | EntryKind::FundsMoved, ..) => None,
                 (_, Some(number), _) => block_change(view, &entry, number)?,
@@ -105,7 +105,7 @@ fn payout_change(
 }
 
 fn told(index: u64, about: About, change: &impl Serialize) -> Option<Change> {
-    // These types have text for keys and nothing else that JSON could not hold.
+    // Serialization cannot fail: all map keys are strings and all values are representable in JSON.
     let json = to_text(change).ok()?;
     Some(Change { index, about, json })
 }

@@ -1,4 +1,4 @@
-//! The one task that reads for all streams, once a second while something changes.
+//! The task that reads the ledger for all streams, once a second while it is changing.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -23,61 +23,61 @@ use crate::reading::{At, Reader};
 use crate::server::connections::Connections;
 use crate::summary::PoolKept;
 
-/// Between two reads: one message a second and topic.
+/// Time between reads, which limits each topic to one message per second.
 const TICK: Duration = Duration::from_secs(1);
 
-/// Between two looks at the nodes, which asks all of them.
+/// Time between polls of the cluster status. Each poll queries every node.
 const NODES_EVERY: Duration = Duration::from_secs(5);
 
-/// Ticks that are kept for streams whose client does not read: about a minute.
+/// Number of ticks buffered for slow clients: about one minute.
 const TICKS_KEPT: usize = 64;
 
-/// Workers of one piece of news.
+/// Maximum number of workers in a miner event.
 const WORKERS_MAX: usize = 100;
 
-/// Before a stream's first look at a miner, work of so long counts as new.
+/// The first event for a miner includes the workers that had a share within this period.
 const NEWS_MS: u64 = 600_000;
 
-/// What streams share.
+/// State shared by all streams.
 pub(crate) struct Hub {
     pub(super) reader: Reader,
-    /// The pool, read once for streams and for whoever asks otherwise.
+    /// Cached pool summary, shared between streams and ordinary requests.
     pub(super) pool: Arc<PoolKept>,
     pub(super) ticks: broadcast::Sender<Arc<Tick>>,
-    /// Addresses that streams are about, with their number.
+    /// Number of streams watching each address.
     watched: Mutex<HashMap<String, usize>>,
-    /// The nodes as they were seen last, as JSON; empty before the first look.
+    /// The latest node list as JSON; empty before the first poll.
     pub(super) nodes: watch::Sender<Arc<str>>,
     /// Base URLs of the nodes' APIs.
     api_urls: watch::Sender<Vec<String>>,
-    /// The cluster's id; empty before the first look.
+    /// Empty before the first poll.
     cluster_id: watch::Sender<String>,
-    /// Places of the streams.
+    /// Limits the number of open streams.
     pub(super) places: Connections,
-    /// The running program and its pages.
+    /// Identifies the running binary and the site that it serves.
     pub(super) build: String,
-    /// Longest life of a stream.
+    /// Maximum lifetime of a stream.
     pub(super) stream_age_max: Duration,
     pub(super) stopped: watch::Receiver<bool>,
 }
 
-/// What changed up to an index.
+/// The updates up to a log index.
 pub(super) struct Tick {
-    /// The index of the tick before.
+    /// Log index of the previous tick.
     pub(super) from: u64,
-    /// What is told up to here.
+    /// Log index up to which this tick is complete.
     pub(super) index: u64,
-    /// In the order of the log.
+    /// In log order.
     pub(super) changes: Vec<Change>,
-    /// The pool, as JSON; none while nobody listens.
+    /// The pool summary as JSON; `None` if there are no subscribers.
     pub(super) pool: Option<Arc<str>>,
-    /// The nodes, as JSON, when they were looked at.
+    /// The node list as JSON, if it was polled since the previous tick.
     pub(super) nodes: Option<Arc<str>>,
-    /// News of the miners that streams are about, as JSON, by address.
+    /// Updates for watched miners as JSON, by address.
     pub(super) miners: HashMap<String, Arc<str>>,
 }
 
-/// How a miner was at the last look.
+/// A miner's state at the previous read, used to detect changes.
 #[derive(Clone, PartialEq, Eq)]
 struct Known {
     shares: u64,
@@ -86,7 +86,7 @@ struct Known {
 }
 
 impl Hub {
-    /// Begins to read; ends when `stopped` changes.
+    /// Spawns the background tasks, which run until `stopped` changes.
     pub(crate) fn start(
         reader: Reader,
         pool: Arc<PoolKept>,
@@ -114,12 +114,12 @@ impl Hub {
         hub
     }
 
-    /// Base URLs of the nodes' APIs, as browsers reach them, as they were seen last.
+    /// Returns the known base URLs at which browsers reach the nodes' APIs.
     pub(crate) fn api_urls(&self) -> Vec<String> {
         self.api_urls.borrow().clone()
     }
 
-    /// The id of the cluster; waits for the first look at the nodes.
+    /// Returns the cluster ID, waiting for the first poll of the nodes if necessary.
     pub(crate) async fn cluster_id(&self) -> Option<String> {
         let mut known = self.cluster_id.subscribe();
         let known = known.wait_for(|id| !id.is_empty()).await;
@@ -127,11 +127,12 @@ impl Hub {
     }
 
     async fn run(self: Arc<Self>, mut stopped: watch::Receiver<bool>) {
-        // A node that has just started has nothing to tell yet, and others to read for.
+        // Delay the first tick: a node that has just started has no events yet, and other reads to
+        // serve.
         let mut ticks = tokio::time::interval_at(Instant::now() + TICK, TICK);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut events = self.reader.events();
-        // Up to where the log is applied, and was when it was read last.
+        // The applied index now, and at the time of the last read.
         let (mut applied, mut read_up_to) = (0, None);
         let mut position = None;
         let mut known = HashMap::new();
@@ -165,7 +166,7 @@ impl Hub {
         }
     }
 
-    /// Reads what changed and tells it; gives the new position unless the read failed.
+    /// Reads and publishes the changes. Returns the new position, or `None` if the read failed.
     async fn tick(
         &self,
         position: Option<u64>,
@@ -177,18 +178,21 @@ impl Hub {
         let (before, ticks) = (known.clone(), self.ticks.clone());
         let pool = Arc::clone(&self.pool);
         let query = move |view: &LedgerView<'_>| {
-            // Of the newest command: entries without one change nothing, and are told of by nobody.
+            // The index of the latest command. Log entries without a command change nothing and
+            // produce no events.
             let index = view.index()?;
             if position == Some(index) {
                 return Ok((index, None));
             }
             let from = position.unwrap_or(index);
-            // Counted once the view exists: a stream that opens later reads this state itself.
+            // Count subscribers after the view is opened: a stream that opens later reads this
+            // state itself.
             let is_heard = ticks.receiver_count() > 0;
             let looked = look(view, from, &watched, before, is_heard.then_some(&*pool))?;
             Ok((index, Some(looked)))
         };
-        // A node that is busy tells it a second later, and one whose ledger is gone logs it.
+        // Errors are ignored: a busy node retries on the next tick, and an unreadable ledger is
+        // already logged.
         let read = self.reader.read(None, query).await.ok()?;
         let (index, looked) = read.value;
         let Some(looked) = looked else {
@@ -211,7 +215,7 @@ impl Hub {
             let text = to_text(&news).ok()?;
             Some((news.address, Arc::from(text)))
         });
-        // Without a stream nobody hears it.
+        // Sending fails only if no stream is open.
         let _ = self.ticks.send(Arc::new(Tick {
             from: looked.from,
             index,
@@ -222,7 +226,8 @@ impl Hub {
         }));
     }
 
-    /// Looks at the nodes now and then: pages may go to any of them, and streams tell of them.
+    /// Polls the cluster status periodically, for the `nodes` topic and for the API URLs that pages
+    /// may fail over to.
     async fn look_at_nodes(
         self: Arc<Self>,
         control: Arc<dyn ClusterControl>,
@@ -240,7 +245,7 @@ impl Hub {
             let nodes = Nodes::from(status);
             let urls = nodes.items.iter().filter_map(|node| node.api_url.clone());
             let urls: Vec<_> = urls.collect();
-            // A node that is away for a moment is one that pages should still try.
+            // Keep known URLs, because pages should still try a node that is briefly unreachable.
             if !urls.is_empty() {
                 self.api_urls.send_modify(|known| {
                     known.extend(urls);
@@ -248,7 +253,7 @@ impl Hub {
                     known.dedup();
                 });
             }
-            // Last: whoever waits for it knows the addresses as well.
+            // Set this last, so that tasks waiting for the cluster ID also see the URLs.
             self.cluster_id.send_replace(cluster_id);
             if let Ok(text) = to_text(&nodes) {
                 self.nodes.send_replace(text.into());
@@ -256,7 +261,7 @@ impl Hub {
         }
     }
 
-    /// Has the hub look at miners until the answer is dropped.
+    /// Watches the given miners until the returned guard is dropped.
     pub(super) fn watch(self: &Arc<Self>, addresses: &[String]) -> Watched {
         let mut watched = lock(&self.watched);
         for address in addresses {
@@ -266,7 +271,7 @@ impl Hub {
     }
 }
 
-/// Addresses that one stream is about.
+/// Keeps a stream's addresses watched until it is dropped.
 pub(super) struct Watched {
     hub: Arc<Hub>,
     addresses: Vec<String>,
@@ -286,14 +291,14 @@ impl Drop for Watched {
     }
 }
 
-/// The counts are never left half changed, so a panic elsewhere does not spoil them.
+/// Ignores poisoning: the counts are never left partially updated.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// What one read found.
+/// The result of one read.
 struct Looked {
-    /// The changes are all there are after this index.
+    /// `changes` contains every change after this index.
     from: u64,
     changes: Vec<Change>,
     pool: Option<Pool>,
@@ -308,7 +313,7 @@ fn look(
     before: HashMap<String, Known>,
     pool: Option<&PoolKept>,
 ) -> Result<Looked, StateError> {
-    // So much in a second happens only after a snapshot; streams notice it by the gap.
+    // This many changes in one second happen only after a snapshot. Streams detect the gap.
     let (from, changes) = match changes_after(view, from)? {
         Some(changes) => (from, changes),
         None => (view.index()?, Vec::new()),
@@ -316,7 +321,7 @@ fn look(
     let mut looked = Looked {
         from,
         changes,
-        // Counted anew: nobody may be told anything after this for a long time.
+        // Force fresh counts, because this may be the last update for a long time.
         pool: pool.map(|kept| kept.read(view, Some(view.index()?))).transpose()?,
         news: Vec::new(),
         known: before,
@@ -341,7 +346,6 @@ fn look(
 }
 
 impl Looked {
-    /// Nothing happened.
     fn quiet(index: u64) -> Self {
         Self {
             from: index,
@@ -368,7 +372,7 @@ impl Known {
     }
 }
 
-/// How a miner is now, for a stream that has just begun.
+/// Returns a miner's current state for a newly opened stream.
 pub(super) fn first_news(view: &LedgerView<'_>, address: &str) -> Result<MinerNews, StateError> {
     let (miner, window_score) = (view.miner(address)?, view.totals()?.window_score);
     let since_ms = view.time_ms()?.saturating_sub(NEWS_MS);
@@ -382,7 +386,7 @@ fn news_of(
     window_score: u128,
     since_ms: u64,
 ) -> Result<MinerNews, StateError> {
-    // The ledger bounds the workers of one miner, so this read is bounded as well.
+    // The ledger limits the number of workers per miner, so this read is bounded.
     let mut workers = view.workers(address, None, usize::MAX)?;
     workers.retain(|worker| worker.last_share_ms > 0 && worker.last_share_ms >= since_ms);
     workers.sort_by_key(|worker| std::cmp::Reverse(worker.last_share_ms));
@@ -396,7 +400,7 @@ fn news_of(
     })
 }
 
-/// When a stream that begins now has to end.
+/// Returns the time at which a stream opened now must close.
 pub(super) fn end_of(hub: &Hub) -> Instant {
     Instant::now() + hub.stream_age_max
 }

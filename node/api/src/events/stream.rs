@@ -1,4 +1,4 @@
-//! One stream: its place in the log, and what its client is told next.
+//! A single event stream: its position in the log and its queue of pending events.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -27,22 +27,22 @@ use crate::reading::At;
 use crate::server::connections::Slot;
 use crate::summary::PoolKept;
 
-/// Silence after which something is said, so that proxies and clients know that the stream lives.
+/// Idle time after which a ping is sent, so that proxies and clients know that the stream is alive.
 const PING_EVERY: Duration = Duration::from_secs(15);
 
-/// How far a client may be ahead of this node, which has not come to what another one told already;
-/// more than that is no index of this log.
+/// Maximum number of entries by which a client may be ahead of this node after reading from another
+/// one. An ID further ahead is assumed not to belong to this log.
 const AHEAD_MAX: u64 = 100_000;
 
-/// A stream that is open.
+/// An open stream.
 struct Client {
     hub: Arc<Hub>,
     topics: Topics,
     ticks: broadcast::Receiver<Arc<Tick>>,
     stopped: watch::Receiver<bool>,
-    /// Every change up to here was told, or is not to be told.
+    /// Every change up to this index has been queued or skipped.
     position: u64,
-    /// Whether ticks were missed, so that everything has to be asked for anew.
+    /// Whether ticks were missed, so that the client must fetch its data again.
     is_lost: bool,
     pending: VecDeque<Event>,
     said_at: Instant,
@@ -51,10 +51,10 @@ struct Client {
     _place: Slot,
 }
 
-/// What a stream begins with.
+/// The data sent when a stream opens.
 struct Beginning {
     index: u64,
-    /// Nothing when they are too many.
+    /// `None` if there are too many to replay.
     changes: Option<Vec<Change>>,
     pool: Option<At<Pool>>,
     miners: Vec<MinerNews>,
@@ -63,7 +63,9 @@ struct Beginning {
 /// Opens a stream for a client that has read up to `last_id`.
 ///
 /// # Errors
-/// When the address or the node has as many streams as it may, or the ledger cannot be read.
+///
+/// Fails if the IP address or the node has reached its stream limit, or if the ledger cannot be
+/// read.
 pub(crate) async fn open(
     hub: &Arc<Hub>,
     node_id: u64,
@@ -76,7 +78,7 @@ pub(crate) async fn open(
         let detail = "close another stream from this IP address, or try another node";
         Problem::new(problem::TOO_MANY_STREAMS, detail).retry_after(10)
     })?;
-    // Before the read, so that no tick falls between the two.
+    // Subscribe before reading, so that no tick is missed in between.
     let (ticks, watched) = (hub.ticks.subscribe(), hub.watch(&topics.miners));
     let wanted = topics.clone();
     let pool = Arc::clone(&hub.pool);
@@ -125,7 +127,7 @@ impl Client {
     fn greet(&mut self, node_id: u64, beginning: Beginning, last_id: Option<u64>) {
         let index = beginning.index;
         let hello = Hello { node_id, index, build: self.hub.build.clone() };
-        // Without an id: what was missed is not told yet.
+        // No event ID, because the missed changes have not been sent yet.
         self.push(None, "hello", &json(&hello));
         self.position = last_id.unwrap_or(index);
         let ahead = last_id.map_or(0, |last_id| last_id.saturating_sub(index));
@@ -134,7 +136,8 @@ impl Client {
             None => self.reset(index, ResetReason::TooOld),
             Some(changes) => {
                 self.tell(&changes);
-                // A client that is ahead has been told by another node what this one has not done.
+                // A client that is ahead has received changes from another node that this one has
+                // not applied yet.
                 self.position = index.max(last_id.unwrap_or(0));
             }
         }
@@ -185,7 +188,7 @@ impl Client {
             self.tell(&tick.changes);
             self.position = self.position.max(tick.index);
         }
-        // What is older than what was told already is no news.
+        // Skip snapshots that are older than the client's position.
         if self.position > tick.index {
             return;
         }
@@ -203,7 +206,7 @@ impl Client {
         }
     }
 
-    /// Reads what lies between this stream's place and a tick.
+    /// Reads the changes between this stream's position and a tick.
     async fn catch_up(&mut self, tick: &Tick) {
         let (from, until) = (self.position, tick.index);
         let query = move |view: &LedgerView<'_>| changes_after(view, from);
@@ -217,8 +220,9 @@ impl Client {
         }
     }
 
-    /// Tells changes after this stream's place: neighbours of one topic in one message, whose id is
-    /// the last one's, so that a client that gets no further knows its place exactly.
+    /// Queues the changes after this stream's position. Consecutive changes of one topic share a
+    /// message whose ID is the last change's index, so a client that disconnects knows its exact
+    /// position.
     fn tell(&mut self, changes: &[Change]) {
         let is_wanted = |change: &&Change| {
             let is_topic = match change.about {
@@ -258,6 +262,6 @@ impl Client {
 }
 
 fn json(value: &impl Serialize) -> String {
-    // These types have text for keys and nothing else that JSON could not hold.
+    // Serialization cannot fail: all map keys are strings and all values are representable in JSON.
     to_text(value).unwrap_or_default()
 }

@@ -1,4 +1,4 @@
-//! What a stream is about.
+//! Topic selection for an event stream.
 
 use utoipa::openapi::Object;
 
@@ -6,10 +6,9 @@ use crate::parameters::{Cursor, Kind};
 use crate::problem::Problem;
 use crate::typed::{is_address, shorten};
 
-/// Most miners that one stream is about.
+/// Maximum number of miners that one stream can watch.
 const MINERS_MAX: usize = 4;
 
-/// The topics of one stream.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Topics {
     pub(crate) pool: bool,
@@ -25,7 +24,7 @@ impl Default for Topics {
     }
 }
 
-/// A list with commas.
+/// Parsed from a comma-separated list.
 impl Kind for Topics {
     fn form() -> Object {
         Cursor::form()

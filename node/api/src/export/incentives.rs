@@ -1,5 +1,5 @@
-//! What rebates, commissions and bonuses were computed from. Days are those of UTC, counted from the
-//! Unix epoch.
+//! Export rows with the inputs of rebates, commissions and bonuses. Days are UTC days, counted from
+//! the Unix epoch.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -14,94 +14,94 @@ use super::work::MovedDays;
 use super::{CHUNK, ExportRow};
 use crate::number::Decimal;
 
-/// Most days between the end of a period and the day of the run that pays its bonus.
+/// Maximum number of days between the end of a period and the run that pays its bonus.
 const BONUS_LATE_DAYS_MAX: u64 = 31;
 
-/// The rules from a moment on; all empty when they were switched off.
+/// The rules in effect from `time_ms`. All fields are empty if incentives were disabled.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RulesRow {
     /// Ledger time of the change.
     pub time_ms: u64,
-    /// The best one that a miner reaches counts.
+    /// The best tier that a miner qualifies for applies.
     pub tiers: Vec<TierRow>,
-    /// Rebates by hand.
+    /// Rebates that the operator set for individual addresses.
     pub address_rebates_bps: BTreeMap<String, u32>,
-    /// The referrer's part of the fees after the rebate.
+    /// The referrer's portion of the fees after the rebate.
     pub referral_bps: u32,
-    /// The pot's part of them.
+    /// The bonus pool's portion of the fees after the rebate.
     pub pot_bps: u32,
 }
 
-/// One of the tiers.
+/// A fee tier.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TierRow {
-    /// Hashes per second that it asks for.
+    /// Required hashrate, in hashes per second.
     pub hashrate_min: Decimal,
-    /// Loyal days that it asks for.
+    /// Required number of active days.
     pub days_min: u32,
-    /// What it gives back.
+    /// Portion of the fees that is rebated.
     pub rebate_bps: u32,
 }
 
-/// What came of one day for one miner.
+/// A miner's incentive credits for one day.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreditRow {
     /// The miner's address.
     pub miner: String,
-    /// The day; its run began on the next one.
+    /// The credited day. Its run started on the following day.
     pub day: u64,
-    /// The fees in the miner's lines since its last credit.
+    /// Sum of the fees in the miner's lines since its previous credit.
     pub fee_atomic: Decimal,
-    /// What was set aside of them: rebate, referrer and pot together get no more.
+    /// Portion of those fees that was set aside. It caps the sum of the rebate, commission and
+    /// bonus pool contribution.
     pub set_aside_atomic: Decimal,
-    /// How many addresses were counted together; none on a day without fees.
+    /// Number of addresses that were counted together; 0 on a day without fees.
     pub addresses: u32,
-    /// Their hashes per second.
+    /// Their combined hashrate, in hashes per second.
     pub hashrate: Decimal,
-    /// Their loyal days.
+    /// Their number of active days.
     pub loyal_days: u32,
-    /// The part of the fees that the rules give for that.
+    /// The rebate rate that the rules give for that hashrate and number of days.
     pub rebate_bps: u32,
-    /// What the miner got back.
     pub rebate_atomic: Decimal,
-    /// What its referrer got.
+    /// Commission paid to the miner's referrer.
     pub to_referrer_atomic: Decimal,
-    /// What went into the pot.
+    /// Contribution to the bonus pool.
     pub to_pot_atomic: Decimal,
-    /// What the miner got as the payee of referrers.
+    /// Commissions that the miner received as a referrer's payee.
     pub commission_atomic: Decimal,
-    /// The addresses whose work rows give the hashrate and loyal days; empty if the ledger cannot tell.
+    /// The addresses whose work rows determine the hashrate and active days; empty if unknown.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub work_of: Vec<String>,
 }
 
-/// The bonus of one period; its parts follow.
+/// The bonus for one period. Its parts follow it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BonusRow {
-    /// The period's first day.
+    /// First day of the period.
     pub first_day: u64,
-    /// Its last one, which its entries name.
+    /// Last day of the period, by which journal entries refer to it.
     pub day: u64,
-    /// The pool's work in it.
+    /// The pool's work in the period.
     pub pool_work: Decimal,
-    /// The work that reached the mark.
+    /// Work required to qualify.
     pub mark_work: Decimal,
-    /// The work of all parts.
+    /// Total work of all parts.
     pub shared_work: Decimal,
-    /// What the pot held.
+    /// Size of the bonus pool.
     pub pot_atomic: Decimal,
-    /// A smaller pot is not paid.
+    /// Minimum size at which the bonus pool is paid.
     pub pot_min_atomic: Decimal,
-    /// What was paid of it.
+    /// Amount paid from the bonus pool.
     pub paid_atomic: Decimal,
-    /// False while parts are still to be paid.
+    /// False while some parts are still unpaid.
     pub is_done: bool,
 }
 
-/// One miner's work in the period of a bonus; what it got is in its line of the journal.
+/// One miner's work in a bonus period. The amount that it received is in its journal line.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BonusPartRow {
-    /// The period's last day.
+    /// Last day of the period.
     pub day: u64,
     /// The miner's address.
     pub miner: String,
@@ -109,7 +109,7 @@ pub struct BonusPartRow {
     pub work: Decimal,
 }
 
-/// Every change of the rules, oldest first; none in a pool that never had any.
+/// Returns every change to the rules, oldest first. Empty if the pool has never had incentives.
 pub(super) fn rules(view: &LedgerView<'_>) -> Result<Vec<ExportRow>, StateError> {
     let (mut changes, mut before) = (Vec::new(), None);
     loop {
@@ -128,15 +128,15 @@ pub(super) fn rules(view: &LedgerView<'_>) -> Result<Vec<ExportRow>, StateError>
     Ok(rows.collect())
 }
 
-/// Every bonus with its parts, oldest first.
+/// Emits every bonus with its parts, oldest first.
 pub(super) fn export_bonuses(
     view: &LedgerView<'_>,
     emit: &mut dyn FnMut(ExportRow) -> ControlFlow<()>,
 ) -> Result<ControlFlow<()>, StateError> {
-    // There is one a week at most.
+    // No limit is needed: there is at most one bonus per week.
     let done = view.bonuses(None, usize::MAX)?.into_iter();
     let done: BTreeSet<u64> = done.map(|bonus| bonus.period.last_day).collect();
-    // The one that is being paid is in no list.
+    // A bonus that is still being paid is not listed, so check the recent days as well.
     let run_day = view.credit_run()?.day;
     let recent = (run_day.saturating_sub(BONUS_LATE_DAYS_MAX)..=run_day).collect();
     for &day in done.union(&recent) {
@@ -161,7 +161,7 @@ pub(super) fn export_bonuses(
     Ok(ControlFlow::Continue(()))
 }
 
-/// A miner's credits, oldest first; it has one a day at most.
+/// Returns a miner's credits, oldest first. There is at most one per day.
 pub(super) fn credits(
     view: &LedgerView<'_>,
     miner: &str,

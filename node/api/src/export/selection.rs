@@ -1,4 +1,4 @@
-//! Which lines of the journal are wanted.
+//! Filters for a partial export of the journal.
 
 use std::collections::BTreeMap;
 
@@ -6,30 +6,30 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::command::Account;
 use raftpool_ledger::view::{JournalEntry, JournalLine, JournalQuery, LedgerView};
 
-/// A part of the journal: what all that is given holds for.
+/// A journal filter. A row must match every field that is set.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Selection {
-    /// Changes of this account only.
+    /// Only changes to this account.
     pub account: Option<Account>,
-    /// Parts of this miner only, by canonical address.
+    /// Only lines of this miner, by canonical address.
     pub miner: Option<String>,
-    /// Entries about this block, by its number.
+    /// Only entries for this block.
     pub block_number: Option<u64>,
-    /// Entries about this payout.
+    /// Only entries for this payout.
     pub payout_id: Option<u64>,
-    /// Entries that began at this ledger time or later.
+    /// Only entries that started at or after this ledger time.
     pub since_ms: Option<u64>,
-    /// Entries that began before this ledger time.
+    /// Only entries that started before this ledger time.
     pub until_ms: Option<u64>,
 }
 
 impl Selection {
-    /// Whether the whole journal is wanted.
+    /// Returns whether the whole journal is selected.
     pub fn is_all(&self) -> bool {
         *self == Self::default()
     }
 
-    /// Where reading begins.
+    /// Returns the query that starts the scan.
     pub(crate) fn first_query(&self) -> JournalQuery {
         match (self.block_number, self.payout_id, self.since_ms) {
             (Some(number), ..) => JournalQuery::Block(number),
@@ -39,12 +39,12 @@ impl Selection {
         }
     }
 
-    /// Whether all later entries are too late.
+    /// Returns whether this entry, and therefore every later one, is past the selected time range.
     pub(crate) fn ends_before(&self, entry: &JournalEntry) -> bool {
         self.until_ms.is_some_and(|until_ms| entry.time_ms >= until_ms)
     }
 
-    /// The entry as far as it is wanted.
+    /// Returns the entry with only the selected amounts, or `None` if it is not selected.
     pub(crate) fn entry(&self, mut entry: JournalEntry) -> Option<JournalEntry> {
         let is_about = |wanted: Option<u64>, found| wanted.is_none() || wanted == found;
         let is_wanted = is_about(self.block_number, entry.block_number)
@@ -57,12 +57,13 @@ impl Selection {
         self.narrow(&mut entry.amounts).then_some(entry)
     }
 
-    /// A miner's part of a wanted entry as far as it is wanted.
+    /// Returns a line of a selected entry with only the selected amounts, or `None` if none remain.
     pub(crate) fn line(&self, mut line: JournalLine) -> Option<JournalLine> {
         self.narrow(&mut line.amounts).then_some(line)
     }
 
-    /// The one line of an entry that is wanted, if only one miner's are.
+    /// If a miner is selected, returns `Some` with its line in the entry, if any. Otherwise returns
+    /// `None`.
     pub(crate) fn only_line(
         &self,
         view: &LedgerView<'_>,
@@ -77,7 +78,8 @@ impl Selection {
         }
     }
 
-    /// Leaves what is wanted of the amounts; whether that is anything.
+    /// Removes the amounts that are not selected. Returns false if an account is selected and has
+    /// no amount.
     fn narrow(&self, amounts: &mut BTreeMap<Account, i64>) -> bool {
         match self.account {
             None => true,

@@ -1,4 +1,5 @@
-//! The daily work from which the standing of a credit is computed (promise P8).
+//! Exports the daily work from which a credit's hashrate and active days are computed (guarantee
+//! P8).
 
 use std::ops::{ControlFlow, RangeInclusive};
 
@@ -22,7 +23,7 @@ pub struct WorkRow {
     pub work: Decimal,
 }
 
-/// Every day with work of every miner.
+/// Emits a row for each miner and each day on which it had work.
 pub(super) fn export_work(
     view: &LedgerView<'_>,
     emit: &mut dyn FnMut(ExportRow) -> ControlFlow<()>,
@@ -43,7 +44,7 @@ pub(super) fn export_work(
     }
 }
 
-/// Oldest first.
+/// Returns a miner's work rows, oldest first.
 fn work_of(view: &LedgerView<'_>, miner: &str) -> Result<Vec<ExportRow>, StateError> {
     let mut rows = Vec::new();
     let mut query = SeriesQuery { step: Step::Day, since_ms: 0, before_ms: u64::MAX };
@@ -61,7 +62,7 @@ fn work_of(view: &LedgerView<'_>, miner: &str) -> Result<Vec<ExportRow>, StateEr
     }
 }
 
-/// The days whose work a rewind of the ledger's time has moved, after their credits were computed.
+/// Days whose work was moved by a rewind of ledger time after their credits were computed.
 pub(super) struct MovedDays(Vec<RangeInclusive<u64>>);
 
 impl MovedDays {
@@ -83,7 +84,8 @@ impl MovedDays {
         }
     }
 
-    /// The addresses whose work rows give a credit's standing; none if that cannot be told.
+    /// Returns the addresses whose work rows determine a credit's hashrate and active days. Empty
+    /// if they cannot be determined.
     pub(super) fn work_of(
         &self,
         view: &LedgerView<'_>,

@@ -1,4 +1,4 @@
-//! The paths that change groups and workers, by a session or a token of the account.
+//! Handlers that modify groups and workers. They require a session or an API token of the account.
 
 use axum::response::Response;
 use raftpool_ledger::command::by_user::Change;
@@ -187,7 +187,8 @@ fn group_name(typed: &str) -> Result<String, Problem> {
     name.ok_or_else(|| wrong("name", "a group name is required"))
 }
 
-/// People write `rack1-*` for `rack1-`; one that no name can begin with would take nobody, silently.
+/// Validates name prefixes. A trailing `*` is stripped, because users write `rack1-*` for `rack1-`.
+/// A prefix that cannot match any worker name is rejected, since it would silently have no effect.
 fn prefixes(user: &User, given: Vec<GroupPrefix>) -> Result<Vec<Prefix>, Problem> {
     let prefix = |given: GroupPrefix| {
         let text = trimmed(&given.text).trim_end_matches('*');

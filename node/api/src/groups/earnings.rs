@@ -1,5 +1,5 @@
-//! What a group has earned. The books credit addresses and know no workers' money, so each day's
-//! credits of an address are divided by the work of that day.
+//! Group earnings. The ledger credits addresses rather than workers, so each day's credits to an
+//! address are apportioned by that day's work.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::series::Step;
@@ -11,10 +11,10 @@ use crate::readers::Credits;
 
 const DAY_MS: u64 = Step::Day.length_ms();
 
-/// Days of an answer, today included.
+/// Number of days in a response, including today.
 const DAYS: u64 = 8;
 
-/// Most lines of statements that one answer reads; a fast chain has 17,280 blocks a day.
+/// Maximum number of statement lines that one request reads. A fast chain has 17,280 blocks a day.
 const LINES_READ_MAX: usize = 50_000;
 
 impl GroupEarnings {
@@ -51,11 +51,11 @@ impl GroupEarnings {
     }
 }
 
-/// The days of one address, and of the group's workers among its own.
+/// Daily work of one address, and of its workers that are in the group.
 struct Work {
     group: Spans,
     address: Vec<Span>,
-    /// The same two over all time.
+    /// Lifetime work of the group and of the address.
     ever: (u128, u128),
 }
 
@@ -79,13 +79,15 @@ impl Work {
         self.group.get(&start_ms).map_or(0, |day| day.work)
     }
 
-    /// Rounded down; the remainder is shown in no group. Blocks still pay after the work has
-    /// stopped, so a day without work goes by the last one with some.
+    /// Returns the group's share of a day's credits, rounded down; the remainder is not shown in
+    /// any group. Blocks still pay after work has stopped, so a day without work uses the last day
+    /// that had work.
     fn part_of(&self, credited_atomic: u64, start_ms: u64) -> u128 {
         let mut days = self.address.iter();
         let day = days.rfind(|day| day.start_ms <= start_ms && day.work > 0);
         let (part, whole) = day.map_or(self.ever, |day| (self.of_group(day.start_ms), day.work));
-        // Both lose what is beyond their first 64 bits, so that the product fits.
+        // Truncate both values to the 64 most significant bits of `whole`, so that the product
+        // fits.
         let excess = u64::BITS.saturating_sub(whole.leading_zeros());
         u128::from(credited_atomic) * (part.min(whole) >> excess) / (whole >> excess).max(1)
     }

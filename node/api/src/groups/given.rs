@@ -1,4 +1,4 @@
-//! Ids and addresses as requests about groups and notices give them.
+//! Parses the IDs and addresses in group and notification requests.
 
 use raftpool_ledger::view::User;
 
@@ -26,17 +26,19 @@ fn id(text: String) -> Result<u64, Problem> {
         .map_err(|wrong| Problem::new(problem::BAD_PATH, format!("id: {}", wrong.detail())))
 }
 
-/// An id within one account: above 0, and small enough for every reader of JSON.
+/// Returns a random ID for use within one account. It is positive and small enough for any JSON
+/// parser.
 pub(crate) fn new_id(issuer: &dyn TokenIssuer) -> u64 {
     crate::accounts::random_id(issuer) % (1 << 48) + 1
 }
 
-/// A field of the body that cannot be used.
+/// Returns an error for an invalid body field.
 pub(crate) fn wrong(field: &str, why: impl std::fmt::Display) -> Problem {
     Problem::field(field, why)
 }
 
-/// An address of the account as the ledger spells it; empty, which there means "each", for none.
+/// Resolves an address of the account to its canonical form. `None` becomes the empty string, which
+/// the ledger treats as every address.
 pub(crate) fn address(user: &User, typed: Option<&str>) -> Result<String, Problem> {
     let Some(typed) = typed.map(trimmed) else {
         return Ok(String::new());

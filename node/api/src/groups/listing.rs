@@ -1,4 +1,4 @@
-//! Pages of an account's workers, over all its addresses.
+//! Paginates an account's workers across all its addresses.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, User, UserWorker};
@@ -12,7 +12,6 @@ use crate::dto::worker::{OfflineAfter, WorkerHealth};
 use crate::parameters::shared::ByName;
 use crate::parameters::{Address, takes};
 
-/// Workers that are read at once.
 const WORKERS_AT_ONCE: usize = 500;
 
 takes! {
@@ -31,7 +30,7 @@ takes! {
     }
 }
 
-/// Every worker is one of these.
+/// The state by which workers are filtered. Every worker is in exactly one.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Sort {
     Active,
@@ -57,7 +56,8 @@ impl Words for Sort {
 }
 
 impl WorkersWanted {
-    /// A page; a short or empty one has a next when too many workers were passed over.
+    /// Returns a page of matching workers. If the scan limit is reached, the page may be short or
+    /// empty and still have a cursor.
     pub(super) fn find(
         &self,
         view: &LedgerView<'_>,

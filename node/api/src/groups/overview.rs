@@ -1,6 +1,6 @@
-//! The endpoints that total an account's addresses of one coin; read-only links may request them.
+//! Endpoints that total an account's addresses of one coin. Read-only links may use them.
 //!
-//! They read the records of addresses and none of workers, so no address is ever omitted.
+//! They read address records rather than worker records, so no address is ever omitted.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ use crate::private::not_kept;
 use crate::problem::Problem;
 use crate::reading::At;
 
-/// Payouts in one response. Older ones are listed for each address.
+/// Maximum number of payouts in a response. Older ones are listed per address.
 const PAYOUTS_MAX: usize = 10;
 
 /// Returns the work of all of the account's addresses as a time series.

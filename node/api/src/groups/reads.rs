@@ -1,6 +1,6 @@
-//! The paths that show groups and workers; read-only links may ask for all of them.
+//! Handlers that read groups and workers. Read-only links may use all of them.
 //!
-//! They read much, so none of them takes the turns that log-ins wait for.
+//! These reads are large, so they do not use the read permits that logins wait for.
 
 use axum::extract::State;
 use axum::response::Response;
@@ -158,7 +158,7 @@ pub(super) fn unknown_group(group: u64) -> String {
     format!("the account has no group {group}")
 }
 
-/// What `query` finds; nothing when the account has no such group.
+/// Runs `query`, or returns `None` if the account has no such group.
 fn about_group<T>(
     view: &LedgerView<'_>,
     user: u64,

@@ -1,4 +1,4 @@
-//! The workers of an account, read once and within a bound, and their sums by group.
+//! Reads an account's workers in one bounded pass and totals them by group.
 
 use std::collections::BTreeMap;
 
@@ -13,20 +13,21 @@ use crate::dto::rejects;
 use crate::dto::worker::{OfflineAfter, WorkerCounts};
 use crate::number::time_ms;
 
-/// Most workers that one answer looks at. One address has fewer, so it can always be asked for.
+/// Maximum number of workers that one request reads. A single address has fewer, so it can always
+/// be queried on its own.
 pub(super) const WORKERS_READ_MAX: usize = 25_000;
 
-/// Stands for the workers that are in no group.
+/// Group ID for workers that are not in any group.
 pub(super) const UNGROUPED: u64 = 0;
 
-/// Addresses, each with all of its workers.
+/// An account's addresses, each with all of its workers.
 pub(super) struct Roster {
     pub(super) addresses: Vec<(String, Vec<UserWorker>)>,
-    /// Whether no address was left out.
+    /// False if addresses were omitted because of [`WORKERS_READ_MAX`].
     pub(super) is_complete: bool,
 }
 
-/// An account's addresses of the view's coin in the order of their text, or the one that is asked for.
+/// Returns the account's addresses in the view's coin, sorted, or just the one that matches `only`.
 pub(super) fn addresses_of<'a>(
     view: &LedgerView<'_>,
     user: &'a User,

@@ -1,5 +1,5 @@
-//! A group's work over time, added up from the series that the ledger keeps anyway: a share knows of
-//! no group.
+//! A group's work over time, aggregated from the ledger's existing address and worker series.
+//! Shares are not recorded per group.
 
 use std::collections::BTreeMap;
 
@@ -10,31 +10,33 @@ use super::roster::{Roster, addresses_of, group_of};
 use crate::dto::group::GroupSeries;
 use crate::dto::series::Series;
 
-/// Most spans that one answer reads: a day in ten minutes of 2,000 workers, or in hours of 12,000.
+/// Maximum number of spans that one request reads: one day at ten-minute steps for 2,000 workers,
+/// or at hourly steps for 12,000.
 const SPANS_READ_MAX: usize = 300_000;
 
-/// Spans by when they begin.
+/// Spans by start time.
 pub(super) type Spans = BTreeMap<u64, Span>;
 
-/// What a group has of one address.
+/// A group's workers within one address.
 pub(super) struct Part<'a> {
     pub(super) address: &'a str,
-    /// The members, or all the others where these are fewer.
+    /// The group's members, or the address's other workers if there are fewer of those.
     workers: Vec<&'a str>,
-    /// Whether it is the address without `workers`, whose series is the sum of all of theirs.
+    /// Whether `workers` lists the non-members. Their series are then subtracted from the address's
+    /// series, which is the sum over all its workers.
     is_rest: bool,
-    /// All the work that the members ever did.
+    /// Lifetime work of the members.
     pub(super) work: u128,
 }
 
 impl<'a> Part<'a> {
-    /// One for each address that has members.
+    /// Returns a slice for each address that has members of the group.
     pub(super) fn all(roster: &'a Roster, group: u64) -> Vec<Self> {
         let addresses = roster.addresses.iter();
         addresses.filter_map(|(address, workers)| Self::of(address, workers, group)).collect()
     }
 
-    /// One for each address of the account, with all of its workers.
+    /// Returns a slice for each address of the account, covering all of its workers.
     pub(super) fn whole(view: &LedgerView<'_>, user: &'a User) -> Result<Vec<Self>, StateError> {
         let mut parts = Vec::new();
         for address in addresses_of(view, user, None) {
@@ -59,13 +61,13 @@ impl<'a> Part<'a> {
         Some(Self { address, workers: names.collect(), is_rest, work })
     }
 
-    /// How many spans of each series may be read.
+    /// Returns the maximum number of spans to read from each series.
     pub(super) fn spans_max(parts: &[Self]) -> u64 {
         let series: usize = parts.iter().map(|part| part.workers.len() + 1).sum();
         (SPANS_READ_MAX / series.max(1)).min(SPANS_MAX) as u64
     }
 
-    /// Adds its work to `sums`.
+    /// Adds this slice's work to `sums`.
     pub(super) fn add_to(
         &self,
         sums: &mut Spans,
@@ -103,7 +105,8 @@ fn book(sums: &mut Spans, spans: Option<Vec<Span>>, change: fn(u128, u128) -> u1
 }
 
 impl GroupSeries {
-    /// The newest spans of those asked for. Time is cut and never workers, so each span is exact.
+    /// Reads the most recent spans of the requested range. The read limit shortens the range and
+    /// never drops workers, so every span is exact.
     pub(super) fn read(
         view: &LedgerView<'_>,
         parts: &[Part<'_>],

@@ -1,4 +1,4 @@
-//! What is looked at, and for whom which of it counts.
+//! The readiness checks, and which of them apply to each kind of traffic.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,36 +12,33 @@ use crate::facts::{Condition, LiveFacts};
 use crate::privacy::redact;
 use crate::reading::Reader;
 
-/// How long the cluster may take to confirm that this node is up to date.
+/// Time allowed for the cluster to confirm that this node is up to date.
 const QUORUM_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How long a confirmation is good for. Anybody may ask `/readyz`, and each confirmation costs
-/// the cluster a round of messages.
+/// How long a confirmation is cached. `/readyz` is public, and each confirmation costs the cluster
+/// a round of messages.
 const QUORUM_REUSE: Duration = Duration::from_millis(200);
 
 /// How long a public probe waits for the ledger to redact a detail.
 const REDACTION_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What somebody is to be sent to this node for.
+/// The kind of traffic that readiness is checked for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Purpose {
-    /// Whatever there is.
     Everything,
-    /// To mine.
     Stratum,
-    /// To look at the pool.
     Api,
-    /// To find the node that leads.
+    /// Traffic that must reach the leader.
     Leader,
 }
 
-/// What `for` may say.
+/// The values of the `for` parameter.
 impl Words for Purpose {
     const NAME: &'static str = "Purpose";
     const ABOUT: &'static str = "The kind of traffic to check this node's readiness for.";
 
     fn all() -> impl Iterator<Item = Self> {
-        // Who says nothing means everything.
+        // `Everything` is selected by omitting the parameter.
         [Self::Stratum, Self::Api, Self::Leader].into_iter()
     }
 
@@ -56,7 +53,7 @@ impl Words for Purpose {
 }
 
 impl Purpose {
-    /// Which of the live conditions count for it.
+    /// Returns whether the named node condition applies to this purpose.
     fn counts(self, name: &str) -> bool {
         match self {
             Self::Everything => true,
@@ -67,12 +64,12 @@ impl Purpose {
     }
 }
 
-/// Looks at everything that health is about.
+/// Runs the health checks of one coin.
 pub(crate) struct Checks {
     cluster: Arc<dyn Cluster>,
     live: Arc<dyn LiveFacts>,
     reader: Reader,
-    /// The cluster's newest confirmation: asked for once for all who ask at the same time.
+    /// The latest quorum confirmation, shared by concurrent probes.
     quorum: Arc<Mutex<Option<(Instant, Condition)>>>,
 }
 
@@ -85,7 +82,7 @@ impl Checks {
         Arc::new(Self { cluster, live, reader, quorum: Arc::default() })
     }
 
-    /// The checks of another coin, which reuse the same confirmations of the quorum.
+    /// Returns the checks for another coin, which share the cached quorum confirmation.
     pub(crate) fn for_coin(&self, live: Arc<dyn LiveFacts>, reader: Reader) -> Arc<Self> {
         Arc::new(Self {
             cluster: Arc::clone(&self.cluster),
@@ -99,7 +96,7 @@ impl Checks {
         self.live.liveness()
     }
 
-    /// Every condition that counts for a purpose.
+    /// Evaluates every condition that applies to `purpose`.
     pub(super) async fn readiness(&self, purpose: Purpose) -> Vec<Condition> {
         let mut conditions = match purpose {
             Purpose::Everything => vec![
@@ -109,7 +106,7 @@ impl Checks {
             ],
             Purpose::Stratum => vec![self.leader_known(), self.quorum_confirmed().await],
             Purpose::Api => vec![self.ledger_readable().await],
-            // One that was cut off may still take itself for the leader.
+            // A partitioned node may still believe that it is the leader.
             Purpose::Leader => vec![self.leads(), self.quorum_confirmed().await],
         };
         let live = self.live.conditions().into_iter();
@@ -117,7 +114,7 @@ impl Checks {
         conditions
     }
 
-    /// Removes hidden addresses from the state of payouts, the only condition that can name a miner.
+    /// Removes hidden addresses from the `payouts` condition, the only one that can name a miner.
     pub(super) async fn redact(&self, conditions: &mut [Condition]) {
         for condition in conditions.iter_mut().filter(|it| it.name == "payouts") {
             let mut detail = std::mem::take(&mut condition.detail);

@@ -1,8 +1,7 @@
-//! The listener for probes and for Prometheus: plain HTTP, by default for this machine alone.
+//! The listener for probes and Prometheus. It serves plain HTTP, by default only on loopback.
 //!
-//! It shares nothing with the API's that visitors could use up: it has connections, reads of the
-//! ledger and patience of its own, and no limit of requests, since those who may reach it are the
-//! operator's own.
+//! It has its own connection limit, ledger reads and timeouts, so public API traffic cannot starve
+//! it. It has no rate limit, because only the operator's systems can reach it.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -30,7 +29,7 @@ use crate::routes;
 use crate::server::accept::{Bounds, Door, Listening};
 use crate::server::serving::Patience;
 
-/// Probes and scrapers are few, but a balancer may open a connection for each probe.
+/// There are few probes and scrapers, but a load balancer may open a connection per probe.
 const BOUNDS: Bounds = Bounds {
     connections_max: 128,
     connections_per_ip_max: 64,
@@ -41,12 +40,12 @@ const BOUNDS: Bounds = Bounds {
     shutdown_timeout: Duration::from_secs(1),
     proxies: Vec::new(),
 };
-/// Reads of the ledger at the same time.
+/// Maximum number of concurrent ledger reads.
 const READS_MAX: usize = 4;
 
-/// What health is told from.
+/// Dependencies of the health server.
 pub struct HealthParts {
-    /// The cluster; only read.
+    /// Used only for reads.
     pub cluster: Arc<dyn Cluster>,
     /// The supported coins, including the default coin.
     pub coins: Vec<HealthCoinParts>,
@@ -54,26 +53,22 @@ pub struct HealthParts {
 
 /// The sources of one coin's readiness and metrics.
 pub struct HealthCoinParts {
-    /// The coin.
     pub id: CoinId,
-    /// What only the running process knows.
     pub live: Arc<dyn LiveFacts>,
-    /// The coin's metrics; those of the default coin are the process's.
+    /// The coin's metrics. The default coin's registry also holds the process-wide metrics.
     pub registry: Registry,
 }
 
-/// Why there is no listener for probes.
+/// Failure to bind the probe listener.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot listen on {address} for health probes")]
 pub struct HealthError {
-    /// The address.
     pub address: SocketAddr,
-    /// What the system said.
     #[source]
     pub source: std::io::Error,
 }
 
-/// A running listener for probes. Dropping it ends it at once.
+/// A running probe listener. Dropping it stops it immediately.
 pub struct HealthServer(Listening);
 
 #[derive(Clone)]
@@ -83,10 +78,7 @@ struct Health {
 }
 
 impl HealthServer {
-    /// Starts to listen and answer.
-    ///
-    /// # Errors
-    /// When the address cannot be listened on.
+    /// Binds `address` and starts serving.
     pub async fn start(address: SocketAddr, parts: HealthParts) -> Result<Self, HealthError> {
         let (stop, _) = watch::channel(false);
         let listening =
@@ -96,12 +88,11 @@ impl HealthServer {
         Ok(Self(listening))
     }
 
-    /// Where it listens.
     pub fn local_addr(&self) -> SocketAddr {
         self.0.local_addr()
     }
 
-    /// Stops listening and ends; after that nothing here holds on to the facts.
+    /// Stops the server. Afterwards it holds no reference to any [`NodeInfoSource`].
     pub async fn shutdown(self) {
         self.0.shutdown().await;
     }
@@ -110,7 +101,7 @@ impl HealthServer {
 /// As on the API's listener, `/api/v1/coins/{name}/readyz` reaches that coin's router.
 fn router(parts: HealthParts) -> Router {
     let HealthParts { cluster, coins } = parts;
-    // Probes never ask for an index.
+    // Probes never pass `min_index`, so reads do not need to wait.
     let reader = Reader::new(cluster.clone(), READS_MAX, Duration::ZERO);
     let registries = coins.iter().map(|coin| (coin.id, coin.registry.clone()));
     let scraped = Scraped::new(reader.clone(), registries.collect());

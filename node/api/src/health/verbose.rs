@@ -1,10 +1,10 @@
-//! Conditions as lines of text, in the form that Kubernetes has for them.
+//! Formats health conditions as text, in the style of Kubernetes' verbose probes.
 
 use std::fmt::Write;
 
 use crate::facts::Condition;
 
-/// One line for each condition, and one for all of them.
+/// Returns one line per condition, followed by the overall result.
 pub(super) fn lines(name: &str, conditions: &[Condition]) -> String {
     let mut text = String::new();
     for condition in conditions {
@@ -24,7 +24,7 @@ pub(super) fn lines(name: &str, conditions: &[Condition]) -> String {
     text
 }
 
-/// Details may quote what a daemon said.
+/// Replaces control characters, because details may quote a daemon's response.
 fn one_line(detail: &str) -> String {
     detail.replace(char::is_control, " ")
 }

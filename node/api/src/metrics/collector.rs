@@ -1,4 +1,5 @@
-//! Reads the ledger and the node's facts at scrape time: nothing can drift from the books.
+//! Reads the ledger and the node's state at scrape time, so that metrics cannot drift from the
+//! ledger.
 
 use std::sync::{Arc, Weak};
 
@@ -18,13 +19,13 @@ use crate::facts::{LiveFacts, NodeFacts};
 use crate::number::age_ms;
 use crate::reading::read_at;
 
-/// 2^64, the unit of scores. Metrics are floats; the exact numbers are in the API.
+/// 2^64, the score of one block's expected work. Metrics are floats; the API has the exact values.
 const SCORE_ONE: f64 = 18_446_744_073_709_551_616.0;
 
-/// Everything that one coin shows to Prometheus besides the request counts.
+/// Collects all of a coin's metrics except the request counts.
 ///
-/// The registry outlives the API, and the parts of the node hold the registry: it must not keep
-/// them alive in turn. A collector whose node has ended shows nothing.
+/// The registry outlives the API and is held by the node's components, so the collector uses weak
+/// references to avoid a cycle. It reports nothing once the node has stopped.
 pub(crate) struct PoolCollector {
     coin: CoinId,
     cluster: Weak<dyn Cluster>,
@@ -34,7 +35,7 @@ pub(crate) struct PoolCollector {
 }
 
 struct Books {
-    /// None until the coin has been added.
+    /// `None` until the coin has been added.
     params: Option<CoinParams>,
     totals: Totals,
     accounts: Accounts,
@@ -45,12 +46,11 @@ struct Books {
     lateness: Lateness,
     network_fees: Option<NetworkFees>,
     strays: StrayCounts,
-    /// Only where a scheme is offered that is paid from it.
+    /// `None` unless a scheme funded by the reserve is offered.
     reserve: Option<Reserve>,
 }
 
 impl PoolCollector {
-    /// A collector over the cluster and the node's facts.
     pub(crate) fn new(
         coin: CoinId,
         cluster: &Arc<dyn Cluster>,
@@ -68,7 +68,7 @@ impl PoolCollector {
         let mut families = Vec::new();
         let (now_ms, facts) = (self.clock.now_ms(), live.node());
         let read = read_at(cluster, |view| Books::read(view, now_ms));
-        // The series of the process exist once, with the default coin.
+        // Process-wide series are reported once, by the default coin.
         if self.coin.is_default() {
             let is_readable = number(read.is_ok());
             families.push(gauge(&self.desc.fq_name, &self.desc.help, is_readable));

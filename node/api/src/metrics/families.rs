@@ -1,4 +1,4 @@
-//! Families of metrics that were computed elsewhere.
+//! Builds metric families from precomputed values.
 
 use prometheus::proto::{Counter, Gauge, LabelPair, Metric, MetricFamily, MetricType};
 
@@ -40,7 +40,7 @@ pub(super) fn counters<'a, const N: usize>(
     family(name, help, MetricType::COUNTER, metrics.collect())
 }
 
-/// Puts a label before the others in every series of a family.
+/// Prepends a label to every series in a family.
 pub(super) fn add_label(family: &mut MetricFamily, name: &str, value: &str) {
     for metric in family.mut_metric() {
         let mut labels = metric.take_label();

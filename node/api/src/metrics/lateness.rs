@@ -1,4 +1,4 @@
-//! Found blocks by how many heights late they were, and what became of them.
+//! Metrics of block outcomes, grouped by how many heights late each block was.
 
 use prometheus::proto::MetricFamily;
 use raftpool_ledger::view::{LATENESS_CLASSES, Lateness};
@@ -6,8 +6,7 @@ use raftpool_ledger::view::{LATENESS_CLASSES, Lateness};
 use super::families::gauges;
 use crate::dto::lateness::difference;
 
-/// Adds the families of the blocks' fate by lateness. They are gauges, since the oldest blocks
-/// leave what is added up.
+/// Appends the block delay metrics. They are gauges, because old blocks drop out of the totals.
 pub(super) fn collect(lateness: &Lateness, families: &mut Vec<MetricFamily>) {
     let classes = || LATENESS_CLASSES.into_iter().zip(lateness.fates);
     let blocks = classes().flat_map(|(class, fate)| {

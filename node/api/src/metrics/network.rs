@@ -1,11 +1,11 @@
-//! What the chain says beside the pool's own blocks.
+//! Metrics about the network's blocks and the pool's stray blocks.
 
 use prometheus::proto::MetricFamily;
 use raftpool_ledger::view::{NetworkFees, StrayCounts};
 
 use super::families::{gauge, gauges};
 
-/// Adds how far the chain was looked at, the published average of fees, and stray blocks.
+/// Collects the scanned topoheight, the published fee average and the stray block counts.
 pub(super) fn collect(
     fees: Option<NetworkFees>,
     strays: StrayCounts,

@@ -1,4 +1,4 @@
-//! What PPS and FPPS are paid from.
+//! Metrics about the reserve that funds PPS and FPPS.
 
 use prometheus::proto::MetricFamily;
 use raftpool_ledger::reserve::{Reserve, ReserveLevel};
@@ -6,7 +6,7 @@ use raftpool_ledger::reserve::{Reserve, ReserveLevel};
 use super::families::{gauge, gauges};
 use crate::dto::names::level_name;
 
-/// Adds how safe the reserve is. What it holds is an account.
+/// Collects the reserve's risk metrics. Its balance is exported with the other accounts.
 pub(super) fn collect(reserve: &Reserve, families: &mut Vec<MetricFamily>) {
     let levels =
         [ReserveLevel::Safe, ReserveLevel::Low, ReserveLevel::Exhausted, ReserveLevel::Stopped];

@@ -1,4 +1,4 @@
-//! One scrape of the registries of all coins.
+//! Scrapes the metric registries of all coins.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -15,7 +15,7 @@ use crate::coins::Coins;
 use crate::problem::{self, Problem};
 use crate::reading::Reader;
 
-/// What is scraped, and the reader in whose turns that is done.
+/// The registries to scrape, and the reader that limits concurrent scrapes.
 #[derive(Clone)]
 pub(crate) struct Scraped {
     reader: Reader,
@@ -32,10 +32,10 @@ impl Scraped {
         }
     }
 
-    /// Every metric, as Prometheus reads them.
+    /// Returns all metrics in the Prometheus text format.
     pub(crate) async fn text(&self) -> Result<Response, Problem> {
         let (coins, registries) = (self.coins.served().await, Arc::clone(&self.registries));
-        // Collectors read the ledger and therefore the disk: off the network runtime.
+        // Collectors read the ledger from disk, so they must run outside the async runtime.
         let text = self.reader.run(move || encode(&coins, &registries)).await?;
         let text = text.map_err(|error| {
             tracing::error!(%error, "cannot encode the metrics");
@@ -46,8 +46,10 @@ impl Scraped {
     }
 }
 
-/// The default coin's series have no `coin` label, so that existing queries and their history hold.
-/// Families are merged because the text format allows each name only once.
+/// Encodes the metrics of all coins.
+///
+/// The default coin's series have no `coin` label, so existing queries and their history stay
+/// valid. Families are merged because the text format allows each name only once.
 fn encode(
     coins: &[Coin],
     registries: &BTreeMap<CoinId, Registry>,

@@ -1,8 +1,8 @@
-//! The code that confirms a contact.
+//! Verification codes for contacts.
 //!
-//! It counts only in a session of the account, whether it is typed or taken from the message's link,
-//! so that neither a mail scanner nor a stranger's careless click subscribes anybody. The message
-//! holds nothing that the account has chosen.
+//! A code is accepted only within a session of the account, whether it is typed or taken from the
+//! message's link. A mail scanner or a careless click by a third party therefore cannot subscribe
+//! anyone. The message contains no text chosen by the account.
 
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
@@ -22,7 +22,8 @@ use crate::problem::Problem;
 const CODE: Purpose = Purpose("contact code");
 const CODE_DIGITS: usize = 8;
 
-/// Stores a contact with a new code and then sends that; gives the log index too.
+/// Stores a contact with a new code, then sends the code. Returns the log index and the delivery
+/// result.
 pub(super) async fn ask(
     caller: &Caller,
     contact_id: u64,
@@ -56,7 +57,8 @@ pub(super) async fn ask(
     Ok((index, sending.await))
 }
 
-/// Has the ledger judge and count a code; from the index on, the contact says what came of it.
+/// Submits a code to the ledger, which checks it and counts the attempt. The contact's state at the
+/// returned log index shows the result.
 pub(super) async fn try_code(
     caller: &Caller,
     contact: &Contact,
@@ -68,7 +70,7 @@ pub(super) async fn try_code(
     }
     let keys = caller.desk.keys();
     let parts: [&[u8]; 2] = [&contact.id.to_be_bytes(), code.as_bytes()];
-    // The node that made the code may have had another key first.
+    // The node that created the code may have had a different primary key.
     let code_hash = match keys.is_hash(CODE, &parts, &contact.code_hash) {
         true => contact.code_hash.clone(),
         false => keys.hash(CODE, &parts).to_vec(),

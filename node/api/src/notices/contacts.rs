@@ -1,4 +1,5 @@
-//! The paths of contacts. They take a session: a token or a link learns nobody's mailbox.
+//! Contact endpoints. They require a session, so that tokens and links cannot reveal contact
+//! addresses.
 
 use axum::response::{IntoResponse, Response};
 use raftpool_ledger::command::by_user::Change;
@@ -213,7 +214,7 @@ pub(super) async fn remove_contact(
     Ok(done(caller.change(Change::RemoveContact(id)).await?))
 }
 
-/// A contact of the caller, who has to come with a session.
+/// Returns one of the caller's contacts. Requires a session.
 async fn known(
     caller: &Caller,
     id: u64,
@@ -238,7 +239,7 @@ fn shown(desk: &Desk, user: u64, contacts: &[view::Contact]) -> Vec<Contact> {
 }
 
 impl Contact {
-    /// None for a way that this program does not know.
+    /// Returns `None` for a channel that this version does not support.
     pub(super) fn new(contact: &view::Contact, to: Option<String>) -> Option<Self> {
         Some(Self {
             id: contact.id,

@@ -1,63 +1,66 @@
-//! What the API needs of whoever delivers notices: the program ties it to the ways it has.
+//! The API's interface to notification delivery. The binary implements it with the configured
+//! transports.
 
 use raftpool_ledger::cluster::BoxFuture;
 
 pub use crate::dto::notice::Way;
 
-/// Checks contacts, and sends what cannot wait in the outbox because somebody waits for it.
+/// Validates contacts and sends messages that bypass the outbox because a user is waiting for them.
 pub trait Courier: Send + Sync + 'static {
-    /// The ways that this node is configured for.
+    /// Returns the transports that are configured on this node.
     fn ways(&self) -> Vec<Way>;
 
-    /// The name of the pool's bot at Telegram, without `@`; none when it is not known.
+    /// Returns the name of the pool's Telegram bot, without `@`, if it is known.
     fn telegram_bot(&self) -> Option<String>;
 
-    /// Most SMS that the pool sends on a day.
+    /// Returns the maximum number of SMS messages that the pool sends per day.
     fn sms_daily_max(&self) -> u64;
 
-    /// The one spelling of a receiver, on one line.
+    /// Validates a recipient and returns its canonical, single-line form.
     ///
     /// # Errors
-    /// A sentence for whoever typed it, when nothing can or may be sent there.
+    ///
+    /// Returns a message for the user if the recipient is invalid or not allowed.
     fn check(&self, way: Way, typed: &str) -> Result<String, String>;
 
-    /// Sends at once, and once.
+    /// Sends a message immediately, without retrying.
     ///
     /// # Errors
-    /// What the server said, or why it was not reached.
+    ///
+    /// Returns the server's response, or the reason it could not be reached.
     fn send(&self, receiver: Receiver, letter: Letter) -> BoxFuture<'_, Result<(), String>>;
 }
 
-/// A contact in clear text; without `Debug`, so that it gets into no log.
+/// A decrypted contact. Does not implement `Debug`, to keep it out of logs.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Receiver {
-    /// How it is reached.
     pub way: Way,
-    /// Mailbox, number, chat or URL, as [`Courier::check`] spells it.
+    /// Email address, phone number, chat or URL, as normalized by [`DirectSender::check`].
     pub to: String,
-    /// What signs a webhook, or the access token of ntfy.
+    /// The webhook signing secret or the ntfy access token.
     pub secret: Option<String>,
 }
 
-/// What is sent at once; without `Debug`, because it holds codes and links.
+/// A message that is sent immediately. Does not implement `Debug`, because it contains codes and
+/// links.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Letter {
-    /// Random.
+    /// Random message ID.
     pub id: [u8; 16],
     /// `confirmation`, `test` or `reset`.
     pub kind: &'static str,
-    /// One line.
+    /// Single-line title.
     pub title: String,
-    /// Plain text.
+    /// Plain-text body.
     pub text: String,
-    /// Where to go on.
+    /// Link for the recipient to follow.
     pub link: Option<String>,
-    /// The pool's name in the branding; `None` for the configured name.
+    /// The pool name from the branding, or `None` to use the configured name.
     pub pool_name: Option<String>,
 }
 
 impl Receiver {
-    /// What is sealed: the receiver, and on a second line its secret.
+    /// Returns the plaintext to seal: the address, followed by the secret on a second line.
     pub(crate) fn to_plain(&self) -> String {
         match &self.secret {
             Some(secret) => format!("{}\n{secret}", self.to),
@@ -65,7 +68,7 @@ impl Receiver {
         }
     }
 
-    /// From what was sealed.
+    /// Parses the output of [`Self::to_plaintext`].
     pub(crate) fn of_plain(way: Way, plain: &[u8]) -> Self {
         let plain = String::from_utf8_lossy(plain);
         let mut lines = plain.splitn(2, '\n').map(str::to_owned);

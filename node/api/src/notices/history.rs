@@ -1,4 +1,4 @@
-//! An account's rows of the outbox, with what became of each.
+//! An account's outbox entries and their delivery status.
 
 use axum::response::Response;
 use raftpool_ledger::coin::Coin;
@@ -39,7 +39,7 @@ pub(super) async fn notices(asked: Asked<BackInTime>, caller: Caller) -> Result<
 
 impl Notice {
     pub(super) fn new(row: view::Notice, coins: &[Coin]) -> Self {
-        // The field is 0 for the default coin, which is no coin's number.
+        // The field is 0 for the default coin, which matches no coin number.
         let coin = coins.iter().find(|coin| coin.params.id.number() == row.coin);
         let said = |text: &str| (!text.is_empty()).then(|| text.to_owned());
         let subjects = row.facts.iter().map(|fact| NoticeSubject {

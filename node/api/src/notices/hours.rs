@@ -1,4 +1,4 @@
-//! An account's time zone, and the hours in which its notices wait.
+//! An account's time zone and quiet hours.
 
 use axum::response::Response;
 use jiff::tz::{TimeZone, TimeZoneDatabase};
@@ -37,7 +37,8 @@ pub(super) async fn set_notice_hours(
     Ok(done(caller.change(Change::SetQuietHours(quiet)).await?))
 }
 
-/// The name as the database of zones spells it. Some systems lack the older names that browsers still send.
+/// Returns the zone's name as spelled in the time zone database. Falls back to the bundled
+/// database, because some systems lack the older names that browsers still send.
 pub(crate) fn known_zone(typed: &str) -> Option<String> {
     let name = trimmed(typed).replace(' ', "_");
     let zone = TimeZone::get(&name).or_else(|_| TimeZoneDatabase::bundled().get(&name));
@@ -69,7 +70,7 @@ fn quiet_hours(given: &NoticeHours) -> Result<QuietHours, Problem> {
     Ok(QuietHours { from_minute, until_minute })
 }
 
-/// Of `7`, `7:30` or `07.30`.
+/// Parses `7`, `7:30` or `07.30` into minutes since midnight.
 fn minute_of(typed: &str) -> Option<u32> {
     let typed = trimmed(typed);
     let (hour, minute) = typed.split_once([':', '.']).unwrap_or((typed, "00"));

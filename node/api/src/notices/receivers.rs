@@ -1,4 +1,4 @@
-//! Contacts in clear text: as they are typed, opened, counted and shown.
+//! Parsing, decryption, fingerprinting and display of contacts.
 
 use axum::http::Uri;
 use base64::Engine;
@@ -13,13 +13,13 @@ use crate::groups::given::wrong;
 use crate::problem::{self, Problem};
 use crate::typed::trimmed;
 
-/// Longest receiver, and longest token.
+/// Maximum length of a recipient or token.
 const TEXT_BYTES_MAX: usize = 1_024;
 
-/// Characters at the end of a URL by which people tell theirs apart.
+/// Number of trailing URL characters that are shown, so users can tell their contacts apart.
 const ENDING_CHARS: usize = 4;
 
-/// A new receiver; a webhook gets its secret, in the form of Standard Webhooks.
+/// Validates a new recipient. Generates a secret in the Standard Webhooks format for a webhook.
 pub(super) fn of_typed(desk: &Desk, given: AddContact) -> Result<Receiver, Problem> {
     let (courier, way) = (desk.accounts.courier(), given.way);
     if !courier.ways().contains(&way) {
@@ -56,14 +56,16 @@ pub(super) fn opened(desk: &Desk, user: u64, contact: &Contact) -> Result<Receiv
     Ok(Receiver::of_plain(way, &plain))
 }
 
-/// What the ledger counts a receiver's codes by. The spellings of a mailbox that providers deliver
-/// to one person count as one, or a stranger would have as many as he likes.
+/// Returns the fingerprint under which the ledger counts a recipient's codes.
+///
+/// Aliases that providers deliver to the same mailbox share a fingerprint. Otherwise an attacker
+/// could bypass the limit with any number of aliases.
 pub(super) fn fingerprint(desk: &Desk, receiver: &Receiver) -> Vec<u8> {
     let first = fingerprints(desk.keys(), receiver).into_iter().next();
     first.map(Vec::from).unwrap_or_default()
 }
 
-/// The same under each key, that of the sealing one first.
+/// Returns the fingerprint under each key, starting with the sealing key.
 pub(crate) fn fingerprints(keys: &Keyring, receiver: &Receiver) -> Vec<[u8; 32]> {
     let to = receiver.to.to_lowercase();
     let person = match (receiver.way, to.rsplit_once('@')) {
@@ -79,12 +81,13 @@ pub(crate) fn fingerprints(keys: &Keyring, receiver: &Receiver) -> Vec<[u8; 32]>
     keys.hashes(Purpose::CONTACT, &[person.as_bytes()])
 }
 
-/// A stored contact as its holder is shown it; none when it does not open.
+/// Formats a stored contact for its owner. Returns `None` if it cannot be decrypted.
 pub(crate) fn shown_contact(desk: &Desk, user: u64, contact: &Contact) -> Option<String> {
     opened(desk, user, contact).ok().as_ref().map(shown)
 }
 
-/// Whoever knows a URL can write to it, and with ntfy read it: it is never shown whole.
+/// Formats a recipient for display. URLs are abbreviated, because anyone who knows one can post to
+/// it and, with ntfy, read from it.
 pub(super) fn shown(receiver: &Receiver) -> String {
     if matches!(receiver.way, Way::Mail | Way::Sms | Way::Telegram) {
         return receiver.to.clone();

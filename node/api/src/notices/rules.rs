@@ -1,4 +1,4 @@
-//! Which notices an account wants: for itself, an address, a group or a worker.
+//! Notification rules for an account, address, group or worker.
 
 use axum::response::Response;
 use raftpool_ledger::StateError;
@@ -65,7 +65,7 @@ pub(super) async fn change_notice_rules(
     Ok(done(caller.change(Change::SetNoticeRules(rules)).await?))
 }
 
-/// A kind that can be switched.
+/// Parses a notification kind that can be enabled or disabled.
 pub(super) fn known_kind(given: &NoticeKindName) -> Result<NoticeKind, Problem> {
     KINDS.into_iter().find(|kind| given == kind).ok_or_else(|| {
         let (known, given) = (KINDS.map(kind_name).join(", "), shorten(given.as_str()));
@@ -73,7 +73,8 @@ pub(super) fn known_kind(given: &NoticeKindName) -> Result<NoticeKind, Problem> 
     })
 }
 
-/// A rule that could never apply is refused, because whoever set it would rely on it.
+/// Validates a rule. Rules that could never apply are rejected, because the user would rely on
+/// them.
 fn rule_of(user: &User, given: &NoticeRule) -> Result<command::NoticeRule, Problem> {
     let kind = known_kind(&given.kind)?;
     let scope = match (&given.address, &given.worker, given.group) {

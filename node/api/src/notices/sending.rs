@@ -1,4 +1,4 @@
-//! Sends a message while somebody waits for the answer.
+//! Sends a message while the client waits for the response.
 
 use std::time::Duration;
 
@@ -8,14 +8,17 @@ use super::{Letter, Receiver};
 use crate::accounts::Desk;
 use crate::dto::notice::{Sending, SendingResult};
 
-/// Most characters of a server's words.
+/// Maximum length of a server's error message.
 const WORDS_CHARS_MAX: usize = 500;
 
-/// Short enough for the request to be answered: a webhook's secret is in that answer alone.
+/// Short enough that the request still gets a response, which is the only place a webhook's secret
+/// appears.
 const PATIENCE: Duration = Duration::from_secs(15);
 
-/// The message was counted, so a slow server gets it even when the request is over. It links to
-/// `page`, a path below `/account`.
+/// Sends a message that links to `page`, a path below `/account`.
+///
+/// The ledger has already counted the message, so delivery to a slow server continues after the
+/// request ends.
 pub(super) async fn send(
     desk: &Desk,
     receiver: Receiver,

@@ -1,7 +1,7 @@
-//! The link in every mail that stops notices with one click (RFC 8058).
+//! One-click unsubscribe links in emails (RFC 8058).
 //!
-//! The mail's provider posts to it, without a cookie. Scanners follow links, so a GET only leads to
-//! a page with a button.
+//! The mail provider posts to the link without a cookie. Scanners follow links, so a GET only
+//! redirects to a confirmation page.
 
 use axum::body::Bytes;
 use axum::extract::rejection::BytesRejection;
@@ -21,7 +21,7 @@ use crate::problem::{self, Problem};
 
 const UNSUBSCRIBE: Purpose = Purpose("unsubscribe");
 
-/// The ids of account and contact, and as many bytes of their keyed hash.
+/// The account ID and contact ID, followed by an equally long prefix of their keyed hash.
 type Token = [u8; 2 * IDS_BYTES];
 const IDS_BYTES: usize = 16;
 
@@ -33,8 +33,8 @@ places! {
     }
 }
 
-/// The link for one contact of an account. It can switch that off and nothing else, and is good as
-/// long as the key is in the file.
+/// Returns the unsubscribe link for a contact. It can only disable that contact, and stays valid
+/// while its key is in the key file.
 pub fn unsubscribe_url(keys: &Keyring, site_url: &str, user: u64, contact: u64) -> String {
     let ids = [user.to_be_bytes(), contact.to_be_bytes()].concat();
     let hash = keys.hash(UNSUBSCRIBE, &[&ids]);
@@ -90,7 +90,7 @@ pub(super) async fn unsubscribe(
     Ok(done(desk.propose(Body::Unsubscribe(unsubscribe)).await?))
 }
 
-/// A body that is taken off the connection, so that its sender gets the answer.
+/// A request body that is read and discarded, so that the sender receives the response.
 type Unread = Result<Bytes, BytesRejection>;
 
 fn token(text: String) -> Result<Token, Problem> {

@@ -1,33 +1,34 @@
-//! The text that an owner signs. It has one form, and for the default coin is at most 255 bytes long,
-//! which is all that its wallet can sign.
+//! The challenge text that an owner signs.
 //!
-//! It names the site and what it is for, so that whoever signs can see it, and the cluster, so that it
-//! is good in no other one that pays to the same address. Programs before version 3 of the commands
-//! make and take another form, which names neither: it is in use until that version is finalized,
-//! because a text may be made by one node and taken by another.
+//! The text has one canonical form. For the default coin it is at most 255 bytes long, which is the
+//! most that its wallet can sign. It names the site and the purpose, so that the signer can review
+//! them, and the cluster, so that it is invalid in other clusters with the same pool address.
+//!
+//! Releases before command version 3 use a legacy form that names neither site nor cluster. That
+//! form is used until version 3 is finalized, because one node may issue a challenge and another
+//! verify it.
 
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::command::Provider;
 use raftpool_ledger::sales::provider_title;
 use sha2::{Digest, Sha256};
 
-/// Bytes of the number that is used once.
 pub(super) const NONCE_BYTES: usize = 16;
-/// How long a text is good after it was made.
+/// How long a challenge is valid after its creation.
 pub(super) const GOOD_FOR_MS: u64 = 600_000;
-/// How far the clock of the node that made a text may be ahead of this one's.
+/// How far the issuing node's clock may be ahead of this node's.
 const AHEAD_MS_MAX: u64 = 60_000;
-/// Digits of the cluster's id that a text names.
+/// Number of digits of the cluster ID that a challenge includes.
 const CLUSTER_DIGITS: usize = 16;
 
-/// The longest destination that a text has room for.
+/// Maximum length of a destination that is included in full.
 const DESTINATION_BYTES_MAX: usize = 61;
-/// The same for a commission address.
+/// Maximum length of a commission address that is included in full.
 const PAYEE_BYTES_MAX: usize = 64;
-/// How much of a longer one is shown before its hash.
+/// Length of the prefix that precedes the hash of a longer destination or address.
 const DESTINATION_START_BYTES: usize = 24;
 
-/// What a text says.
+/// The fields of a challenge.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Challenge {
     pub(super) miner: String,
@@ -36,46 +37,48 @@ pub(super) struct Challenge {
     pub(super) nonce: [u8; NONCE_BYTES],
 }
 
-/// What a text is signed for.
+/// The action that a signed challenge authorizes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Aim<'a> {
-    /// A session of the owner.
+    /// Opens an owner session.
     Settings,
-    /// That the account of this name owns the address.
+    /// Makes the named account the owner of the address.
     Own(&'a str),
-    /// That the account of this name gets a new password.
+    /// Resets the password of the named account.
     Reset(&'a str),
-    /// That the address is paid to this account at a provider.
+    /// Pays the address through this account at a provider.
     Destination(Provider, &'a str),
-    /// That this address receives referral commissions in place of the signing one.
+    /// Sends referral commissions to this address instead of the signing address.
     Payee(&'a str),
 }
 
-/// Where a text is good.
+/// Where a challenge is valid.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Place {
-    /// At a site of one cluster, for one coin: `cluster` is the [`scope`].
+    /// On one site of one cluster, for one coin. `cluster` is the [`scope`].
     Site { site: String, cluster: String },
-    /// At whichever pool has this address, as before version 3.
+    /// On any pool with this address. Used before command version 3.
     Pool { address: String },
 }
 
-/// What a text is compared with.
+/// The values that a challenge is validated against.
 pub(super) struct Here<'a> {
     pub(super) miner: &'a str,
     pub(super) pool_address: &'a str,
     pub(super) cluster_id: &'a str,
     pub(super) coin: &'a Coin,
-    /// The pool's sites; empty when none is published, and any will do.
+    /// The pool's sites. If none is published, this is empty and any site is accepted.
     pub(super) sites: &'a [String],
-    /// Whether nodes of the cluster may still make texts of the form before.
+    /// Whether nodes of the cluster may still issue legacy challenges.
     pub(super) takes_old: bool,
-    /// By the later of the node's clock and the ledger's time.
+    /// The later of the node's clock and the ledger time.
     pub(super) now_ms: u64,
 }
 
-/// How a text names a cluster and a coin. Coins may share keys and even addresses, so a signature for
-/// one must not be valid for another. The default coin is not named, as in releases without coins.
+/// Returns the string that identifies a cluster and a coin in a challenge.
+///
+/// Coins may share keys and even addresses, so a signature for one must not be valid for another.
+/// The default coin is not named, for compatibility with single-coin releases.
 pub(super) fn scope(cluster_id: &str, coin: &Coin) -> String {
     let cluster = cluster_id.get(..CLUSTER_DIGITS).unwrap_or(cluster_id);
     match coin.params.id.is_default() {
@@ -85,7 +88,8 @@ pub(super) fn scope(cluster_id: &str, coin: &Coin) -> String {
 }
 
 impl Aim<'_> {
-    /// A text has no room for both a name and an address; the signature says whose it is.
+    /// Describes the purpose. The text is too short for both an account name and an address, but
+    /// the signature identifies the address.
     fn words(self, miner: &str) -> String {
         match self {
             Self::Settings => format!("change the settings of {miner}"),
@@ -103,8 +107,8 @@ impl Aim<'_> {
     }
 }
 
-/// The account, or its start and 128 bits of its SHA-256 hash. No account contains a space, so the two
-/// forms cannot be confused.
+/// Returns the account, or if it is too long, its prefix and 128 bits of its SHA-256 hash. Accounts
+/// contain no spaces, so the two forms cannot be confused.
 fn abbreviated(account: &str, bytes_max: usize) -> String {
     if account.len() <= bytes_max {
         return account.to_owned();
@@ -133,7 +137,7 @@ impl Challenge {
         }
     }
 
-    /// Reads a text that the wallet of `miner` is said to have signed for this aim.
+    /// Parses a challenge that the wallet of `miner` supposedly signed for this purpose.
     pub(super) fn read_for(text: &str, aim: Aim<'_>, miner: &str) -> Result<Self, String> {
         let for_settings = text.replacen(&aim.words(miner), &Aim::Settings.words(miner), 1);
         let challenge = Self::read(&for_settings)?;
@@ -145,7 +149,7 @@ impl Challenge {
         }
     }
 
-    /// Reads a text, which must be exactly what [`Challenge::text`] writes.
+    /// Parses a challenge, which must match the output of [`Challenge::text`] exactly.
     fn read(text: &str) -> Result<Self, String> {
         let challenge = Self::parts(text).filter(|challenge| challenge.text() == text);
         challenge.ok_or_else(|| {
@@ -176,7 +180,7 @@ impl Challenge {
         Some(Self { miner: miner.to_owned(), place, made_at_ms: made_at_ms.parse().ok()?, nonce })
     }
 
-    /// Whether it is for this miner and this pool, and still good.
+    /// Checks that the challenge is for this miner and pool and has not expired.
     pub(super) fn check(&self, here: &Here<'_>) -> Result<(), String> {
         let refused = |why: &str| Err(why.to_owned());
         if self.miner != here.miner {

@@ -1,17 +1,18 @@
-//! Under which names the pool is known, so that a signed text can name its site.
+//! The pool's site names, for use in challenges.
 //!
-//! A page elsewhere can have a text of the pool signed. It cannot help that the text names the pool,
-//! and a text that names the other page is none that the pool takes.
+//! A third-party page can ask a user to sign one of the pool's challenges, but the text still names
+//! the pool's site. The pool rejects a challenge that names the third party's site.
 
 use axum::http::{HeaderMap, HeaderValue, header};
 
 use crate::app::App;
 
-/// Most bytes of a site in a text; of a longer name the end is given, without its first labels.
+/// Maximum length of a site in a challenge. Longer names lose their leading labels.
 const SITE_BYTES_MAX: usize = 64;
 
-/// The sites of the pool: of the nodes' published addresses, and those that the configuration names.
-/// None when the operator has published none: then nobody can say which site is the pool's.
+/// Returns the pool's sites, from the nodes' published URLs and the configuration.
+///
+/// Empty if the operator has published none, in which case the pool's site cannot be determined.
 pub(super) fn sites_of(app: &App) -> Vec<String> {
     let urls = app.hub.api_urls();
     let named = urls.iter().map(String::as_str).chain(app.origins.named());
@@ -22,8 +23,8 @@ pub(super) fn sites_of(app: &App) -> Vec<String> {
     sites
 }
 
-/// The site that a text for this request names: where the page is that asks, or the node, or else the
-/// first of the pool's own.
+/// Returns the site to name in a challenge for this request: the request's origin or host if it is
+/// one of the pool's sites, or else the first of those sites.
 pub(super) fn site_for(headers: &HeaderMap, sites: &[String]) -> String {
     let text = |value: &HeaderValue| value.to_str().map(str::to_owned).ok();
     let origin = headers.get(header::ORIGIN).and_then(text);
@@ -46,7 +47,7 @@ fn site_of_url(url: &str) -> Option<String> {
     site(host.strip_suffix(usual).unwrap_or(host))
 }
 
-/// A host as texts name it; none when it is no name of one.
+/// Normalizes a host for use in a challenge. Returns `None` if it is not a valid host name.
 fn site(host: &str) -> Option<String> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b".-:[]_".contains(&byte);
     let host = host.trim_end_matches('.').to_ascii_lowercase();
@@ -80,7 +81,7 @@ mod tests {
         let (one, two) = ("one.pool.example", "two.pool.example");
         assert_eq!(named(None, two, &sites), two);
         assert_eq!(named(None, "Two.Pool.Example.", &sites), two);
-        // The page of one node may ask another one: its reader sees the page.
+        // One node's page may call another node. The user sees the page's site.
         assert_eq!(named(Some("https://one.pool.example"), two, &sites), one);
         assert_eq!(named(Some("https://evil.example"), two, &sites), two);
         assert_eq!(named(Some("https://evil.example"), "evil.example", &sites), one);

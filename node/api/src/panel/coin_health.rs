@@ -1,4 +1,4 @@
-//! The health of a pool with several coins, from the findings of each.
+//! Combines the health findings of several coins.
 
 use raftpool_ledger::coin::{Coin, CoinId};
 
@@ -8,7 +8,7 @@ use crate::admin::Admin;
 use crate::dto::cluster::ClusterStatus;
 use crate::dto::panel::HealthFinding;
 
-/// The alerts about one coin's daemons, wallet or funds.
+/// Alerts that concern one coin's daemons, wallet or funds.
 const COIN_ALERTS: [Alert; 22] = [
     Alert::JobsStopped,
     Alert::TestModeOnMainnet,
@@ -34,9 +34,11 @@ const COIN_ALERTS: [Alert; 22] = [
     Alert::SaleApprovalWanted,
 ];
 
-/// Replaces the findings of a status with those of all coins, if there are several, and updates its
-/// health and problems. Findings about the nodes and the cluster are taken from the default coin,
-/// whose registry has the metrics of the process.
+/// Replaces a status's findings with those of all coins, if there are several, and updates its
+/// health and problems.
+///
+/// Findings about nodes and the cluster come from the default coin, whose registry contains the
+/// process metrics.
 pub fn judge_coins(cluster: &mut ClusterStatus, coins: Vec<(Coin, Vec<HealthFinding>)>) {
     if coins.len() < 2 {
         return;
@@ -56,8 +58,8 @@ pub fn judge_coins(cluster: &mut ClusterStatus, coins: Vec<(Coin, Vec<HealthFind
 }
 
 impl Admin {
-    /// This coin's status with the findings of all coins. `amend` is applied to each coin's own status
-    /// first.
+    /// Returns this coin's status with the findings of all coins. `amend` is first applied to each
+    /// coin's own status.
     pub(crate) async fn status_of_all_coins(
         &self,
         amend: impl Fn(CoinId, &mut ClusterStatus) + Send + Sync,
@@ -89,7 +91,8 @@ fn is_about_coin(finding: &HealthFinding) -> bool {
     }
 }
 
-/// The default coin's keys do not change when a second coin is added.
+/// Labels a finding with its coin. The default coin's keys get no prefix, so they do not change
+/// when a second coin is added.
 fn named(mut finding: HealthFinding, coin: &Coin) -> HealthFinding {
     if !coin.params.id.is_default() {
         finding.key = format!("{}/{}", coin.name, finding.key);

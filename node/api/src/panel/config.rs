@@ -1,4 +1,4 @@
-//! Where the panel listens, and for whom.
+//! Configuration of the admin panel's listener.
 
 use std::net::{Ipv6Addr, SocketAddr};
 
@@ -9,56 +9,52 @@ use crate::typed::{shorten, trimmed};
 
 const LOOPBACK_HOSTS: [&str; 3] = ["localhost", "127.0.0.1", "[::1]"];
 
-/// Where the panel listens, and for whom.
+/// The panel's listen address and access restrictions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PanelConfig {
-    /// Where to listen; port 0 picks a free one.
+    /// Listen address. Port 0 picks a free port.
     pub listen: SocketAddr,
-    /// The names that browsers reach it by, on any port; none: those of loopback.
+    /// Host names that browsers may use, on any port. If empty, only loopback names are allowed.
     pub hosts: Vec<String>,
-    /// The networks that operators come from; none: all.
+    /// Networks that operators may connect from. If empty, all are allowed.
     pub allowed_from: Vec<IpNet>,
-    /// Networks of the proxies in front, which say who asks and whether over TLS.
+    /// Networks of trusted proxies, which report the client's address and whether it used TLS.
     pub proxied_from: Vec<IpNet>,
 }
 
-/// Why the panel did not start.
+/// An error while starting the panel.
 #[derive(Debug, thiserror::Error)]
 pub enum PanelError {
-    /// Passwords would cross the network in plain.
+    /// Passwords would be sent over the network unencrypted.
     #[error(
         "panel.listen: {0} is not a loopback address, so the admin panel requires TLS; configure \
          [api.tls], or list the proxy that terminates TLS in panel.proxied_from"
     )]
     NoTls(SocketAddr),
-    /// No request would pass the check of its host.
+    /// Every request would fail the host check.
     #[error("panel.hosts: list the host names that browsers use to reach {0}")]
     NoHosts(SocketAddr),
-    /// A host is none.
     #[error("panel.hosts: invalid host name \"{0}\": expected a name such as panel.pool.example")]
     BadHost(String),
-    /// Nobody could log in.
     #[error("the admin panel requires accounts; set accounts.key_file")]
     AccountsOff,
-    /// The cryptographic library does not do what TLS needs.
+    /// The crypto provider does not support the required TLS versions.
     #[error("cannot set up TLS for the admin panel")]
     Tls(#[source] tokio_rustls::rustls::Error),
-    /// The address cannot be listened on.
     #[error("cannot listen on {address} for the admin panel")]
     Listen {
-        /// The address.
         address: SocketAddr,
-        /// What the system said.
         #[source]
         source: std::io::Error,
     },
 }
 
 impl PanelConfig {
-    /// Says whether a panel may be started so, with a certificate or without.
+    /// Validates the configuration.
     ///
     /// # Errors
-    /// When it would listen beyond loopback without TLS or without names, or a host is none.
+    ///
+    /// Fails if a non-loopback listener lacks TLS or host names, or if a host name is invalid.
     pub fn check(&self, has_tls: bool) -> Result<(), PanelError> {
         if !self.listen.ip().to_canonical().is_loopback() {
             if !has_tls && self.proxied_from.is_empty() {
@@ -71,7 +67,8 @@ impl PanelConfig {
         self.host_names().map(drop)
     }
 
-    /// The hosts as [`host_of`] spells them; they may be given as the address bar shows them.
+    /// Returns the hosts as normalized by [`normalize_host`]. They may be configured as URLs copied
+    /// from the address bar.
     pub(super) fn host_names(&self) -> Result<Vec<String>, PanelError> {
         if self.hosts.is_empty() {
             return Ok(LOOPBACK_HOSTS.map(str::to_owned).into());
@@ -87,7 +84,7 @@ impl PanelConfig {
         names.collect()
     }
 
-    /// The networks that may connect; none: all.
+    /// Returns the networks that may connect. An empty list allows all.
     pub(super) fn peers(&self) -> Vec<IpNet> {
         match self.allowed_from.is_empty() {
             true => Vec::new(),
@@ -96,7 +93,7 @@ impl PanelConfig {
     }
 }
 
-/// The host of `HOST[:PORT]` in one spelling.
+/// Returns the normalized host of `HOST[:PORT]`.
 pub(super) fn host_of(text: &str) -> Option<String> {
     let authority: Authority = text.parse().ok()?;
     let host = authority.host().trim_end_matches('.');

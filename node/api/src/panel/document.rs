@@ -1,5 +1,6 @@
-//! The panel's paths with what is sent and answered, as an OpenAPI document that the types of its pages
-//! are generated from. It is not served, and leaves out parameters and refusals.
+//! The OpenAPI document of the panel's endpoints, from which the frontend's types are generated.
+//!
+//! It is not served, and omits parameters and error responses.
 
 use std::collections::BTreeMap;
 
@@ -15,10 +16,10 @@ use crate::reading::At;
 /// Schemas by name.
 type Schemas = Vec<(String, RefOr<Schema>)>;
 
-/// Gives the schema of a type, and adds those that it refers to.
+/// Returns a type's schema and registers the schemas that it references.
 pub(super) type Describe = fn(&mut Schemas) -> RefOr<Schema>;
 
-/// The document as text: sorted, indented, and the same for the same program.
+/// Returns the document as sorted, indented and deterministic JSON.
 pub fn openapi_json() -> String {
     let mut schemas = Schemas::new();
     let mut content =
@@ -45,14 +46,14 @@ pub fn openapi_json() -> String {
     format!("{document:#}\n")
 }
 
-/// A type under its name.
+/// Registers a type's schema and returns a reference to it.
 pub(super) fn named<T: ToSchema>(schemas: &mut Schemas) -> RefOr<Schema> {
     T::schemas(schemas);
     schemas.push((T::name().into(), T::schema()));
     Ref::from_schema_name(T::name()).into()
 }
 
-/// A type with the moment of the ledger that it was read at.
+/// Returns the schema of a type together with the log index and ledger time at which it was read.
 pub(super) fn at_index<T: ToSchema>(schemas: &mut Schemas) -> RefOr<Schema>
 where
     At<T>: PartialSchema,

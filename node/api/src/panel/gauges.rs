@@ -1,11 +1,11 @@
-//! Health is judged by the same metrics as the alerts of Prometheus, so that both say the same.
+//! Reads the health gauges from the metrics that the Prometheus alerts use, so that both agree.
 
 use prometheus::Registry;
 use prometheus::proto::{MetricFamily, MetricType};
 
 use crate::dto::panel::{Certificate, Gauges};
 
-/// What certificates are for, and what their metrics begin with.
+/// Each certificate's purpose and metric name prefix.
 const CERTIFICATES: [(&str, &str); 4] = [
     ("api", "api_certificate"),
     ("stratum", "stratum_certificate"),
@@ -14,17 +14,18 @@ const CERTIFICATES: [(&str, &str); 4] = [
 ];
 
 impl Gauges {
-    /// For each disk that has a forecast, its name and the time until it is full.
+    /// Returns the name and the time until full of each disk that has a forecast.
     pub fn disks_full_in_ms(&self) -> Vec<(&'static str, u64)> {
         let data = self.disk_full_in_ms.map(|left_ms| ("data", left_ms));
         let backup = self.backup_disk_full_in_ms.map(|left_ms| ("backup", left_ms));
         data.into_iter().chain(backup).collect()
     }
 
-    /// What a node's metrics say now. Gathering them reads the ledger, so it blocks.
+    /// Reads the current values from a node's metrics. Blocks, because gathering them reads the
+    /// ledger.
     pub fn of(registry: &Registry) -> Self {
         let families = registry.gather();
-        // A metric that has nothing to say is 0.
+        // A value of 0 means that the metric has no data.
         let positive = |name: &str| value_of(&families, name).filter(|value| *value > 0.0);
         let whole = |name: &str| positive(name).map(|value| value as u64);
         let in_ms = |name: &str| positive(name).map(|seconds| (seconds * 1e3) as u64);
@@ -57,7 +58,7 @@ impl Gauges {
     }
 }
 
-/// The greatest value of a gauge or counter, which is named without `raftpool_`.
+/// Returns the largest value of a gauge or counter. `name` excludes the `raftpool_` prefix.
 fn value_of(families: &[MetricFamily], name: &str) -> Option<f64> {
     let is_it = |family: &&MetricFamily| family.name().strip_prefix("raftpool_") == Some(name);
     let family = families.iter().find(is_it)?;

@@ -1,5 +1,5 @@
-//! What holds for every request to the panel: where it comes from, which host it names, a rate, a
-//! deadline, and headers for browsers.
+//! Middleware for all panel requests: source network and host checks, rate limit, timeout and
+//! security headers.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -21,9 +21,9 @@ use crate::rates::Rates;
 use crate::typed::shorten;
 use crate::visitor::{self, is_among};
 
-/// Most requests of one address in a minute, the files of the pages left out.
+/// Maximum requests per minute from one IP address, excluding static assets.
 const REQUESTS_PER_MINUTE_MAX: u32 = 1_200;
-/// Longest time for one request: a password may wait for its hash, and a change for an election.
+/// Long enough for a password to wait for hashing, or a change for an election.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(40);
 
 pub(super) struct Guard {
@@ -33,7 +33,6 @@ pub(super) struct Guard {
     rates: Option<Rates>,
 }
 
-/// Wraps every request.
 pub(super) async fn guard(
     State((guard, desk)): State<(Arc<Guard>, Desk)>,
     mut request: Request,
@@ -78,7 +77,8 @@ impl Guard {
         })
     }
 
-    /// The listener has let a proxy in; here it is known whom it brings.
+    /// Checks the client's network and rate. The listener only saw the proxy's address, if there is
+    /// one.
     fn check_visitor(&self, request: &Request) -> Result<(), Problem> {
         let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
         let ip = peer.map(|ConnectInfo(peer)| peer.ip());
@@ -90,11 +90,12 @@ impl Guard {
         rates.and_then(|rates| rates.count(ip).1).map_or(Ok(()), Err)
     }
 
-    /// A stranger's page can have its own name lead here, but cannot make the browser send ours.
+    /// Prevents DNS rebinding: an attacker can point a host name at this server, but cannot make
+    /// the browser send an allowed one.
     fn check_host(&self, request: &Request) -> Result<(), Problem> {
         let lines = request.headers().get_all(header::HOST).iter();
         let mut named: Vec<_> = lines.map(|line| line.to_str().unwrap_or_default()).collect();
-        // HTTP/2 has it in the address.
+        // HTTP/2 sends the host in the URI.
         named.extend(request.uri().authority().map(Authority::as_str));
         let is_ours = |text: &str| host_of(text).is_some_and(|host| self.hosts.contains(&host));
         let detail = match named.iter().find(|text| !is_ours(text)) {

@@ -1,8 +1,8 @@
-//! The one model of the pool's health: findings, from what the nodes report at one moment. The
-//! cluster's status, `doctor`, the panel, the public page, notifications and metrics all show it.
+//! The pool's health model: findings derived from a snapshot of the nodes' reports.
 //!
-//! The thresholds are those of `ops/prometheus/raftpool.rules.yml`. What takes a history, such as a
-//! falling hashrate or slow disks, only Prometheus can say.
+//! The cluster status, `doctor`, the panel, the public page, notifications and metrics all use it.
+//! The thresholds match `ops/prometheus/raftpool.rules.yml`. Conditions that need history, such as
+//! a falling hashrate or slow disks, are detected only by Prometheus.
 
 use std::collections::BTreeSet;
 
@@ -38,10 +38,10 @@ pub const JOBS_FAULT: &str = "jobs_stopped";
 /// The fault of a node that overrides a test setting for a coin on mainnet.
 pub const TEST_MODE_FAULT: &str = "test_mode";
 
-/// The last part of the key of the finding that a node does not serve miners.
+/// Last segment of the finding key for a node that is not serving miners.
 pub(super) const NOT_SERVING: &str = "not_serving";
 
-/// Fills in the findings of a status, and the health and problems that follow from them.
+/// Sets a status's findings and derives its health and problems from them.
 pub fn judge(cluster: &mut ClusterStatus, payouts_paused_reason: Option<&str>, now_ms: u64) {
     cluster.findings = findings(cluster, payouts_paused_reason, now_ms);
     conclude(cluster);
@@ -61,7 +61,8 @@ pub(super) fn conclude(cluster: &mut ClusterStatus) {
     };
 }
 
-/// What of it concerns miners: the state of the nodes, and whether payouts are delayed.
+/// Returns the part of the health that concerns miners: the state of the nodes, and whether payouts
+/// are delayed.
 pub(crate) fn public_health(cluster: &ClusterStatus) -> (Health, bool) {
     use Alert as A;
     let of_nodes = [
@@ -93,7 +94,7 @@ fn has_any(cluster: &ClusterStatus, alerts: &[Alert]) -> bool {
     names.any(|name| alerts.iter().any(|alert| alert.name() == name))
 }
 
-/// Everything that somebody should look at, worst first.
+/// Returns all findings, most severe first.
 pub fn findings(
     cluster: &ClusterStatus,
     payouts_paused_reason: Option<&str>,
@@ -113,8 +114,8 @@ pub fn findings(
     found.all
 }
 
-/// A chain of errors without the links that repeat a node's address, and without the system's error
-/// number. The node's status keeps the whole text.
+/// Shortens an error chain by removing the causes that repeat the node's address, and the OS error
+/// number. The node's status keeps the full text.
 fn brief_cause(chain: &str, address: &str) -> String {
     let mut links = Vec::from_iter(chain.split(": "));
     let root = links.pop().unwrap_or_default();
@@ -126,7 +127,7 @@ fn brief_cause(chain: &str, address: &str) -> String {
 #[derive(Default)]
 struct Found {
     all: Vec<HealthFinding>,
-    /// The node that is being looked at.
+    /// The node that is being checked.
     node_id: Option<u64>,
 }
 
@@ -135,7 +136,7 @@ impl Found {
         let nodes = || cluster.nodes.iter();
         let voters = nodes().filter(|node| node.is_voter);
         let (all, there) = (voters.clone().count(), voters.filter(|node| node.reachable).count());
-        // A node goes on naming its last leader until it has heard of another.
+        // A node keeps reporting its last leader until it learns of a new one.
         let leader = nodes().find(|node| Some(node.id) == cluster.leader_id);
         if there <= all / 2 {
             let summary = format!("only {there} of {all} voters are reachable");
@@ -168,7 +169,8 @@ impl Found {
         }
     }
 
-    /// One finding for the pool, preferably from the leader, which knows the state of the sources.
+    /// Adds one finding for the whole pool, preferably from the leader, which knows the state of
+    /// the price sources.
     fn of_price(&mut self, cluster: &ClusterStatus) {
         let reports = cluster.nodes.iter().filter_map(|node| {
             let faults = &node.vitals.as_ref()?.faults;
@@ -189,7 +191,7 @@ impl Found {
         if let Some(lag) = node.lag.filter(|lag| *lag > LAG_ENTRIES_MAX) {
             self.add(Alert::FollowerLags, format!("{lag} log entries behind"));
         }
-        // This fault is a finding of its own, which says why the node does not serve.
+        // This fault has its own finding, which already explains why the node is not serving.
         let mut faults = node.vitals.iter().flat_map(|vitals| &vitals.faults);
         let has_stopped_jobs = faults.any(|fault| fault.kind == JOBS_FAULT);
         if let Some(phase) = &node.drain_phase {
@@ -201,7 +203,7 @@ impl Found {
             self.add_about(NOT_SERVING, None, summary);
         }
         let Some(vitals) = &node.vitals else {
-            // An older program tells its errors in words alone.
+            // Older versions report errors only as text.
             for error in &node.errors {
                 self.add_about("error", None, error.clone());
             }
@@ -264,7 +266,7 @@ impl Found {
             let summary = format!("the latest backup is {age} old");
             self.add(Alert::BackupOld, summary);
         }
-        // A copy takes its time, unless none has arrived for hours.
+        // Allow time for the copy, unless none has succeeded for hours.
         let behind_ms = at_ms.saturating_sub(gauges.backup_copied_at_ms.unwrap_or(0));
         let is_late = age_ms > BACKUP_COPY_MS_MAX || behind_ms > BACKUP_AGE_MS_MAX;
         if gauges.backup_copy_failures > 0 && behind_ms > 0 && is_late {
@@ -287,7 +289,8 @@ impl Found {
         for certificate in &gauges.certificates {
             let purpose = certificate.purpose.as_str();
             let left_ms = certificate.expires_at_ms.saturating_sub(now_ms);
-            // Those between nodes are faults, which say why nobody renews them.
+            // Nodes report these certificates as faults, which include the reason they are not
+            // renewed.
             if matches!(purpose, "peer" | "authority") || left_ms >= CERTIFICATE_LEFT_MS_MIN {
                 continue;
             }
@@ -308,7 +311,8 @@ impl Found {
         self.add_about(alert.name(), Some(alert), summary.into());
     }
 
-    /// What is about the same thing of the same node becomes one finding; returns a new one.
+    /// Adds a finding and returns it. If the node already has a finding on this subject, appends to
+    /// that one and returns `None`.
     fn add_about(
         &mut self,
         about: &str,

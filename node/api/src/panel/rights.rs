@@ -1,8 +1,10 @@
-//! Which paths the panel serves, and to which role. A path that is not listed stays on the socket: the
-//! members, draining, backups, giving up a signed payout, reconciliation, and others' passwords.
+//! The paths that the panel serves, and the role that each requires.
 //!
-//! The ledger judges every command again. This table alone guards reading, and what a node does without
-//! a command, such as letting an IP address in again.
+//! Unlisted paths are available only on the admin socket: membership, draining, backups, abandoning
+//! a signed payout, reconciliation and other users' passwords.
+//!
+//! The ledger authorizes every command again. Reads, and node-local actions that need no command,
+//! such as lifting an IP ban, are protected only by this table.
 
 use std::sync::{Arc, LazyLock};
 
@@ -24,11 +26,11 @@ use crate::reading::At;
 /// A path that the panel serves.
 pub(super) struct Right {
     pub(super) path: String,
-    /// The least role that may ask.
+    /// The minimum role.
     pub(super) role: Role,
-    /// What is posted; none where it is read.
+    /// The request body's schema, or `None` for a GET.
     pub(super) body: Option<Describe>,
-    /// Whether it changes something, which takes a fresh proof.
+    /// Whether the request changes state, which requires a recent login or step-up.
     pub(super) is_change: bool,
     pub(super) answer: Describe,
 }
@@ -106,7 +108,7 @@ pub(super) static RIGHTS: LazyLock<Vec<Right>> = LazyLock::new(|| {
     ]
 });
 
-/// Lets a request through to its handler when the table allows it to who is logged in.
+/// Middleware that admits a request only if the table allows it for the caller's role.
 pub(super) async fn judge(
     path: MatchedPath,
     caller: Caller,
@@ -126,7 +128,7 @@ pub(super) async fn judge(
         let detail = format!("this operation requires the {needed} role; your role is {own}");
         return Err(Problem::new(problem::FORBIDDEN, detail));
     }
-    // Stopping payments does no harm, and may be urgent.
+    // Pausing payments is harmless and may be urgent.
     let is_pause = right.path == paths::PAUSE.path() || right.path == paths::PAUSE_GATEWAY.path();
     if right.is_change && !is_pause {
         caller.stepped_up()?;

@@ -1,4 +1,4 @@
-//! Which path of the panel leads where, and the handlers that the socket does not have.
+//! The panel's router, and the handlers that the admin socket does not have.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,10 +30,10 @@ use crate::problem::{self, Problem};
 use crate::reading::At;
 use crate::site::{self, Site};
 
-/// Where the panel's pages begin.
+/// Path prefix of the panel's pages.
 const PAGES: &str = "/panel";
 
-/// What operators ask for, logging in, and the pages.
+/// Returns the routes for the admin API, login and the pages.
 pub(super) fn router(admin: Admin, site: Arc<Site>) -> Router {
     admin::resources()
         .route(paths::OPERATOR.path(), get(operator))
@@ -79,7 +79,8 @@ async fn operator(
 
 /// `GET /admin/v1/health`
 async fn health(State(admin): State<Admin>, asked: Asked) -> Result<At<PoolHealth>, Problem> {
-    // A status may be a second old, and an operator who has just paused payouts expects to see it.
+    // The status may be a second old, and an operator who has just paused payouts expects to see
+    // the pause.
     let pauses = admin.reader.read(asked.min_index, pauses).await?;
     let amend = |coin: CoinId, status: &mut ClusterStatus| {
         let paused = pauses.value.get(&coin).map(String::as_str);
@@ -90,7 +91,7 @@ async fn health(State(admin): State<Admin>, asked: Asked) -> Result<At<PoolHealt
     Ok(pauses.map(|_| PoolHealth { findings, cluster }))
 }
 
-/// The reason for each coin whose payouts are paused.
+/// Returns the pause reason of each coin whose payouts are paused.
 fn pauses(view: &LedgerView<'_>) -> Result<BTreeMap<CoinId, String>, StateError> {
     let mut reasons = BTreeMap::new();
     for coin in view.coins()? {
@@ -108,7 +109,7 @@ async fn runbook(name: Result<Path<String>, PathRejection>) -> Result<Json<Runbo
     Ok(Json(Runbook { markdown: text.into() }))
 }
 
-/// The public pages have no API here, so they lead to the panel's.
+/// Serves the dashboard. Public pages redirect to the panel, because their API is not served here.
 async fn page(site: Arc<Site>, method: Method, uri: Uri, headers: HeaderMap) -> Response {
     let (start, rest) = match split_page(uri.path()) {
         Some((coin, rest)) => (paths::for_coin(PAGES, coin), rest),

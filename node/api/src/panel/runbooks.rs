@@ -1,10 +1,10 @@
-//! The runbooks of `ops/runbooks` that findings lead to. They are in the program, because an operator
-//! needs them when little else works.
+//! The runbooks in `ops/runbooks` that findings link to. They are embedded in the binary, because
+//! operators need them when little else works.
 
 use super::health::{JOBS_FAULT, PRICE_SOURCE_FAULT, TEST_MODE_FAULT};
 use crate::dto::panel::Severity;
 
-/// Declares alerts under the names of their runbooks, so that a missing one fails the build.
+/// Declares alerts named after their runbooks, so that a missing runbook fails the build.
 macro_rules! alerts {
     ($($severity:ident: $($name:ident),+;)+) => {
         /// A kind of finding.
@@ -56,7 +56,8 @@ alerts! {
 }
 
 impl Alert {
-    /// The alert for a fault that a node reports; none for those whose own words say what to do.
+    /// Returns the alert for a fault that a node reports, or `None` if the fault's own message says
+    /// what to do.
     pub(super) fn of_fault(kind: &str) -> Option<Self> {
         Some(match kind {
             "twin" | "address" | "coin" => return None,

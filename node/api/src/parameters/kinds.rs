@@ -1,4 +1,4 @@
-//! What a parameter may be: how it is read, and what the document says of it.
+//! Parameter value types, with their parsers and OpenAPI schemas.
 
 use std::ops::{Deref, RangeInclusive};
 
@@ -14,22 +14,22 @@ use crate::dto::word::Words;
 use crate::problem::Problem;
 use crate::typed::{is_address, shorten, trimmed};
 
-/// Longest text of a cursor or a name; those in the ledger are far shorter.
+/// Maximum length of a cursor or name. Those in the ledger are far shorter.
 pub(crate) const TEXT_LENGTH_MAX: usize = 256;
 
-/// What a parameter may be that was given.
+/// A type that a parameter's value can be parsed into.
 pub(crate) trait Kind: Sized {
-    /// What the document says it may be.
+    /// Returns the OpenAPI schema.
     fn form() -> Object;
 
-    /// Reads it; `name` is for the error.
+    /// Parses the value. `name` is used in error messages.
     fn read(name: &str, text: &str) -> Result<Self, Problem>;
 }
 
-/// How many rows a page may have.
+/// A page size.
 pub(crate) type Rows = usize;
 
-/// Where a page begins.
+/// A pagination cursor.
 pub(crate) struct Cursor(String);
 
 /// A calendar year.
@@ -37,7 +37,7 @@ pub(crate) struct Year(pub(crate) u64);
 
 const YEARS: RangeInclusive<u64> = 1970..=9998;
 
-/// An address as miners give it.
+/// A miner's wallet address.
 pub(crate) struct Address(String);
 
 impl Deref for Cursor {
@@ -75,7 +75,6 @@ impl Parameter for Rows {
     }
 }
 
-/// A whole number.
 impl Kind for u64 {
     fn form() -> Object {
         number().minimum(Some(0)).maximum(Some(usize::MAX)).build()
@@ -163,7 +162,7 @@ impl Kind for Address {
     }
 }
 
-/// An account of the books.
+/// A ledger account.
 impl Kind for Account {
     fn form() -> Object {
         text().enum_values(Some(accounts().map(account_name))).build()
@@ -177,7 +176,7 @@ impl Kind for Account {
     }
 }
 
-/// One of a few words.
+/// A string enum.
 impl<T: Words> Kind for T {
     fn form() -> Object {
         text().enum_values(Some(T::all().map(T::word))).build()
@@ -196,7 +195,7 @@ impl<T: Words> Kind for T {
 fn number() -> ObjectBuilder {
     ObjectBuilder::new()
         .schema_type(SchemaType::new(Type::Integer))
-        // Without a sign, and more than the largest number that has one.
+        // Unsigned, and may exceed the range of `int64`.
         .format(Some(SchemaFormat::Custom("uint64".into())))
 }
 
@@ -204,7 +203,7 @@ fn text() -> ObjectBuilder {
     ObjectBuilder::new().schema_type(SchemaType::new(Type::String))
 }
 
-/// Text of a pattern, and perhaps of a bounded length.
+/// Returns the schema of a string with a pattern and an optional maximum length.
 pub(crate) fn text_like(pattern: &str, length_max: Option<usize>) -> Object {
     text().pattern(Some(pattern)).max_length(length_max).build()
 }

@@ -1,5 +1,5 @@
-//! What a path names: a miner, a worker, a block, a payout, a bonus, a token. Each is read and described
-//! here.
+//! Parsers and OpenAPI descriptions for path parameters, such as a miner, worker, block, payout,
+//! bonus or token.
 
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
@@ -11,20 +11,19 @@ use crate::number::parse_hash;
 use crate::problem::{self, Problem};
 use crate::typed::{is_address, shorten, trimmed};
 
-/// Longest name of a worker that a path may have; the ledger's are shorter.
+/// Maximum length of a worker name in a path. Names in the ledger are shorter.
 const NAME_LENGTH_MAX: usize = 256;
 
-/// What the path of a request names.
+/// Extractor for a request's path parameters.
 pub(crate) struct Named<T: Place>(pub(crate) T::Value);
 
-/// Something that a path can name.
+/// The path parameters of an endpoint.
 pub(crate) trait Place {
-    /// The text of the path, part by part.
+    /// The unparsed path segments.
     type Text: DeserializeOwned + Send;
-    /// What it is read as.
+    /// The parsed value.
     type Value;
 
-    /// Reads it.
     fn read(text: Self::Text) -> Result<Self::Value, Problem>;
 }
 
@@ -39,7 +38,7 @@ impl<S: Send + Sync, T: Place> FromRequestParts<S> for Named<T> {
     }
 }
 
-/// Declares what paths name, with each part's name, form and description for the document.
+/// Declares path parameters, with each segment's name, schema and OpenAPI description.
 macro_rules! places {
     ($(
         $(#[doc = $doc:literal])+

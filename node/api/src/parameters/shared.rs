@@ -1,4 +1,4 @@
-//! What several paths take in their query.
+//! Query parameters that several endpoints share.
 
 use raftpool_ledger::series::Step;
 

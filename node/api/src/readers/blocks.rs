@@ -1,4 +1,4 @@
-//! Blocks as everybody may see them, and what they brought a miner.
+//! Reads the public view of blocks, and a miner's rewards from them.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{self, BlockStatus, LedgerView};
@@ -12,7 +12,7 @@ use crate::privacy::redact;
 use crate::weights::WeightsKept;
 
 impl Block {
-    /// A block as everybody may see it.
+    /// Returns the public view of a block, without hidden addresses.
     pub(crate) fn read(view: &LedgerView<'_>, block: view::Block) -> Result<Self, StateError> {
         let is_finder_hidden = view.is_hidden(&block.miner)?;
         let mut shown = Self::from(block);
@@ -26,18 +26,18 @@ impl Block {
     }
 }
 
-/// Whose part it is, and what holds for all blocks of a read.
+/// The miner whose rewards are read, and the state shared by all blocks of the read.
 pub(crate) struct Whose<'a> {
     address: &'a str,
     /// The miner's number.
     number: u64,
-    /// How many blocks there are.
+    /// The total number of blocks.
     blocks: u64,
     kept: &'a WeightsKept,
 }
 
 impl<'a> Whose<'a> {
-    /// A miner; none when the ledger does not know it.
+    /// Returns `None` if the miner is not in the ledger.
     pub(crate) fn find(
         view: &LedgerView<'_>,
         address: &'a str,
@@ -50,7 +50,7 @@ impl<'a> Whose<'a> {
 }
 
 impl Reward {
-    /// The part of a miner; nothing when it has none, or the block was given up.
+    /// Returns a miner's reward from a block, or `None` if it has none or the block is orphaned.
     pub(crate) fn read(
         view: &LedgerView<'_>,
         block: &view::Block,

@@ -1,4 +1,4 @@
-//! Accounts, the reserve, and what stands between restored books and the chain.
+//! Reads the accounts, the reserve, and the differences between a restored ledger and the chain.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::ExecutedSpend;

@@ -1,4 +1,4 @@
-//! What a miner earned in recent periods, from its own lines of the journal.
+//! Computes a miner's recent earnings from its journal lines.
 
 use std::collections::VecDeque;
 
@@ -11,11 +11,10 @@ use super::statement_page;
 use crate::dto::miner::{DayEarnings, MinerEarnings};
 
 const DAY_MS: u64 = Step::Day.length_ms();
-/// Days of a response, including today.
+/// Number of days in a response, including today.
 const DAYS: u64 = 14;
-/// Most lines that one response reads; a fast chain has 17,280 blocks a day.
+/// Maximum number of lines read for one response. A fast chain has 17,280 blocks a day.
 const LINES_READ_MAX: usize = 20_000;
-/// Lines that are read at once.
 const LINES_AT_ONCE: usize = 256;
 
 impl MinerEarnings {
@@ -31,7 +30,7 @@ impl MinerEarnings {
         for back in 0..DAYS {
             let start_ms = (now_ms / DAY_MS).saturating_sub(back) * DAY_MS;
             let mut later_atomic = 0;
-            // The last 24 hours begin during yesterday.
+            // The last 24 hours start within yesterday.
             if let [today] = items.as_slice()
                 && let Some(amount_atomic) = take_since(now_ms.saturating_sub(DAY_MS))?
             {
@@ -50,18 +49,18 @@ impl MinerEarnings {
     }
 }
 
-/// The earnings in the statement of one address, read back in time as far as they are needed.
+/// A lazy reader of the earnings in an address's statement, newest first.
 pub(crate) struct Credits<'a> {
     address: &'a str,
     has_commissions: bool,
-    /// Times and amounts that were read and not taken yet, newest first.
+    /// Buffered times and amounts, newest first.
     read: VecDeque<(u64, u64)>,
-    /// The log index below which to continue; none at the statement's beginning.
+    /// The log index below which to continue, or `None` once the statement is exhausted.
     before: Option<u64>,
 }
 
 impl<'a> Credits<'a> {
-    /// Without commissions, which no worker of the address has earned.
+    /// Excludes commissions, which are not earned by the address's workers.
     pub(crate) fn for_work(address: &'a str) -> Self {
         Self { has_commissions: false, ..Self::all(address) }
     }
@@ -70,7 +69,8 @@ impl<'a> Credits<'a> {
         Self { address, has_commissions: true, read: VecDeque::new(), before: Some(u64::MAX) }
     }
 
-    /// The sum of all that is left from a time on; none when no more lines may be read.
+    /// Consumes and sums the remaining credits at or after `since_ms`. Returns `None` if
+    /// `lines_left` runs out.
     pub(crate) fn take_since(
         &mut self,
         view: &LedgerView<'_>,
@@ -105,7 +105,7 @@ impl<'a> Credits<'a> {
         Ok(())
     }
 
-    /// Amounts that return from a payment or come from an operator are not earnings.
+    /// Returns a line's earnings. Returned payments and transfers by an operator do not count.
     fn earned(&self, entry: &JournalEntry, line: &JournalLine) -> u64 {
         let is_earned = match entry.kind {
             EntryKind::BlockSettled

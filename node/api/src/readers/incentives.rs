@@ -1,4 +1,4 @@
-//! The rules of incentives, and where miners and accounts stand by them.
+//! Reads the incentive rules and the status of miners and accounts under them.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::{BonusRules, FeeTier, Scheme, Settings};
@@ -20,7 +20,7 @@ use crate::number::ratio;
 
 type Result<T> = std::result::Result<T, StateError>;
 
-/// The books with the rules of one moment.
+/// A ledger view with the current settings and time.
 pub(crate) struct Today<'v, 's> {
     view: &'v LedgerView<'s>,
     settings: Settings,
@@ -28,7 +28,8 @@ pub(crate) struct Today<'v, 's> {
 }
 
 impl<'v, 's> Today<'v, 's> {
-    /// By the later of the node's clock and the ledger's time, which stands still in an idle pool.
+    /// Uses the later of the node's clock and the ledger time, which does not advance in an idle
+    /// pool.
     pub(crate) fn read(view: &'v LedgerView<'s>, now_ms: u64) -> Result<Self> {
         Ok(Self {
             view,
@@ -59,8 +60,8 @@ impl<'v, 's> Today<'v, 's> {
         })
     }
 
-    /// What everybody may know: a joint standing would be the same for all addresses of an account,
-    /// and so tell which they are.
+    /// Returns a miner's public incentives. A joint status is omitted: it is the same for all of an
+    /// account's addresses and would link them.
     pub(crate) fn miner(&self, address: &str) -> Result<MinerIncentives> {
         let stands = self.stands(address)?;
         let today = self.fee(address, stands)?;
@@ -79,7 +80,7 @@ impl<'v, 's> Today<'v, 's> {
         let owned: Vec<&str> = owned.map(|each| each.miner.as_str()).collect();
         let (mut standing, mut addresses) = (None, Vec::new());
         if let Some(&any) = owned.first() {
-            // Both read all addresses of the account, and are the same for each.
+            // Both calls read all of the account's addresses and return the same result for each.
             let (stands, until_ms) = (self.stands(any)?, self.view.bindable_until_ms(any)?);
             standing = stands.map(|stands| self.standing(any, stands, 0));
             for address in owned {
@@ -118,7 +119,7 @@ impl<'v, 's> Today<'v, 's> {
         Ok(unsigned.collect())
     }
 
-    /// None while incentives are off.
+    /// Returns `None` if incentives are disabled.
     fn stands(&self, address: &str) -> Result<Option<incentives::Standing>> {
         let read = |_| self.view.standing(address, day_of(self.now_ms));
         self.settings.incentives.as_ref().map(read).transpose()
@@ -134,7 +135,8 @@ impl<'v, 's> Today<'v, 's> {
         })
     }
 
-    /// No tier is a next one that gives no more than `has_bps`.
+    /// Returns the tier status. Tiers whose rebate does not exceed `current_bps` are not listed as
+    /// next tiers.
     fn standing(
         &self,
         address: &str,
@@ -191,7 +193,7 @@ impl<'v, 's> Today<'v, 's> {
         })
     }
 
-    /// The smallest rebate first.
+    /// Returns the tiers in ascending order of rebate.
     fn tiers(&self) -> std::vec::IntoIter<FeeTier> {
         let rules = self.settings.incentives.as_ref();
         let mut tiers = rules.map_or_else(Vec::new, |rules| rules.tiers.clone());
@@ -216,7 +218,8 @@ impl<'v, 's> Today<'v, 's> {
 }
 
 impl DayCredit {
-    /// Without the pot's part: where what was set aside is short, it tells that a referrer came first.
+    /// Omits the bonus pool's part. When the amount set aside falls short, that part would reveal
+    /// that a referrer was paid first.
     pub(crate) fn public(credit: Credit) -> Self {
         FullCredit::new(credit, false).credit
     }
@@ -225,7 +228,7 @@ impl DayCredit {
 impl FullCredit {
     pub(crate) fn new(credit: Credit, shows_joint: bool) -> Self {
         let is_counted_with_others = credit.addresses > 1;
-        // A day that brought only a commission has counted no address.
+        // A day with only a commission counts no addresses.
         let is_shown = credit.addresses == 1 || is_counted_with_others && shows_joint;
         Self {
             credit: DayCredit {

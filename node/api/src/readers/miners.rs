@@ -1,4 +1,4 @@
-//! Miners with all that is known of them.
+//! Reads miner details and rankings.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::series::Step;
@@ -31,7 +31,7 @@ impl TopMiners {
 }
 
 impl MinerDetail {
-    /// A miner with everything about it; nothing when the ledger does not know it.
+    /// Returns a miner's details, or `None` if it is not in the ledger.
     pub(crate) fn read(
         view: &LedgerView<'_>,
         address: &str,
@@ -43,14 +43,14 @@ impl MinerDetail {
         };
         let (terms, time_ms) = (view.terms(address)?, view.time_ms()?);
         let settings = view.settings()?;
-        // The ledger bounds the workers of one miner, so this read is bounded as well.
+        // The ledger limits the workers per miner, so this read is bounded.
         let workers = view.workers(address, None, usize::MAX)?;
         let states = WorkerCounts::read(view, address, &workers, time_ms, offline)?;
         let workers = WorkerSums::of(&workers, states);
         let spans = view.miner_series(address, last_day(time_ms))?;
         let spans = spans.unwrap_or_default();
         let hashrates = Hashrates::new(workers.hashrate, miner.work, &spans, time_ms);
-        // The average of an hour understates a miner who started within it.
+        // The hourly average understates a miner that started within the hour.
         let has_hour = |span: &view::Span| span.start_ms + Step::Hour.length_ms() <= time_ms;
         let hashrate = match spans.first().is_some_and(has_hour) {
             true => hashrates.hour,
@@ -89,7 +89,8 @@ impl MinerDetail {
     }
 }
 
-/// The reward with average fees, and the difficulty, that the site's calculator also uses.
+/// Returns the next block's reward, including average fees, and its difficulty. The site's
+/// calculator uses the same values.
 fn next_block(
     view: &LedgerView<'_>,
     template: Option<&TemplateFacts>,
@@ -101,12 +102,13 @@ fn next_block(
     }))
 }
 
-/// Expected blocks of a day times what one leaves after the fee.
+/// Returns the expected blocks per day times the block reward after the fee.
 fn estimated_day_atomic(hashrate: u64, amount_atomic: u64, difficulty: u128, fee_bps: u32) -> u128 {
     const SECONDS_PER_DAY: u128 = 86_400;
     let kept_bps = 10_000_u128.saturating_sub(fee_bps.into());
     let day = u128::from(hashrate) * SECONDS_PER_DAY * kept_bps;
-    // At most 2^64 * 2^17 * 2^14 hashes and 2^51 units: what does not fit is no estimate any more.
+    // At most 2^64 * 2^17 * 2^14 hashes times 2^51 units. An estimate that saturates is meaningless
+    // anyway.
     let earned = day.saturating_mul(amount_atomic.into());
     earned / difficulty.max(1).saturating_mul(10_000)
 }
@@ -117,7 +119,7 @@ mod tests {
 
     #[test]
     fn a_days_estimate_is_the_expected_blocks_times_what_is_kept() {
-        // A block of 1,000 units takes 86,400 hashes: at one hash per second that is one a day.
+        // A block pays 1,000 units and takes 86,400 hashes, so 1 H/s finds one per day.
         assert_eq!(estimated_day_atomic(1, 1_000, 86_400, 0), 1_000);
         assert_eq!(estimated_day_atomic(3, 1_000, 86_400, 100), 2_970);
         assert_eq!(estimated_day_atomic(0, 1_000, 86_400, 0), 0);

@@ -1,4 +1,4 @@
-//! What owners of addresses have set.
+//! Reads the settings of an address's owner.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::Scheme;
@@ -9,11 +9,11 @@ use crate::dto::destination::PaymentDestination;
 use crate::dto::names::SchemeName;
 use crate::dto::owner::{OwnLabel, OwnToken, OwnerSettings};
 
-/// Most labels that settings show; a miner has no more workers with a record.
+/// Maximum number of labels returned. A miner cannot have more worker records than this.
 const LABELS_MAX: usize = 10_000;
 
 impl OwnerSettings {
-    /// Everything an owner has set, and between what there is to choose.
+    /// Returns the owner's settings and the available choices.
     pub(crate) fn read(
         view: &LedgerView<'_>,
         miner: &str,

@@ -1,4 +1,4 @@
-//! The pool as a whole, its payouts, its luck, and the fees of the network.
+//! Reads the pool's summary, payout state and luck, and the network's fees.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::Settings;
@@ -14,17 +14,17 @@ use crate::dto::worker::{Hashrates, last_day};
 use crate::number::{blocks_of_work, ratio, time_ms};
 use crate::privacy::redact;
 
-/// Thousandths, the unit of the window in the settings.
+/// The settings express the PPLNS window in thousandths.
 const MILLI: u128 = 1000;
 
-/// Most miners that the queue counts.
+/// Maximum number of miners counted in the payout queue.
 const QUEUE_MAX: usize = 10_000;
 
-/// Over how many of the newest blocks means are shown.
+/// Numbers of recent blocks over which the effort is averaged.
 const STRETCHES: [usize; 2] = [10, 100];
 
 impl Pool {
-    /// With a count of who waits to be paid that was made before.
+    /// Reads the pool summary, using a previously counted payout queue.
     pub(crate) fn with_queue(
         view: &LedgerView<'_>,
         queue: PayoutQueue,
@@ -77,7 +77,7 @@ impl PayoutState {
     ) -> Result<Self, StateError> {
         let last_reserved_at_ms = time_ms(view.last_payout_ms()?);
         let open = view.open_payouts()?;
-        // The payouts of one round follow each other without the interval.
+        // The interval does not apply between the payouts of one round.
         let interval_ms = match view.is_payout_round_unfinished()? {
             true => Some(0),
             false => settings.map(|settings| settings.payout_interval_ms),

@@ -7,7 +7,8 @@ use crate::dto::payout::PaymentProof;
 use crate::problem::{self, Problem};
 use crate::reading::At;
 
-/// The key of the variant that was executed, or the reason that there is none.
+/// Returns the transaction key of the executed variant, or an error that explains why there is
+/// none.
 pub(crate) fn payment_proof(found: At<Payout>) -> Result<At<PaymentProof>, Problem> {
     let (payout, index) = (&found.value, found.index);
     let missing = |reason: &str| {

@@ -1,4 +1,4 @@
-//! A miner's statement, page by page.
+//! Reads pages of a miner's statement.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{Block, JournalEntry, JournalLine, LedgerView};
@@ -7,10 +7,10 @@ use crate::dto::PageBack;
 use crate::dto::journal::{Statement, StatementLine};
 use crate::dto::names::ENTRY_KINDS;
 
-/// A miner's newest lines below the log index `before`.
+/// Returns a miner's newest lines below the log index `before`.
 ///
-/// A command can write a line of each kind, and the cursor is a log index, so a page never ends between
-/// the lines of one command. It has more than `limit` lines only if its first command has.
+/// A command can write one line of each kind, and the cursor is a log index, so a page never splits
+/// a command's lines. It exceeds `limit` only if its first command does.
 pub(crate) fn statement_page(
     view: &LedgerView<'_>,
     address: &str,

@@ -1,4 +1,4 @@
-//! What operators are shown of payouts, bans and stray blocks.
+//! Reads the operator's view of payouts, bans and stray blocks.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::strays::STRAY_BLOCKS_MAX;
@@ -12,17 +12,14 @@ use crate::dto::payout::PayoutDetail;
 use crate::dto::rules::NonceInsight;
 use crate::dto::stray::{StrayBlock, StrayBlocks, StrayCounts};
 
-/// Newest changes by hand that a status shows.
+/// Number of recent audit entries in a status.
 const CHANGES_SHOWN: usize = 5;
 
-/// Most bans of the ledger that one answer shows.
+/// Maximum number of ledger bans in a response.
 const BANS_SHOWN: usize = 500;
 
 impl Verified {
-    /// Verifies the whole books.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Verifies the entire ledger.
     pub fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
         let violations = view.verify()?.into_iter();
         Ok(Self {

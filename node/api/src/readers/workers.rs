@@ -1,4 +1,4 @@
-//! Workers and how they are doing.
+//! Reads the health of workers.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::text::duration;
@@ -9,7 +9,7 @@ use crate::dto::names::WorkerState;
 use crate::dto::worker::{Hashrates, OfflineAfter, WorkerBan, WorkerHealth, last_day};
 
 impl WorkerHealth {
-    /// Reads what is beside the worker's own record.
+    /// Combines a worker's record with its series, presence and label.
     pub(crate) fn read(
         view: &LedgerView<'_>,
         address: &str,
@@ -40,7 +40,7 @@ impl WorkerHealth {
     }
 }
 
-/// The state as the API names it, with its description.
+/// Returns a worker's API state and a description of it.
 fn describe(
     worker: &view::Worker,
     presence: Presence,

@@ -1,5 +1,4 @@
-//! What the resources have in common: their answers, what is said of things that are not there, and
-//! which methods a path takes.
+//! Helpers shared by the endpoints: the result type, "not found" errors and allowed methods.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -19,7 +18,7 @@ pub(crate) type Answer<T> = Result<At<T>, Problem>;
 
 const READING: &str = "GET, HEAD";
 
-/// The methods of each path that is not only read, as its handlers declare them.
+/// The methods of each path that is not read-only, as declared by its handlers.
 static METHODS: LazyLock<HashMap<String, String>> = LazyLock::new(|| {
     let paths = super::resources().into_openapi().paths.paths.into_iter();
     let methods = paths.map(|(path, item)| (path, methods_in(&item)));
@@ -27,7 +26,7 @@ static METHODS: LazyLock<HashMap<String, String>> = LazyLock::new(|| {
 });
 
 impl Reader {
-    /// What `query` finds about a miner, who is "not found" while no share of it was accepted.
+    /// Runs `query` for a miner. Fails with "not found" if the miner has no accepted share.
     pub(super) async fn about_miner<T: Send + 'static>(
         &self,
         min_index: Option<u64>,
@@ -56,14 +55,14 @@ pub(super) fn unknown_block(hash: &[u8; 32]) -> String {
     format!("block {} not found in the ledger", hex::encode(hash))
 }
 
-/// Everything that has no resource.
+/// Fallback for unknown paths.
 pub(crate) async fn unknown_path(uri: Uri) -> Problem {
     let path = shorten(uri.path());
     let detail = format!("no endpoint at {path}; start with /api/v1/pool");
     Problem::new(problem::UNKNOWN_PATH, detail)
 }
 
-/// Every other method on a resource.
+/// Fallback for unsupported methods.
 pub(crate) async fn method_not_allowed(method: Method, path: Option<MatchedPath>) -> Response {
     let method = shorten(method.as_str());
     let allowed = path.and_then(|path| methods_of(path.as_str()));
@@ -73,7 +72,7 @@ pub(crate) async fn method_not_allowed(method: Method, path: Option<MatchedPath>
     ([(header::ALLOW, allowed)], problem).into_response()
 }
 
-/// What methods beside GET and HEAD a path takes; none for a path that is only read.
+/// Returns the methods that a path allows, or `None` if it allows only GET and HEAD.
 pub(crate) fn methods_of(path: &str) -> Option<&'static str> {
     METHODS.get(path).map(String::as_str)
 }

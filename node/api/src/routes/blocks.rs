@@ -1,4 +1,4 @@
-//! Found blocks.
+//! Endpoints for found blocks.
 
 use axum::extract::State;
 use raftpool_ledger::view::{self, BlockStatus};
@@ -15,7 +15,7 @@ use crate::privacy::Selection;
 use crate::problem::Problem;
 use crate::reading::At;
 
-/// Most blocks that one request looks at for those that are asked for.
+/// Maximum number of blocks that one filtered request scans.
 const LOOKED_AT_MAX: usize = 2_000;
 
 takes! {

@@ -1,5 +1,4 @@
-//! The resources about the books themselves: the journal, a miner's statement, the reserve, and
-//! how a block is shared.
+//! Ledger endpoints: the journal, a miner's statement, the reserve and block reward distribution.
 
 use std::fmt;
 
@@ -138,7 +137,7 @@ async fn journal_of_account(
         .await
 }
 
-/// An entry as a cursor names it.
+/// A pagination cursor that identifies a journal entry.
 pub(crate) struct Place(EntryPlace);
 
 impl fmt::Display for Place {
@@ -261,7 +260,7 @@ pub(crate) async fn window_shares(
     simulate(&app.reader, asked, Selection::Listed).await
 }
 
-/// The same for operators, including hidden miners.
+/// Like [`window_shares`], but for operators, so it includes hidden miners.
 pub(crate) async fn simulate_block(reader: &Reader, asked: Asked<Parts>) -> Answer<BlockProof> {
     simulate(reader, asked, Selection::All).await
 }

@@ -1,4 +1,4 @@
-//! How miners and pages reach the nodes.
+//! The endpoint that lists how miners and browsers reach the nodes.
 
 use axum::Json;
 use axum::extract::State;

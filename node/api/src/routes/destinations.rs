@@ -1,7 +1,7 @@
-//! An address's payment destination: the wallet's signature for it, and its removal.
+//! Endpoints that confirm and remove an address's payment destination.
 //!
-//! The challenge names the destination, so these endpoints need a session, like the settings. The
-//! session confirms nothing: only a signature over that challenge does.
+//! The challenge reveals the destination, so these endpoints require a session, like the settings.
+//! Only a signature over that challenge confirms the destination; a session is not enough.
 
 use axum::extract::State;
 use axum::http::request::Parts;
@@ -108,7 +108,7 @@ async fn remove_destination(
     Ok(done(owners::change(&app, &session, change).await?))
 }
 
-/// The ID, provider and decrypted account of the address's destination.
+/// Returns the ID, provider and decrypted account of the address's destination.
 async fn stored(app: &App, miner: &str) -> Result<(u64, Provider, String), Problem> {
     let wanted = miner.to_owned();
     let found = app.private.read(None, move |view| view.destination(&wanted));

@@ -1,8 +1,7 @@
-//! What a miner got, as tables for spreadsheets.
+//! CSV downloads of a miner's rewards, payouts and statements.
 //!
-//! One read for the whole table, so that it is of one moment; the bound of rows is far above what a
-//! miner of this pool gets in a year. Such a read takes long, so that few are made at a time, in turns of
-//! their own.
+//! Each file comes from a single read, so it is consistent. The row limit is far above a miner's
+//! yearly total in this pool. These reads are slow, so they run in their own lane with few permits.
 
 use std::sync::Arc;
 
@@ -26,7 +25,7 @@ use crate::readers::statement_page;
 use crate::reading::At;
 use crate::spreadsheet::TableWriter;
 
-/// Most rows of a table.
+/// Maximum number of rows in a file.
 const ROWS_MAX: usize = 10_000;
 
 /// Download a miner's rewards as CSV.
@@ -213,7 +212,6 @@ pub(crate) async fn yearly_csv(
     table(&app, "yearly", index, &head, &value)
 }
 
-/// One payout in the table.
 #[derive(serde::Serialize)]
 struct Line {
     payout_id: u64,
@@ -241,7 +239,8 @@ impl From<MinerPayout> for Line {
     }
 }
 
-/// Except for the default coin, the file name and three last columns name the coin.
+/// Builds the CSV response. For coins other than the default, the file name and the last three
+/// columns identify the coin.
 fn table(
     app: &App,
     name: &'static str,
@@ -259,7 +258,7 @@ fn table(
     };
     let mut text = Vec::new();
     let mut writer = TableWriter::new(&mut text);
-    // The head is written even when there is no row.
+    // Write the header even if there are no rows.
     let written = writer
         .write_record(head.iter().copied().chain(coin_head))
         .and_then(|()| rows.iter().try_for_each(|row| writer.serialize(&(row, &coin_cells))));

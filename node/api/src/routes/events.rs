@@ -1,4 +1,4 @@
-//! The stream of events.
+//! The server-sent events endpoint.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
@@ -16,7 +16,7 @@ use crate::typed::shorten;
 
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
-/// What keeps a proxy from collecting events before it passes them on.
+/// Tells a reverse proxy not to buffer events.
 const NO_BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
 
 takes! {

@@ -1,4 +1,4 @@
-//! What everybody may know of fee tiers, referrals and bonuses.
+//! Public endpoints for fee tiers, referrals and bonuses.
 
 use axum::extract::State;
 use raftpool_ledger::incentives::{Bonus, BonusPart, Credit, LOGIN_REFERRALS_VERSION};
@@ -19,7 +19,7 @@ use crate::parameters::{Asked, Rows, takes};
 use crate::readers::Today;
 use crate::reading::At;
 
-/// Most bonuses that one request looks at for those of a miner.
+/// Maximum number of bonuses that one request scans for a miner.
 const BONUSES_LOOKED_AT_MAX: usize = 1_000;
 
 takes! {

@@ -1,4 +1,4 @@
-//! What happened to the pool that visitors should know.
+//! The public list of incidents.
 
 use axum::extract::State;
 use raftpool_ledger::view::Change;
@@ -13,7 +13,7 @@ use crate::parameters::{Asked, takes};
 use crate::privacy::redact;
 use crate::reading::At;
 
-/// Most changes that one request looks at for those that are of interest to everybody.
+/// Maximum number of audit entries that one request scans for incidents.
 const LOOKED_AT_MAX: usize = 1_000;
 
 takes! {

@@ -1,4 +1,4 @@
-//! Miners, their workers and payouts.
+//! Endpoints for miners, their workers and their payouts.
 
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ use crate::readers::Whose;
 use crate::reading::At;
 use crate::weights::WeightsKept;
 
-/// Most sessions of one answer.
+/// Maximum number of sessions in a response.
 const SESSIONS_MAX: usize = 100;
 
 takes! {
@@ -69,8 +69,9 @@ pub(crate) async fn miners(State(app): State<App>, asked: Asked<ByName>) -> Answ
         .await
 }
 
-/// So many miners that are not hidden, and where the look was cut short, if it was. Hidden ones are
-/// skipped, and the scan stops only after a listed miner, because the cursor is an address.
+/// Returns about `wanted` miners that are not hidden, and a cursor if the scan limit was reached.
+///
+/// The cursor is an address, so the scan stops only after a listed miner, never on a hidden one.
 fn shown_miners(
     view: &LedgerView<'_>,
     mut after: Option<String>,
@@ -219,10 +220,10 @@ pub(crate) async fn rewards(
         .await
 }
 
-/// Most blocks that one request looks at for those that paid a miner.
+/// Maximum number of blocks that one request scans for a miner's rewards.
 const REWARDS_LOOKED_AT_MAX: usize = 1_000;
 
-/// Rewards of a miner below a block number.
+/// Returns a miner's rewards from blocks numbered below `before`.
 pub(crate) fn rewards_of(
     view: &LedgerView<'_>,
     kept: &WeightsKept,

@@ -1,4 +1,4 @@
-//! The resources under `/api/v1/network`: what the chain says beside the pool's own blocks.
+//! The endpoints under `/api/v1/network`, which describe the chain rather than the pool.
 
 use axum::extract::State;
 

@@ -1,4 +1,4 @@
-//! The nodes of the cluster, for everybody.
+//! The public list of the cluster's nodes.
 
 use axum::Json;
 use axum::extract::State;

@@ -1,6 +1,6 @@
-//! What only the owner of an address may ask, and change.
+//! Endpoints that only the owner of an address may use.
 //!
-//! Answers are never kept by caches, because they are for whoever gave the session.
+//! Responses are private to the session, so they are never cached.
 
 use axum::extract::State;
 use axum::http::HeaderMap;
@@ -31,10 +31,8 @@ use crate::readers::{Today, payment_proof};
 use crate::reading::At;
 use crate::referral_code;
 
-/// Most bytes of a body.
 const BODY_BYTES_MAX: usize = 4_096;
 
-/// The resources of owners.
 pub(super) fn resources() -> OpenApiRouter<App> {
     OpenApiRouter::new()
         .routes(routes!(challenge))
@@ -394,7 +392,7 @@ fn change_of(wanted: ChangeSettings) -> Result<ChangeByOwner, Problem> {
         let value = threshold.map_or(0, |threshold| threshold.0);
         let too_much = |_| invalid(&format!("{value} is too large"));
         match threshold {
-            // The ledger takes zero for "the pool's", which is said by null here.
+            // The ledger uses zero for the pool default, but the API uses null.
             Some(_) if value == 0 => {
                 Err(invalid("must be above zero, or null for the pool default"))
             }

@@ -1,4 +1,4 @@
-//! Payouts.
+//! Public payout endpoints.
 
 use axum::extract::State;
 
@@ -13,7 +13,7 @@ use crate::parameters::{Asked, takes};
 use crate::privacy::{listed, redact_payout};
 use crate::reading::At;
 
-/// Most payouts that one request looks at for those that are asked for.
+/// Maximum number of payouts that one filtered request scans.
 const LOOKED_AT_MAX: usize = 500;
 
 takes! {

@@ -1,4 +1,4 @@
-//! The pool as a whole.
+//! Endpoints for the pool's summary, effort and block delays.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Work over time, of the pool, a miner, or one of its workers.
+//! Time series of the work of the pool, a miner or a worker.
 
 use axum::extract::State;
 use raftpool_ledger::series::Step;
@@ -70,7 +70,7 @@ pub(crate) async fn miner_series(
 }
 
 impl Stretch {
-    /// The same as the ledger is asked for it.
+    /// Converts the parameters to a ledger query.
     pub(crate) fn query(&self) -> SeriesQuery {
         SeriesQuery {
             step: self.step.unwrap_or(Step::Hour),

@@ -1,4 +1,4 @@
-//! Accepting connections within bounds, until it is stopped.
+//! The accept loop, with connection limits and graceful shutdown.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -18,25 +18,23 @@ use super::serving::{Answering, Patience, end_all, serve_http_1};
 use super::tls::{Arrived, Stream, TlsPort, is_http_2};
 use crate::visitor::is_among;
 
-/// Pause after a failed accept, so that a lack of file descriptors is not a busy loop.
+/// Delay after a failed accept, so that running out of file descriptors does not cause a busy loop.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
-/// Bounds of what listens.
 #[derive(Debug, Clone)]
 pub(crate) struct Bounds {
-    /// Most open connections; more are closed at once.
+    /// Maximum number of open connections. Excess connections are closed immediately.
     pub(crate) connections_max: usize,
-    /// Most open connections of one address.
+    /// Maximum number of open connections per IP address.
     pub(crate) connections_per_ip_max: usize,
-    /// How long clients are waited for.
     pub(crate) patience: Patience,
-    /// Longest time the end waits for requests that are under way.
+    /// Maximum time that a shutdown waits for in-flight requests.
     pub(crate) shutdown_timeout: Duration,
-    /// Networks of proxies, whose connections are those of many.
+    /// Networks of proxies, which are exempt from the per-IP limit.
     pub(crate) proxies: Vec<IpNet>,
 }
 
-/// A listener that serves. Dropping it ends it at once; [`Listening::shutdown`] ends it gently.
+/// A running listener. Dropping it aborts it; [`Listener::shutdown`] stops it gracefully.
 pub(crate) struct Listening {
     local_addr: SocketAddr,
     stop: watch::Sender<bool>,
@@ -44,11 +42,7 @@ pub(crate) struct Listening {
 }
 
 impl Listening {
-    /// Starts to listen and serve what `door` leads to. `stop` is what the end is told to everybody
-    /// with.
-    ///
-    /// # Errors
-    /// When the address cannot be listened on.
+    /// Binds `address` and serves connections with `acceptor`. `stop` broadcasts the shutdown.
     pub(crate) async fn start(
         address: SocketAddr,
         door: Door,
@@ -64,10 +58,10 @@ impl Listening {
         self.local_addr
     }
 
-    /// Stops listening, lets the requests that are under way finish within the bounds, and ends.
-    /// After that nothing here holds on to what the router was made of.
+    /// Stops listening and waits up to the shutdown timeout for in-flight requests. Afterwards the
+    /// listener holds no references to the router's state.
     pub(crate) async fn shutdown(mut self) {
-        // The receivers are gone only when the task has ended, which is what is wanted.
+        // Sending fails only if the task has already ended, which is the goal.
         let _ = self.stop.send(true);
         if let Err(error) = (&mut self.accepting).await {
             tracing::error!(%error, address = %self.local_addr, "listener failed");
@@ -81,15 +75,15 @@ impl Drop for Listening {
     }
 }
 
-/// What connections come through; several listeners may have the same, with its bounds in common.
+/// Admits and serves connections. Listeners that share an acceptor also share its limits.
 #[derive(Clone)]
 pub(crate) struct Door {
     router: Router,
-    /// None: there is no certificate.
+    /// `None` if there is no certificate.
     tls: Option<TlsPort>,
     gate: Gate,
     bounds: Arc<Bounds>,
-    /// The networks that may connect; none: all.
+    /// The networks that may connect. If empty, all may.
     peers: Arc<[IpNet]>,
 }
 
@@ -105,7 +99,8 @@ impl Door {
         }
     }
 
-    /// The same for these networks alone, if any are given: others are closed on before they take a place.
+    /// Restricts access to these networks, if any are given. Other connections are closed before
+    /// they take a slot.
     pub(crate) fn only_from(self, networks: Vec<IpNet>) -> Self {
         let peers = networks.into();
         Self { peers, ..self }
@@ -127,7 +122,7 @@ impl Door {
                 _ = stopped.changed() => None,
             },
         };
-        // The client keeps its place until this function ends.
+        // The client holds its slot until this function returns.
         let Some(Arrived { stream, client }) = arrived else {
             return;
         };

@@ -1,7 +1,7 @@
-//! Builds the handlers' state for each coin.
+//! Builds the handler state for each coin.
 //!
-//! Caches and event streams belong to one coin. Every limit is shared, so that a client gains no
-//! requests, reads, streams or login attempts by naming another coin.
+//! Caches and event streams are per coin. All limits are shared, so that a client cannot gain
+//! requests, reads, streams or login attempts by switching coins.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,16 +24,16 @@ use crate::reading::Reader;
 use crate::site::Site;
 use crate::summary::PoolKept;
 
-/// Most reads at the same time for owners, each of a few records.
+/// Maximum number of concurrent reads for owners. Each covers a few records.
 const PRIVATE_READS_MAX: usize = 8;
-/// Most reads at the same time for accounts, which may be of many workers.
+/// Maximum number of concurrent reads for accounts. Each may cover many workers.
 const ACCOUNT_READS_MAX: usize = 8;
-/// Most concurrent reads of miners' earnings.
+/// Maximum number of concurrent reads of miners' earnings.
 const EARNINGS_READS_MAX: usize = 4;
-/// Most concurrent reads of the branding for pages.
+/// Maximum number of concurrent branding reads for pages.
 const PAGE_READS_MAX: usize = 4;
 
-/// What the coins of one listener have in common.
+/// State shared by all coins of a listener.
 pub(super) struct Shared<'a> {
     config: &'a ApiConfig,
     parts: &'a ApiParts,
@@ -100,7 +100,7 @@ impl<'a> Shared<'a> {
         })
     }
 
-    /// Also starts the coin's event hub and registers its ledger metrics.
+    /// Builds a coin's handler state, starts its event hub and registers its ledger metrics.
     pub(super) fn app(&self, coin: &CoinParts) -> Result<App, prometheus::Error> {
         let cluster = CoinCluster::of(Arc::clone(&self.parts.cluster), coin.id);
         let clock = Arc::clone(&self.parts.clock);

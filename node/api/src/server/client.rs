@@ -1,4 +1,4 @@
-//! Whose a connection is, and what it counts as.
+//! Attributes connections to clients for the connection limits.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -8,21 +8,21 @@ use ipnet::IpNet;
 use super::connections::{Connections, Slot};
 use crate::visitor::is_among;
 
-/// Lets clients in as long as there are places.
+/// Admits clients while connection slots are available.
 #[derive(Clone)]
 pub(super) struct Gate {
     places: Connections,
-    /// Networks of proxies, whose connections are those of many.
+    /// Networks of proxies, which are exempt from the per-IP limit.
     proxies: Arc<[IpNet]>,
 }
 
-/// The client of a connection, with a place among the open ones until this is dropped.
+/// The client of a connection. Holds a connection slot until dropped.
 pub(super) struct Client {
-    /// Where it comes from; behind a balancer that says so, the visitor's own address.
+    /// The remote address, or the original client's address if a PROXY protocol header supplied it.
     pub(super) peer: SocketAddr,
-    /// Whether its connections are those of many.
+    /// Whether the peer is a trusted proxy.
     pub(super) is_proxy: bool,
-    /// Whether a balancer has said whom it brings.
+    /// Whether the address came from a PROXY protocol header.
     pub(super) is_brought: bool,
     place: Slot,
     gate: Gate,
@@ -33,7 +33,7 @@ impl Gate {
         Self { places, proxies: proxies.into() }
     }
 
-    /// The client of a new connection, unless a limit is reached.
+    /// Admits a new connection unless a limit is reached.
     pub(super) fn admit(&self, peer: SocketAddr) -> Option<Client> {
         let is_proxy = is_among(&self.proxies, peer.ip());
         Some(Client {
@@ -54,8 +54,8 @@ impl Gate {
 }
 
 impl Client {
-    /// The visitor that this balancer brings: the connection counts as his from now on, unless he has
-    /// as many as he may.
+    /// Reassigns a load balancer's connection to the original client. Returns `None` if that client
+    /// has reached its limit.
     pub(super) fn bring(self, visitor: SocketAddr) -> Option<Self> {
         let Self { place, gate, .. } = self;
         drop(place);
@@ -63,7 +63,7 @@ impl Client {
         Some(Self { is_brought: true, ..client })
     }
 
-    /// One more place for the same client, unless a limit is reached.
+    /// Acquires another slot for this client unless a limit is reached.
     pub(super) fn further_place(&self) -> Option<Slot> {
         self.gate.place(self.peer, self.is_proxy)
     }

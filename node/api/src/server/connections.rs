@@ -1,4 +1,4 @@
-//! Counts open connections, in all and by address, and says who may come in.
+//! Limits open connections, in total and per IP address.
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -6,7 +6,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::visitor::network_of;
 
-/// The open connections.
 #[derive(Clone)]
 pub(crate) struct Connections {
     counts: Arc<Mutex<Counts>>,
@@ -17,28 +16,27 @@ pub(crate) struct Connections {
 #[derive(Default)]
 struct Counts {
     open: usize,
-    /// By address, or by the /64 of one of IPv6.
+    /// Keyed by IPv4 address or IPv6 /64 network.
     by_ip: HashMap<IpAddr, usize>,
 }
 
-/// One open connection; it is counted until this is dropped.
+/// An open connection, which is counted until this is dropped.
 pub(crate) struct Slot {
     counts: Arc<Mutex<Counts>>,
     ip: IpAddr,
 }
 
 impl Connections {
-    /// No connections, with limits for all and for each address.
     pub(crate) fn new(open_max: usize, per_ip_max: usize) -> Self {
         Self { counts: Arc::default(), open_max, per_ip_max }
     }
 
-    /// Counts a connection in, unless a limit is reached.
+    /// Acquires a slot unless a limit is reached.
     pub(crate) fn admit(&self, ip: IpAddr) -> Option<Slot> {
         self.admit_up_to(ip, self.per_ip_max)
     }
 
-    /// The same for a proxy, behind which there are many.
+    /// Acquires a slot for a proxy, which is exempt from the per-IP limit.
     pub(crate) fn admit_proxy(&self, ip: IpAddr) -> Option<Slot> {
         self.admit_up_to(ip, self.open_max)
     }
@@ -69,7 +67,7 @@ impl Drop for Slot {
     }
 }
 
-/// The counts are never left half changed, so a panic elsewhere does not spoil them.
+/// Ignores poisoning, because the counts are never left partially updated.
 fn lock(counts: &Mutex<Counts>) -> MutexGuard<'_, Counts> {
     counts.lock().unwrap_or_else(PoisonError::into_inner)
 }

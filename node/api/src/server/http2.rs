@@ -1,9 +1,9 @@
-//! HTTP/2, which only browsers and programs over TLS agree on: one connection for all the tabs of a
-//! browser, each of which holds a stream of events.
+//! HTTP/2, which is negotiated only over TLS. It lets all tabs of a browser share one connection,
+//! although each holds an event stream.
 //!
-//! A connection has many requests at a time here, so what bounds one of HTTP/1 by itself has bounds of
-//! its own: bytes that wait for a slow reader, and time without any request. Requests at a time count
-//! like connections of HTTP/1, so that nobody gets more done at once by asking this way.
+//! A connection carries many requests at once, so limits that are implicit in HTTP/1 are explicit
+//! here: the bytes buffered for a slow reader, and the idle time. Concurrent requests count as
+//! connections, so that HTTP/2 gives a client no more concurrency than HTTP/1.
 
 use std::convert::Infallible;
 use std::pin::Pin;
@@ -28,26 +28,27 @@ use super::connections::Slot;
 use super::serving::{Answering, LongAnswer, Patience, run};
 use crate::problem::{self, Problem};
 
-/// Bytes of the headers of a request.
+/// Maximum size of a request's headers.
 const HEADERS_BYTES_MAX: u32 = 16 * 1024;
-/// Most requests at a time on a connection; more than one address may have streams of events.
+/// Maximum number of concurrent requests per connection. Higher than the number of event streams
+/// allowed per IP address.
 const REQUESTS_MAX: u32 = 64;
-/// Most requests that a client has taken back and this side has not yet let go of.
+/// Maximum number of streams that the client has reset and the server has not yet released.
 const TAKEN_BACK_MAX: usize = 20;
-/// Bytes of an answer that wait for its reader, and bytes of a request that wait for us.
+/// Maximum number of buffered bytes for a response, and for a request.
 const WINDOW_BYTES: u32 = 64 * 1024;
-/// Bytes of an answer that are handed over at a time; all at once, the answer would seem to be sent
-/// before its reader has taken it.
+/// Maximum size of a response chunk. If the body were handed over at once, it would count as sent
+/// before the client had read it.
 const PIECE_BYTES_MAX: usize = 16 * 1024;
-/// How often a silent client is asked whether it is still there, and how long it may take to say so.
+/// How often an idle client is pinged, and how long it may take to respond.
 const PING_INTERVAL: Duration = Duration::from_secs(30);
 const PING_TIMEOUT: Duration = Duration::from_secs(20);
-/// How long a connection that is to end may take to finish its requests.
+/// How long a closing connection may take to finish its requests.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
-/// The same when a stream of events is among them, which ends by itself before that.
+/// The close timeout for a connection with an event stream, which ends by itself before then.
 const CLOSE_TIMEOUT_LONG: Duration = Duration::from_secs(2 * 3_600);
 
-/// Runs the requests of all connections of a listener, each as a task of its own.
+/// Runs the requests of all of a listener's connections, each in its own task.
 #[derive(Clone, Default)]
 pub(super) struct Requests(Arc<Mutex<JoinSet<()>>>);
 
@@ -60,7 +61,7 @@ impl<F: Future<Output = ()> + Send + 'static> Executor<F> for Requests {
 }
 
 impl Requests {
-    /// Cuts what is left, and waits until it has let go of what it served from.
+    /// Aborts the remaining tasks and waits until they have released their resources.
     pub(super) async fn end(&self) {
         let mut tasks = {
             let mut tasks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -70,7 +71,7 @@ impl Requests {
     }
 }
 
-/// Serves one connection until it ends, is too old, has nothing to do, or `stopped` changes.
+/// Serves one connection until it ends, is too old, is idle, or `stopped` changes.
 pub(super) async fn serve_http_2(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     answering: Answering,
@@ -83,7 +84,7 @@ pub(super) async fn serve_http_2(
     let open = OpenRequests::default();
     let counted = open.clone();
     let service = service_fn(move |mut request| {
-        // One request at a time is what the connection itself counts as.
+        // The connection's own slot covers one request at a time.
         let is_further = !counted.are_none();
         let place = is_further.then(|| client.further_place()).flatten();
         let is_refused = is_further && place.is_none();
@@ -119,7 +120,7 @@ pub(super) async fn serve_http_2(
     run(connection, finish, enough, stopped).await;
 }
 
-/// Says the host where HTTP/1 has it, and handlers look for it.
+/// Copies the URI's authority to the `Host` header, where handlers expect it.
 fn name_host(request: &mut Request<Incoming>) {
     let host = request.uri().authority();
     if let Some(Ok(host)) = host.map(|host| HeaderValue::from_str(host.as_str())) {
@@ -133,8 +134,8 @@ fn refuse() -> Response {
     problem.retry_after(1).into_response()
 }
 
-/// Waits until a connection is too old, or has had no request for as long as the head of one may take;
-/// then says how long its end may take.
+/// Waits until the connection is too old or has been idle for the header timeout, then returns its
+/// close timeout.
 async fn enough(
     patience: Patience,
     open: OpenRequests,
@@ -150,11 +151,11 @@ async fn enough(
     })
 }
 
-/// How many requests of a connection are open, the sending of their answers included.
+/// Counts a connection's open requests, including those whose response is still being sent.
 #[derive(Clone, Default)]
 struct OpenRequests(Arc<watch::Sender<usize>>);
 
-/// One of them, until it is dropped.
+/// Counts as an open request until dropped.
 struct OpenRequest(OpenRequests);
 
 impl OpenRequests {
@@ -167,14 +168,14 @@ impl OpenRequests {
         OpenRequest(self.clone())
     }
 
-    /// Waits until there was none for this long.
+    /// Waits until no request has been open for `time`.
     async fn none_for(&self, time: Duration) {
         let mut open = self.0.subscribe();
         loop {
             let is_idle = *open.borrow_and_update() == 0;
             let changed = open.changed();
             if !is_idle {
-                // It cannot fail: the sender is in our hands.
+                // Cannot fail, because `self` holds the sender.
                 let _ = changed.await;
             } else if tokio::time::timeout(time, changed).await.is_err() {
                 return;
@@ -189,10 +190,10 @@ impl Drop for OpenRequest {
     }
 }
 
-/// An answer that counts as a request until it is sent.
+/// A response body that keeps its request open until it is fully sent.
 struct Counted {
     body: Body,
-    /// What the body has given and nobody has taken yet.
+    /// Data from `body` that has not been yielded yet.
     rest: Bytes,
     _one: OpenRequest,
     _place: Option<Slot>,

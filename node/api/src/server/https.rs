@@ -1,7 +1,7 @@
-//! What TLS changes for browsers: their pages move from `http://` to `https://`, and they may be told
-//! to stay there.
+//! Redirects browsers from `http://` to `https://`, and optionally sends HSTS.
 //!
-//! Only pages: who asks for anything else is a program that would take a redirect for an answer.
+//! Only pages are redirected. Other requests come from programs, which would mistake a redirect for
+//! the response.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use super::tls::ApiTls;
 use crate::site;
 use crate::visitor::is_among;
 
-/// What proxies add to a request, and browsers never send.
+/// Headers that proxies add and browsers never send.
 pub(crate) const SIGNS_OF_PROXIES: [HeaderName; 4] = [
     HeaderName::from_static("x-forwarded-proto"),
     HeaderName::from_static("x-forwarded-for"),
@@ -26,23 +26,23 @@ pub(crate) const SIGNS_OF_PROXIES: [HeaderName; 4] = [
     header::VIA,
 ];
 
-/// Marks a request that did not simply come over plain HTTP.
+/// Marks a request that did not arrive directly over plain HTTP.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Way {
     /// Over TLS.
     Encrypted,
-    /// In plain from a balancer that says whom it brings, not how he came.
+    /// Over plain HTTP from a load balancer that reports the client's address, but not its scheme.
     Brought,
 }
 
 struct Rules {
     redirects_pages: watch::Receiver<bool>,
-    /// What browsers are told over TLS, if anything.
+    /// The `Strict-Transport-Security` value for TLS responses, if enabled.
     hsts: Option<HeaderValue>,
     proxies: Vec<IpNet>,
 }
 
-/// The same paths, with what TLS changes for browsers.
+/// Adds HTTPS redirects and HSTS to a router.
 pub(crate) fn lead(router: Router, tls: &ApiTls, proxies: &[IpNet]) -> Router {
     let hsts = format!("max-age={}", tls.hsts_seconds);
     let hsts = HeaderValue::try_from(hsts).ok();
@@ -65,7 +65,7 @@ async fn apply(State(rules): State<Arc<Rules>>, request: Request, next: Next) ->
     }
     match rules.better_address(&request) {
         Some(address) => {
-            // Kept by nobody: the operator may switch TLS off again.
+            // Must not be cached, because the operator may disable TLS again.
             let headers = [
                 (header::LOCATION, address),
                 (header::CACHE_CONTROL, HeaderValue::from_static("no-store")),
@@ -77,12 +77,12 @@ async fn apply(State(rules): State<Arc<Rules>>, request: Request, next: Next) ->
 }
 
 impl Rules {
-    /// Where a browser finds the page that it asks for over plain HTTP; none when a proxy is in between,
-    /// also one that the configuration does not name.
+    /// Returns the HTTPS URL for a page requested over plain HTTP. Returns `None` behind any proxy,
+    /// even an unconfigured one.
     fn better_address(&self, request: &Request) -> Option<HeaderValue> {
         let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
         let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
-        // Behind a proxy the browser may have come over TLS already, and would go round in circles.
+        // Behind a proxy the browser may already be using TLS, and a redirect would loop.
         let is_proxied = request.extensions().get() == Some(&Way::Brought)
             || peer.is_some_and(|peer| is_among(&self.proxies, peer.0.ip()))
             || SIGNS_OF_PROXIES.iter().any(|name| request.headers().contains_key(name));
@@ -103,8 +103,8 @@ fn accepts_pages(headers: &HeaderMap) -> bool {
     accepted.any(|kinds| kinds.to_ascii_lowercase().contains("text/html"))
 }
 
-/// Whether a certificate can be expected for a host: not for an IP address, and not for a name that
-/// only this machine or network knows, as in a tunnel.
+/// Returns whether a host can be expected to have a certificate. IP addresses and local names, such
+/// as those of a tunnel, cannot.
 fn is_public_name(host: &str) -> bool {
     let name = match host.rsplit_once(':') {
         Some((name, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) => name,

@@ -1,5 +1,7 @@
-//! The header in which a balancer that passes TLS on says whom it brings
-//! (<https://www.haproxy.org/download/3.0/doc/proxy-protocol.txt>, version 2). It cannot add
+//! The PROXY protocol header, version 2
+//! (<https://www.haproxy.org/download/3.0/doc/proxy-protocol.txt>).
+//!
+//! A load balancer that passes TLS through uses it to report the client's address. It cannot add
 //! `X-Forwarded-For`, because it does not see the requests.
 
 use std::io::{self, ErrorKind};
@@ -8,17 +10,19 @@ use std::net::SocketAddr;
 use ppp::v2::{Addresses, Command, Header, PROTOCOL_PREFIX};
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-/// What a header begins with; no request and no TLS does.
+/// The header's first byte. No HTTP request or TLS record starts with it.
 pub(super) const FIRST_BYTE: u8 = PROTOCOL_PREFIX[0];
-/// Bytes of a header up to and including its length.
+/// Size of the header up to and including its length field.
 const PREFIX_BYTES: usize = 16;
-/// Longest rest of a header: addresses, and extensions such as a certificate's name.
+/// Maximum size of the rest of the header: addresses, and extensions such as a certificate's name.
 const REST_BYTES_MAX: usize = 2_048;
 
-/// Reads the header and nothing after it. `None`: the proxy speaks for itself, as health checks do.
+/// Reads the header and nothing beyond it. Returns `None` for the proxy's own connections, such as
+/// health checks.
 ///
 /// # Errors
-/// When the connection ends, or this is no such header.
+///
+/// Fails if the connection ends or the header is invalid.
 pub(super) async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<SocketAddr>> {
     let unreadable = || io::Error::new(ErrorKind::InvalidData, "no PROXY protocol v2 header");
     let mut header = vec![0; PREFIX_BYTES];

@@ -1,4 +1,4 @@
-//! One connection from its first byte to its last, whatever it runs over.
+//! Serves one HTTP connection over any transport.
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
@@ -23,18 +23,18 @@ use tokio::task::JoinSet;
 
 use super::https::Way;
 
-/// Bytes a connection buffers; the head of a request must fit.
+/// Size of a connection's buffer, which must hold the request headers.
 const BUFFER_BYTES_MAX: usize = 16 * 1024;
-/// How long a connection that has reached its age may take to finish its request.
+/// How long a connection that has reached its maximum age may take to finish its request.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Says that the answer to a request goes on for as long as its client listens: then the age of the
-/// connection does not end it.
+/// Marks a response that streams for as long as the client listens, which exempts it from the
+/// connection's maximum age.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct LongAnswer(Arc<AtomicBool>);
 
 impl LongAnswer {
-    /// From now on the answer decides when it ends.
+    /// Marks the response as streaming. From then on, it decides when it ends.
     pub(crate) fn begin(&self) {
         self.0.store(true, Ordering::Relaxed);
     }
@@ -44,16 +44,15 @@ impl LongAnswer {
     }
 }
 
-/// How long a client is waited for.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Patience {
-    /// Longest time it may take to send the head of a request.
+    /// Maximum time for a client to send the request headers.
     pub(crate) header_timeout: Duration,
-    /// Longest life of its connection; it is closed after the request it is in.
+    /// Maximum age of a connection. It is closed after its current request.
     pub(crate) connection_age_max: Duration,
 }
 
-/// What the requests of one connection are answered with, and what they are told of it.
+/// Passes a connection's requests to the router, with the connection's details as extensions.
 pub(super) struct Answering {
     router: TowerToHyperService<Router>,
     peer: Option<SocketAddr>,
@@ -91,7 +90,7 @@ impl Answering {
 }
 
 /// Serves one connection until it ends, is upgraded, is too old, or `stopped` changes. Handlers
-/// find `peer`, where there is one, as `ConnectInfo`.
+/// receive `peer`, if any, as `ConnectInfo`.
 pub(crate) async fn serve(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     peer: Option<SocketAddr>,
@@ -119,15 +118,17 @@ pub(super) async fn serve_http_1(
         .with_upgrades();
     let too_old = async move {
         tokio::time::sleep(patience.connection_age_max).await;
-        // A long answer ends by itself, when the server stops at the latest.
+        // A streaming response ends by itself, at the latest when the server stops.
         (!long_answer.is_begun()).then_some(CLOSE_TIMEOUT)
     };
     let finish = http1::UpgradeableConnection::graceful_shutdown;
     run(connection, finish, too_old, stopped).await;
 }
 
-/// Runs a connection until it has ended. When `enough` says so, or `stopped` changes, it is told to
-/// `finish` what it is in; `enough` also says for how long that may take.
+/// Drives a connection to completion.
+///
+/// When `expiry` resolves or `stopped` changes, `finish` starts a graceful shutdown. `expiry` also
+/// yields the timeout for that shutdown.
 pub(super) async fn run<C: Future>(
     connection: C,
     finish: impl Fn(Pin<&mut C>),
@@ -136,7 +137,7 @@ pub(super) async fn run<C: Future>(
 ) {
     tokio::pin!(connection);
     tokio::select! {
-        // A client that breaks off or sends nonsense is its own affair.
+        // Disconnects and malformed requests are the client's errors, so they are ignored.
         _ = connection.as_mut() => {}
         timeout = enough => {
             finish(connection.as_mut());
@@ -156,11 +157,11 @@ pub(super) async fn run<C: Future>(
     }
 }
 
-/// Waits for connections that were told to end, and cuts those that do not in time.
+/// Waits for connections that are shutting down, and aborts those that exceed the timeout.
 pub(crate) async fn end_all(mut connections: JoinSet<()>, timeout: Duration) {
     let all_ended = async { while connections.join_next().await.is_some() {} };
     if tokio::time::timeout(timeout, all_ended).await.is_err() {
-        // Waits until the cut connections have let go of what they served from.
+        // Waits until the aborted tasks have released their resources.
         connections.shutdown().await;
     }
 }

@@ -1,6 +1,6 @@
-//! TLS on the same port as plain HTTP: told apart by the first byte, and agreed upon in time.
+//! Serves TLS and plain HTTP on the same port, distinguished by the first byte.
 //!
-//! So miners with `ws://`, probes and scripts go on unchanged where browsers have HTTPS.
+//! Miners that use `ws://`, probes and scripts therefore keep working while browsers use HTTPS.
 
 use std::io;
 use std::sync::Arc;
@@ -17,45 +17,46 @@ use tokio_rustls::server::TlsStream;
 use super::client::Client;
 use super::proxy_header;
 
-/// First byte of a TLS handshake record (RFC 8446, 5.1); no request begins with it.
+/// First byte of a TLS handshake record (RFC 8446, 5.1). No HTTP request starts with it.
 const TLS_HANDSHAKE: u8 = 0x16;
 
-/// HTTP/2 as both sides name it (RFC 9113, 3.2).
+/// The ALPN identifier of HTTP/2 (RFC 9113, 3.2).
 const HTTP_2: &[u8] = b"h2";
 const HTTP_1: &[u8] = b"http/1.1";
 
-/// How the API speaks TLS.
+/// The API's TLS settings.
 #[derive(Clone)]
 pub struct ApiTls {
-    /// Gives the certificate for each new connection, and may change it at any time.
+    /// Resolves the certificate for each new connection, so it may change at any time.
     pub certificate: Arc<dyn ResolvesServerCert>,
-    /// Whether browsers that ask for a page over plain HTTP are sent to the same over HTTPS at present.
+    /// Whether page requests over plain HTTP are currently redirected to HTTPS.
     pub redirects_pages: watch::Receiver<bool>,
-    /// For how long browsers are to come back over HTTPS alone; 0: it is not said.
+    /// The HSTS `max-age`. 0 disables the header.
     pub hsts_seconds: u64,
 }
 
-/// The TLS side of a port.
+/// Accepts TLS connections on a port.
 #[derive(Clone)]
 pub(crate) struct TlsPort(TlsAcceptor);
 
-/// A connection that is ready for requests, and whose it is.
+/// A connection that is ready for requests, with its client.
 pub(super) struct Arrived {
     pub(super) stream: Stream,
     pub(super) client: Client,
 }
 
-/// TLS is boxed: its state is far larger than a socket.
+/// The TLS stream is boxed, because its state is far larger than a socket.
 pub(super) enum Stream {
     Plain(TcpStream),
     Encrypted(Box<TlsStream<TcpStream>>),
 }
 
 impl TlsPort {
-    /// TLS 1.2 or newer, no certificate asked of the client.
+    /// Configures TLS 1.2 or newer, without client certificates.
     ///
     /// # Errors
-    /// When the cryptographic library lacks these versions.
+    ///
+    /// Fails if the crypto provider does not support these versions.
     pub(crate) fn new(certificate: Arc<dyn ResolvesServerCert>) -> Result<Self, rustls::Error> {
         #[expect(deprecated, reason = "ring is the only provider that is built")]
         let provider = Arc::new(ring::default_provider());
@@ -67,8 +68,10 @@ impl TlsPort {
         Ok(Self(TlsAcceptor::from(Arc::new(config))))
     }
 
-    /// Looks how a connection begins, and agrees on TLS if it begins so. Nothing comes of one that
-    /// says nothing for as long as `timeout`, does not finish its handshake by then, or breaks off.
+    /// Inspects a connection's first byte and performs the TLS handshake if it starts one.
+    ///
+    /// Returns `None` if the client disconnects, or does not send data and complete any handshake
+    /// within `timeout`.
     pub(super) async fn receive(
         &self,
         stream: TcpStream,
@@ -114,7 +117,7 @@ async fn first_byte(stream: &TcpStream) -> io::Result<u8> {
     }
 }
 
-/// Whether both sides have agreed on HTTP/2.
+/// Returns whether HTTP/2 was negotiated.
 pub(super) fn is_http_2(stream: &TlsStream<TcpStream>) -> bool {
     stream.get_ref().1.alpn_protocol() == Some(HTTP_2)
 }

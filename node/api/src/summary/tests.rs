@@ -6,7 +6,7 @@ use raftpool_ledger::testing::MemoryCluster;
 use super::*;
 use crate::weights::tests::{Counting, pool};
 
-/// The pool some commands later, in which nothing but the index and the pause differ.
+/// Returns a later state that differs only in its index and the payout pause.
 fn later(state: &raftpool_ledger::state::MemoryState) -> raftpool_ledger::state::MemoryState {
     let cluster = MemoryCluster::with_state(state.clone());
     let pause = Body::PausePayouts(PausePayouts {
@@ -26,7 +26,7 @@ async fn who_waits_to_be_paid_is_counted_once_a_second_and_for_whoever_needs_it_
     assert!(first.payouts.queue.miners >= 1_000);
     assert!(counting.take() > 1_000, "each was looked at");
 
-    // At the same index nothing is read but where the ledger is.
+    // At the same index, only the ledger's position is read.
     tokio::time::advance(Duration::from_secs(100)).await;
     let again = kept.read(&LedgerView::new(&counting), None).unwrap();
     assert_eq!(again.payouts.queue.index, first.payouts.queue.index);
@@ -48,7 +48,7 @@ async fn who_waits_to_be_paid_is_counted_once_a_second_and_for_whoever_needs_it_
     assert_eq!(asked.payouts.queue.index, index);
     assert!(counting.take() > 1_000);
 
-    // And an older count is not taken for ever.
+    // An old count expires.
     tokio::time::advance(QUEUE_REUSE).await;
     let state = later(&state);
     let old = kept_fresh.read(&LedgerView::new(&state), None).unwrap();

@@ -15,11 +15,11 @@ use super::*;
 use crate::dto::reward::Reward;
 use crate::routes::rewards_of;
 
-/// More than one record of weights holds.
+/// More miners than fit in one weights record.
 const MINERS: u64 = 1_100;
 const BLOCKS: u64 = 60;
 
-/// Counts what is read of a state.
+/// Counts the reads of a state.
 pub(crate) struct Counting<'a> {
     state: &'a MemoryState,
     reads: Cell<usize>,
@@ -31,7 +31,7 @@ impl<'a> Counting<'a> {
         Self { state, reads }
     }
 
-    /// Values and pairs since the last time.
+    /// Returns the number of values and pairs read since the last call.
     pub(crate) fn take(&self) -> usize {
         self.reads.take()
     }
@@ -71,7 +71,7 @@ fn hash(block: u64) -> [u8; 32] {
     hash
 }
 
-/// A pool whose miners have different weights in every block.
+/// Returns a pool whose miners have different weights in every block.
 pub(crate) fn pool() -> MemoryState {
     let cluster = MemoryCluster::new();
     let propose = |time_ms: u64, body| {
@@ -110,16 +110,16 @@ fn amounts(state: &dyn StateRead, kept: &WeightsKept, miner: u64) -> Vec<(u64, u
     page.into_items().into_iter().map(amount).collect()
 }
 
-/// A page once read as many blocks as the largest page has, and for each one several records more.
+/// The number of reads must scale with the requested page size, not the maximum one.
 #[test]
 fn a_page_of_rewards_reads_its_blocks_and_a_record_of_weights_for_each() {
     let state = pool();
     let (counting, kept) = (Counting::new(&state), WeightsKept::default());
     assert_eq!(amounts(&counting, &kept, 3).len(), 20);
     let first = counting.take();
-    // The newest block pays nothing yet, so that the page is full with the second look at blocks.
+    // The newest block pays nothing yet, so filling the page takes a second batch of blocks.
     assert!(first <= 2 * 21 + 20 + 10, "{first} reads");
-    // A neighbour's weights are in the same records.
+    // A neighbouring miner's weights are in the same records.
     assert_eq!(amounts(&counting, &kept, 4).len(), 20);
     let second = counting.take();
     assert!(second <= 2 * 21 + 10, "{second} reads");
@@ -130,7 +130,8 @@ fn weights_that_are_kept_are_those_of_the_ledger() {
     let state = pool();
     let view = LedgerView::new(&state);
     let kept = WeightsKept::default();
-    // Forwards and backwards, so that each record is met first from its beginning and from its end.
+    // Iterate in both directions, so that each record is approached from its start and from its
+    // end.
     let mut miners: Vec<u64> = (0..MINERS).step_by(37).collect();
     let back = miners.iter().rev().copied().collect::<Vec<_>>();
     miners.extend(back.into_iter().chain([0, MINERS - 1]));
@@ -165,7 +166,7 @@ fn only_so_many_records_are_kept_and_the_oldest_block_goes_first() {
     assert_eq!(kept.records().len(), RECORDS_MAX);
     assert!(kept.known(COPIES * BLOCKS, 1).is_some());
     assert!(kept.known(1, 1).is_none());
-    // What the ledger may have forgotten since is not taken from memory.
+    // Weights that the ledger may have pruned are not served from the cache.
     let blocks = COPIES * BLOCKS + BLOCKS_MAX;
     assert_eq!(kept.of(&view, COPIES * BLOCKS, 1, blocks).unwrap(), 0);
 }

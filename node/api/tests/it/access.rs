@@ -1,5 +1,5 @@
-//! What somebody can do who is not the owner: with a stolen session, a replayed text, a node that is
-//! cut off, or many requests.
+//! Access control under stolen sessions, replayed challenges, network partitions and request
+//! floods.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ fn finalize(pool: &TestPool) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Lets the ledger's time go on, while the node's clock stands still.
+/// Advances the ledger time without advancing the node's clock.
 fn let_pass(pool: &TestPool, since_ms: u64) -> anyhow::Result<()> {
     let pause = PausePayouts { reason: "time goes by".into(), ..PausePayouts::default() };
     let command = compose("test", NOW_MS + since_ms, Body::PausePayouts(pause));
@@ -40,7 +40,7 @@ async fn a_node_that_is_cut_off_shows_an_owners_settings_to_nobody() -> anyhow::
     let path = path_of(ALICE, "settings");
     let read = send(&pool, Method::GET, &path, Some(&session), None).await?;
     assert_eq!(read.status(), 200);
-    // It may have been closed elsewhere by now, and nobody can tell this node.
+    // The session may have been closed on another node without this one knowing.
     pool.cluster.fail_linearize("no majority answers");
     let read = send(&pool, Method::GET, &path, Some(&session), None).await?;
     assert_eq!(code_of(read).await?, (503, "not_confirmed".into()));
@@ -75,11 +75,11 @@ async fn a_text_is_as_old_as_the_later_of_two_clocks_says() -> anyhow::Result<()
     let pool = TestPool::filled().await?;
     let text = text_for(&pool, ALICE).await?;
     open(&pool, ALICE, &text, &sign(&text)).await?.error_for_status()?;
-    // The session has ended and its text is forgotten, but this node's clock stands still.
+    // The session has expired and its challenge is forgotten, but this node's clock has not moved.
     let_pass(&pool, 31 * MINUTE_MS)?;
     let again = open(&pool, ALICE, &text, &sign(&text)).await?;
     assert_eq!(code_of(again).await?, (400, "challenge_refused".into()));
-    // A text of now is good, whichever clock the node has.
+    // A new challenge is valid regardless of the node's clock.
     session_of(&pool, ALICE).await.map(drop)
 }
 
@@ -174,7 +174,7 @@ async fn names_that_break_lines_or_turn_text_around_are_refused_and_old_ones_sho
         assert_eq!(code_of(made).await?, (400, "bad_body".into()), "{body}");
     }
     assert_eq!(pool.cluster.proposal_count(), before);
-    // What a keyboard adds to a picture is no mistake of whoever typed it.
+    // The variation selector that a keyboard adds to an emoji is not a user error.
     let body = json!({ "label": " garage \u{2764}\u{fe0f}" });
     let made = send(&pool, Method::POST, &tokens, Some(&session), Some(&body)).await?;
     assert_eq!(made.status(), 201);
@@ -220,7 +220,7 @@ async fn downloads_keep_neither_the_pool_nor_signing_in_from_anybody() -> anyhow
         let path = path_of(ALICE, "rewards.csv");
         downloads.spawn(async move { pool.get(&path).await.map(|answer| answer.status()) });
     }
-    // Each of them is being read for, or has been told to come back later.
+    // Wait until each download is either reading or rejected as busy.
     let (mut told, hanging) = (0, slow.hanging());
     while *hanging.borrow() + told < 16 {
         let answer =

@@ -1,4 +1,4 @@
-//! One account with addresses of two coins: one login, and figures that are never added.
+//! An account with addresses in two coins: one login, with separate figures per coin.
 
 use std::sync::Arc;
 
@@ -24,7 +24,7 @@ const OF_MONERO: &str = "/api/v1/coins/monero/account";
 /// 0.6 XMR, of which the pool keeps 1%.
 const REWARD_ATOMIC: u64 = 600_000_000_000;
 
-/// Addresses are case-sensitive and begin with 4, and signatures are not hex.
+/// An issuer whose addresses are case-sensitive and start with 4, and whose signatures are not hex.
 struct MoneroIssuer(TestIssuer);
 
 impl TokenIssuer for MoneroIssuer {
@@ -55,7 +55,8 @@ fn signature_of(text: &str) -> String {
     format!("SigV2{}", &text[text.len() - 32..])
 }
 
-/// A pool with both coins, and the account `farm`, which tracks [`ALICE`] and owns [`MONA`].
+/// Creates a pool with both coins, and the account `farm`, which tracks [`ALICE`] and owns
+/// [`MONA`].
 async fn begin() -> Result<(TestPool, Browser)> {
     let monero = CoinParts {
         id: MONERO,
@@ -83,7 +84,7 @@ async fn begin() -> Result<(TestPool, Browser)> {
     Ok((pool, farm))
 }
 
-/// A challenge for [`MONA`] with its signature.
+/// Returns a signed challenge for [`MONA`].
 async fn sign(browser: &Browser, purpose: &str) -> Result<Value> {
     let body = json!({"purpose": purpose, "name": "farm", "address": MONA});
     let challenge = browser.post(&format!("{OF_MONERO}/challenge"), body).await?;
@@ -95,7 +96,7 @@ async fn read(browser: &Browser, account: &str, rest: &str) -> Result<Value> {
     browser.get(&format!("{account}{rest}")).await?.expect(200)
 }
 
-/// One field of each item of a list.
+/// Returns one field of each item in a list.
 async fn list(browser: &Browser, account: &str, rest: &str, field: &str) -> Result<Value> {
     let page = read(browser, account, rest).await?;
     let items = page["items"].as_array().context("a list")?;

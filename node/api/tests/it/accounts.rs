@@ -1,4 +1,4 @@
-//! Accounts over HTTP, on one node and on two over the same books.
+//! Account tests over HTTP, on one node and on two nodes that share a ledger.
 
 mod addresses;
 mod doors;
@@ -35,7 +35,7 @@ fn path(rest: &str) -> String {
     format!("{ACCOUNT}/{rest}")
 }
 
-/// A pool, and the browser that has just registered [`NAME`].
+/// Creates a pool and a browser that has just registered [`NAME`].
 async fn begin() -> Result<(TestPool, Browser)> {
     let pool = TestPool::with_accounts().await?;
     let browser = pool.register(NAME).await?;
@@ -55,14 +55,14 @@ async fn log_in_with(browser: Browser, code: &str) -> Result<Reply> {
     browser.post(&path("session"), body).await
 }
 
-/// An authenticator app, and the paper beside it.
+/// An authenticator app and its recovery codes.
 struct Phone {
     secret: Vec<u8>,
     recovery_codes: Vec<String>,
 }
 
 impl Phone {
-    /// Afterwards the app shows a code that was not used.
+    /// Enables TOTP, then advances the clock so that the app shows an unused code.
     async fn set_up(pool: &TestPool, browser: &Browser) -> Result<Self> {
         let text = browser.post(&path("totp"), Value::Null).await?.text("secret")?;
         let mut phone = Self {
@@ -81,8 +81,8 @@ impl Phone {
     }
 }
 
-/// Has a request pass every check of another node, and lets `meanwhile` happen before its command
-/// reaches the log.
+/// Sends a request to another node and runs `meanwhile` after it has passed that node's checks, but
+/// before its command reaches the log.
 async fn overtaken(
     pool: &TestPool,
     browser: &Browser,

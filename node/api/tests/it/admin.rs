@@ -1,4 +1,4 @@
-//! The admin socket: every route, every refusal, and the file itself.
+//! The admin socket's routes, errors and socket file.
 
 use std::os::unix::fs::{FileTypeExt, PermissionsExt};
 
@@ -17,7 +17,7 @@ use tokio::net::UnixStream;
 use crate::socket::{AdminSocket, parts};
 use crate::support::{ALICE, BOB, TestPool};
 
-/// An admin socket over the ledger of a test pool.
+/// An admin socket for a test pool's ledger.
 struct TestAdmin {
     pool: TestPool,
     socket: AdminSocket,
@@ -29,12 +29,12 @@ impl TestAdmin {
         Ok(Self { pool, socket })
     }
 
-    /// Over a pool with settings, balances, and payout 2 signed and open.
+    /// Uses a pool with settings and balances, in which payout 2 is signed and open.
     async fn filled() -> anyhow::Result<Self> {
         Self::over(TestPool::filled().await?).await
     }
 
-    /// A refusal; nothing may have changed.
+    /// Posts a request, and checks that it fails with `status` and changes nothing.
     async fn refused(&self, path: &str, body: &Value, status: u16) -> anyhow::Result<Value> {
         let before = self.settings_and_pause()?;
         let (found, answer) = self.socket.ask(Method::POST, path, Some(body)).await?;
@@ -54,7 +54,7 @@ fn request(reason: &str) -> Value {
     json!({"author": "otto", "reason": reason})
 }
 
-/// A pool whose payout 1 is reserved and not signed.
+/// Sets up the pool with payout 1 reserved but not signed.
 fn reserve(pool: &TestPool) -> anyhow::Result<()> {
     pool.set_up()?;
     pool.credit(ALICE, "w", 300)?;
@@ -189,7 +189,7 @@ async fn settings_are_changed_as_a_whole_and_shown() -> anyhow::Result<()> {
         json!([{"name": "pplns", "fee_bps": 250, "is_default": true}])
     );
 
-    // The same again: it was made for settings that are not in force any more.
+    // Repeating the request fails, because the settings it replaces are no longer current.
     let answer = admin.refused("/admin/v1/settings", &body, 409).await?;
     assert_eq!(answer["code"], json!("overtaken"));
     Ok(())
@@ -288,7 +288,7 @@ async fn other_paths_and_methods_are_refused() -> anyhow::Result<()> {
         let (found, answer) = admin.socket.ask(method.clone(), path, None).await?;
         assert_eq!(found, status, "{method} {path}: {answer}");
     }
-    // And the public listener knows nothing of operators.
+    // The public listener does not serve admin routes.
     admin.pool.problem("/admin/v1/status", 404).await?;
     Ok(())
 }
@@ -349,7 +349,7 @@ async fn a_stale_socket_is_replaced_and_a_living_one_is_not() -> anyhow::Result<
     let pool = TestPool::filled().await?;
     let directory = tempfile::tempdir()?;
     let path = directory.path().join("admin.sock");
-    // The standard library leaves the file behind, as a killed process does.
+    // The standard library leaves the file behind, like a killed process.
     drop(std::os::unix::net::UnixListener::bind(&path)?);
     assert!(path.exists());
     let server = AdminServer::start(&path, parts(&pool.cluster)).await?;

@@ -1,5 +1,5 @@
-//! What is answered is what the command line reads: the types of `raftpool_api::paths` read each answer
-//! whole, and write it as it was.
+//! Checks that each response round-trips without loss through its type in `raftpool_api::paths`,
+//! which the command line uses.
 
 use anyhow::{Context, ensure};
 use raftpool_api::dto::cluster::ClusterStatus;

@@ -1,4 +1,4 @@
-//! The same responses before and after history moves to the archive.
+//! Checks that responses are the same before and after history moves to the archive.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ async fn responses(pool: &TestPool) -> Result<Vec<String>> {
     for path in paths {
         let response = pool.get(&format!("/api/v1/{path}")).await?;
         let text = response.error_for_status()?.text().await?;
-        // Pruning raises the log index with which JSON responses begin.
+        // JSON responses start with the log index, which pruning advances.
         let (_, text) = text.split_once(',').context("empty response")?;
         all.push(text.to_owned());
     }

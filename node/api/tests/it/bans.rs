@@ -36,7 +36,7 @@ impl TestAdmin {
         self.socket.ask(Method::POST, path, Some(body)).await
     }
 
-    /// Bans for a minute, unless the body has a duration.
+    /// Creates a ban, which lasts one minute unless the body has a duration.
     async fn impose(&self, mut body: Value) -> anyhow::Result<(u16, Value)> {
         if body["duration_ms"].is_null() {
             body["duration_ms"] = json!(60_000);

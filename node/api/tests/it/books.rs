@@ -1,4 +1,4 @@
-//! The whole books over the admin socket: exported to the last line or visibly broken off, verified.
+//! Ledger export, verification and auditing over the admin socket.
 
 use anyhow::Context;
 use raftpool_ledger::testing::change_settings;
@@ -34,7 +34,7 @@ async fn an_export_begins_with_its_head_and_ends_with_every_miner() -> anyhow::R
     Ok(())
 }
 
-/// Half an export must not look whole.
+/// A partial export must not look complete.
 #[tokio::test]
 async fn an_export_whose_reading_fails_is_broken_off() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
@@ -74,7 +74,7 @@ async fn changes_by_hand_go_back_to_the_first_and_those_of_settings_have_the_who
     Ok(())
 }
 
-/// A misspelt address would be a balance that can never be paid.
+/// A misspelt address would create a balance that can never be paid.
 #[tokio::test]
 async fn money_moves_only_to_an_address_that_can_be_paid() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;

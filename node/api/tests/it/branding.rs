@@ -108,7 +108,7 @@ async fn the_largest_logo_is_served_as_an_image_until_it_is_removed() -> anyhow:
     Ok(())
 }
 
-/// An older node would stop at the unknown command.
+/// An older node would halt on the unknown command.
 #[tokio::test]
 async fn nothing_is_proposed_before_the_upgrade_is_finalized() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;

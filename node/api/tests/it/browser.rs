@@ -1,4 +1,5 @@
-//! Somebody with a browser, or a program with a token. Every answer is checked against the document.
+//! A test client that acts as a browser or as a program with a token. Every response is checked
+//! against the OpenAPI document.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -14,7 +15,7 @@ use crate::support::TestPool;
 
 pub const PASSWORD: &str = "plum kettle drifts north";
 
-/// Clones share their cookie, as tabs do.
+/// Clones share their cookie, like browser tabs.
 #[derive(Clone)]
 pub struct Browser {
     pub address: SocketAddr,
@@ -31,18 +32,18 @@ pub struct Reply {
 }
 
 impl Reply {
-    /// The body, if the status is this one.
+    /// Checks the status and returns the body.
     pub fn expect(&self, status: u16) -> Result<Value> {
         ensure!(self.status == status, "{} instead of {status}: {}", self.status, self.body);
         Ok(self.body.clone())
     }
 
-    /// The code of a refusal; empty for anything else.
+    /// Returns the error code, or an empty string if there is none.
     pub fn code(&self) -> &str {
         self.body["code"].as_str().unwrap_or_default()
     }
 
-    /// A field that is text.
+    /// Returns a string field of the body.
     pub fn text(&self, field: &str) -> Result<String> {
         let text = self.body[field].as_str().map(str::to_owned);
         text.with_context(|| format!("no {field} in {}", self.body))
@@ -54,7 +55,7 @@ impl TestPool {
         Browser::at(self.server.local_addr())
     }
 
-    /// A new account with [`PASSWORD`], logged in.
+    /// Registers an account with [`PASSWORD`] and returns its logged-in browser.
     pub async fn register(&self, name: &str) -> Result<Browser> {
         let browser = self.browser();
         let body = json!({"name": name, "password": PASSWORD});
@@ -73,12 +74,12 @@ impl Browser {
         }
     }
 
-    /// The same one at another listener.
+    /// Returns a clone that connects to another listener.
     pub fn moved_to(&self, address: SocketAddr) -> Self {
         Self { address, ..self.clone() }
     }
 
-    /// The same one with a header; without it, when the value is empty.
+    /// Returns a clone with a header set, or removed if the value is empty.
     pub fn with(&self, name: &str, value: &str) -> Self {
         let mut other = self.clone();
         other.headers.insert(name.into(), value.into());
@@ -86,13 +87,13 @@ impl Browser {
         other
     }
 
-    /// A program with this bearer token, and no cookie.
+    /// Returns a client with this bearer token and no cookie.
     pub fn bearing(&self, secret: &str) -> Self {
         let program = Self::at(self.address).with("sec-fetch-site", "");
         program.with("authorization", &format!("Bearer {secret}"))
     }
 
-    /// `name=value`.
+    /// Returns the cookie as `name=value`.
     pub fn cookie(&self) -> Option<String> {
         let cookie = self.cookie.lock().unwrap_or_else(PoisonError::into_inner);
         cookie.clone()
@@ -118,7 +119,7 @@ impl Browser {
         self.ask(Method::DELETE, path, Value::Null).await
     }
 
-    /// Null is no body.
+    /// Sends a request. A null `body` is omitted.
     pub async fn ask(&self, method: Method, path: &str, body: Value) -> Result<Reply> {
         let url = format!("http://{}{path}", self.address);
         let mut request = self.http.request(method.clone(), url);
@@ -160,7 +161,7 @@ impl Browser {
         self.put(&path, signed).await?.expect(204).map(drop)
     }
 
-    /// Asks for a text, and has the wallet sign it.
+    /// Requests a challenge and signs it.
     pub async fn sign(&self, purpose: &str, name: &str, address: &str) -> Result<Value> {
         let body = json!({"purpose": purpose, "name": name, "address": address});
         let reply = self.post("/api/v1/account/challenge", body).await?;
@@ -180,7 +181,7 @@ impl Browser {
     }
 }
 
-/// A text with what the tests' issuer takes for its signature.
+/// Returns the text with a signature that the test issuer accepts.
 pub fn signed(text: &str) -> Value {
     json!({"text": text, "signature": hex::encode(&text[text.len() - 64..])})
 }

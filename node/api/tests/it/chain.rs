@@ -1,4 +1,4 @@
-//! The network's fees, stray blocks, and the effort of blocks, over HTTP.
+//! Network fees, stray blocks and block effort over HTTP.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{PublishNetworkSample, ReportBlock};
@@ -111,7 +111,7 @@ async fn stray_blocks_are_shown_to_operators_until_they_are_acknowledged() -> an
     let listed = admin.get("blocks/stray").await?;
     assert_eq!((&listed["kept"], &listed["unacknowledged"]), (&json!(2), &json!(1)));
     assert_eq!(listed["kept_max"], 1_000);
-    // Nobody takes a short list for a complete one.
+    // The scan position shows whether the list is complete.
     assert_eq!(listed["looked_up_to"], 399);
     assert_eq!(listed["stable_topoheight"], 400);
     assert_eq!(
@@ -186,15 +186,15 @@ async fn effort_and_luck_are_told_for_each_block_and_for_the_newest() -> anyhow:
     let nothing = json!({"blocks_max": 10, "blocks": 0, "effort": null, "luck": null});
     assert_eq!(empty["items"][0], nothing);
 
-    // Twelve blocks: the first with twice the expected work, the others with a half each. The
-    // share that finds a block is 100 of it.
+    // Twelve blocks: the first takes twice the expected work, and the others half each. The share
+    // that finds a block contributes 100.
     pool.credit("xet:a", "w", 2 * NETWORK_DIFFICULTY - 100)?;
     pool.record_block(1)?;
     for number in 2..=12 {
         pool.credit("xet:a", "w", NETWORK_DIFFICULTY / 2 - 100)?;
         pool.record_block(number)?;
     }
-    // What becomes of a block does not change the work it took.
+    // A block's outcome does not change its effort.
     pool.orphan_block(12)?;
     let blocks = pool.json("/api/v1/blocks?limit=12").await?;
     let told = |place: usize| {

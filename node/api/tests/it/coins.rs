@@ -1,6 +1,6 @@
-//! A second coin with 12 decimals beside the default coin, in one ledger.
+//! A second coin with 12 decimals alongside the default coin, in one ledger.
 //!
-//! Both coins have miners with the same addresses, so that any leak between them shows.
+//! Both coins have miners with the same addresses, so that any leak between them is visible.
 
 mod operators;
 
@@ -242,7 +242,7 @@ async fn a_prefix_adds_no_requests_or_streams_and_opens_no_account_to_other_site
     Ok(())
 }
 
-/// The health listener of a node with both coins.
+/// Starts the health listener of a node with both coins.
 async fn health_listener(pool: &TestPool, monero: HealthCoinParts) -> Result<HealthServer> {
     let xelis = HealthCoinParts {
         id: CoinId::DEFAULT,

@@ -1,4 +1,5 @@
-//! The read APIs of Miningcore and xelis-pool report the ledger's values in their own formats.
+//! Checks that the Miningcore and xelis-pool read APIs report the ledger's values in their own
+//! formats.
 
 mod limits;
 mod privacy;
@@ -19,7 +20,7 @@ async fn get(pool: &TestPool, path: &str) -> Result<Value> {
     Ok(response.json().await?)
 }
 
-/// One field of every row.
+/// Returns one field of every row.
 fn column(rows: &Value, field: &str) -> Value {
     let rows = rows.as_array().into_iter().flatten();
     rows.map(|row| row[field].clone()).collect()

@@ -1,6 +1,7 @@
-//! Every path of the OpenAPI document against what it says: fields of answers, refusals, and what
-//! comes of values that nobody should send. The cases come from the document itself, so that a new
-//! path is tried without anybody thinking of it.
+//! Checks every endpoint against the OpenAPI document: response fields, errors and the handling of
+//! hostile values.
+//!
+//! The cases are derived from the document, so new endpoints are covered automatically.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -12,7 +13,7 @@ use serde_json::{Map, Value};
 use crate::incentives::{SUNDAY, pass_days, rules, set_rules};
 use crate::support::{ALICE, TestPool};
 
-/// What strangers send: absurd numbers, pieces of other languages, bytes that are no text.
+/// Out-of-range numbers, injection attempts and invalid encodings.
 const HOSTILE: [&str; 30] = [
     "",
     "0",
@@ -56,7 +57,7 @@ impl Contract {
         Ok(Self { document })
     }
 
-    /// Method, path template, operation.
+    /// Returns the method, path template and operation of each endpoint.
     fn operations(&self) -> Vec<(&str, &str, &Value)> {
         let paths = self.document["paths"].as_object().into_iter().flatten();
         let operations = paths.flat_map(|(path, item)| {
@@ -78,7 +79,7 @@ impl Contract {
         }
     }
 
-    /// The fields of a schema with their own schemas, those of its parts included.
+    /// Collects a schema's properties, including those of its `allOf` parts.
     fn fields<'a>(&'a self, schema: &'a Value, into: &mut Map<String, Value>) {
         let schema = self.resolve(schema);
         for part in schema["allOf"].as_array().into_iter().flatten() {
@@ -89,7 +90,7 @@ impl Contract {
         }
     }
 
-    /// Checks that a value has the fields of its schema and no others, all the way down.
+    /// Recursively checks that a value has exactly the fields of its schema.
     fn check(&self, schema: &Value, value: &Value, place: &str) -> anyhow::Result<()> {
         let schema = self.resolve(schema);
         if ["type", "allOf", "oneOf"].iter().all(|word| schema[word].is_null())
@@ -151,7 +152,7 @@ impl Contract {
     }
 }
 
-/// Checks status and body of an answer against the document, if that has the path.
+/// Checks a response's status and body against the document, if the path is documented.
 pub fn check_answer(method: &str, path: &str, status: u16, body: &Value) -> anyhow::Result<()> {
     static CONTRACT: LazyLock<Contract> = LazyLock::new(|| Contract::read().expect("a document"));
     let path = path.split('?').next().unwrap_or_default();
@@ -177,7 +178,7 @@ pub fn check_answer(method: &str, path: &str, status: u16, body: &Value) -> anyh
     }
 }
 
-/// A value that the filled pool has something for.
+/// Returns a path parameter value that exists in the filled pool.
 fn good_value(name: &str) -> String {
     match name {
         "address" => ALICE.into(),
@@ -205,7 +206,7 @@ fn good_path(template: &str, operation: &Value) -> String {
     })
 }
 
-/// P8: what a page shows is what the document says, nothing more and nothing less.
+/// P8: responses contain exactly the fields that the document describes.
 #[tokio::test]
 async fn answers_have_exactly_the_fields_that_are_documented() -> anyhow::Result<()> {
     let contract = Contract::read()?;
@@ -217,7 +218,7 @@ async fn answers_have_exactly_the_fields_that_are_documented() -> anyhow::Result
     pool.record_block_worth(9, 1_000_000)?;
     let mut tried = 0;
     for (method, template, operation) in contract.operations() {
-        // What only owners may do is tried in `owners.rs`.
+        // Owner-only endpoints are tested in `owners.rs`.
         if method != "get" || !operation["security"].is_null() {
             continue;
         }
@@ -239,7 +240,7 @@ async fn answers_have_exactly_the_fields_that_are_documented() -> anyhow::Result
     Ok(())
 }
 
-/// P9: no value of any parameter of any path makes a node fail; each is answered, or refused with a
+/// P9: no parameter value makes a node fail. Each request succeeds or is rejected with an error
 /// code.
 #[tokio::test]
 async fn hostile_parameters_are_refused_with_a_code_and_never_fail() -> anyhow::Result<()> {
@@ -289,7 +290,8 @@ async fn hostile_parameters_are_refused_with_a_code_and_never_fail() -> anyhow::
     Ok(())
 }
 
-/// Asks with exactly these bytes; a refusal must be a problem with a documented code.
+/// Sends a raw request and returns its status. An error response must be a problem with a
+/// documented code.
 async fn raw_status(
     pool: &TestPool,
     method: &str,
@@ -307,14 +309,14 @@ async fn raw_status(
     let status = line.get(9..12).with_context(|| format!("{path}: {line:?}"))?;
     let status: u16 = status.parse()?;
     if status == 200 {
-        // A stream of events would not end.
+        // Skip the body, because an event stream would never end.
         return Ok(status);
     }
     let mut rest = String::new();
     stream.read_to_string(&mut rest).await?;
     let body = rest.split_once("\r\n\r\n").map_or("", |(_, body)| body);
     if body.is_empty() {
-        // The HTTP library refuses what is no request at all.
+        // The HTTP library rejects malformed requests without a body.
         return Ok(status);
     }
     let problem: Value = serde_json::from_str(body).with_context(|| format!("{path}: {rest}"))?;

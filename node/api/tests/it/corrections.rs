@@ -23,7 +23,7 @@ async fn finalized() -> anyhow::Result<(TestPool, AdminSocket)> {
     Ok((pool, socket))
 }
 
-/// The code of the problem with which a request is rejected.
+/// Posts a request that must be rejected, and returns the error code.
 async fn rejection(socket: &AdminSocket, path: &str, body: &Value) -> anyhow::Result<Value> {
     let (status, mut problem) = socket.ask(Method::POST, path, Some(body)).await?;
     anyhow::ensure!(status != 200, "{path} accepted {body}");

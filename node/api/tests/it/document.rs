@@ -1,5 +1,5 @@
-//! The document of the API is the one that is committed, and is served. What it says is tried on
-//! every path in `contract.rs`.
+//! Checks that the OpenAPI document is served and matches the committed copy. `contract.rs` tests
+//! each endpoint against it.
 
 use std::path::Path;
 
@@ -7,8 +7,8 @@ use serde_json::Value;
 
 use crate::support::TestPool;
 
-/// The document is the dashboard's contract: a change of the API that is not in it would break a
-/// page that shows people their money (P8).
+/// The document is the dashboard's contract. An undocumented API change could break a page that
+/// shows users their balances (P8).
 #[test]
 fn the_committed_document_is_the_one_the_program_makes() -> anyhow::Result<()> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../dashboard/openapi.json");
@@ -55,7 +55,7 @@ async fn the_document_is_served_and_names_each_operation_once() -> anyhow::Resul
     Ok(())
 }
 
-/// A reference that leads nowhere makes every generator of clients fail.
+/// A dangling reference breaks every client generator.
 #[test]
 fn every_reference_in_the_document_leads_somewhere() -> anyhow::Result<()> {
     let document: Value = serde_json::from_str(raftpool_api::openapi_json())?;

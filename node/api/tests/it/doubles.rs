@@ -1,4 +1,5 @@
-//! What stands in for the rest of the program: live facts, members, addresses, bans, payouts, time.
+//! Test doubles for the API's dependencies: node state, membership, addresses, bans, payouts and
+//! time.
 
 use std::net::IpAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -30,7 +31,7 @@ use tokio::sync::watch;
 
 use crate::support::NOW_MS;
 
-/// Facts a test can change.
+/// Live node state that a test can modify.
 pub struct TestFacts {
     pub liveness: Mutex<Condition>,
     pub template_fresh: Mutex<Condition>,
@@ -49,7 +50,7 @@ impl Default for TestFacts {
     }
 }
 
-/// A cluster of one whose members are changed by writing down what was asked for.
+/// A single-node cluster that records the requested membership changes.
 #[derive(Default)]
 pub struct TestControl {
     pub asked: Mutex<Vec<MemberChange>>,
@@ -108,7 +109,7 @@ impl ClusterControl for TestControl {
     }
 }
 
-/// A node that drains at once, unless nobody else could serve; it has to be forced then.
+/// A node that drains immediately, but only when forced, because no other node could serve.
 #[derive(Default)]
 pub struct TestDrain {
     over: Mutex<Option<Option<Duration>>>,
@@ -145,12 +146,12 @@ impl DrainControl for TestDrain {
     }
 }
 
-/// Draws the same bits one after the other, and knows addresses that begin with `xet:`.
+/// An issuer with deterministic randomness that accepts addresses starting with `xet:`.
 #[derive(Default)]
 pub struct TestIssuer(AtomicU64);
 
 impl TestIssuer {
-    /// One whose secrets differ from those of the default.
+    /// Returns an issuer whose secrets differ from the default issuer's.
     pub fn second() -> Self {
         Self(AtomicU64::new(1 << 32))
     }
@@ -160,7 +161,7 @@ impl TokenIssuer for TestIssuer {
     fn random(&self) -> [u8; 32] {
         let number = self.0.fetch_add(1, Ordering::Relaxed);
         let mut bits = [0xa5; 32];
-        // A signed text takes the first half of them alone.
+        // Challenges use only the first half of the bytes.
         bits[8..16].copy_from_slice(&number.to_be_bytes());
         bits[24..].copy_from_slice(&number.to_be_bytes());
         bits
@@ -181,7 +182,7 @@ impl TokenIssuer for TestIssuer {
         }
     }
 
-    /// A signature is good when its bytes are those at the end of the text.
+    /// A signature is valid if its bytes equal the end of the text.
     fn check_signature_form(&self, signature: &str) -> Result<(), String> {
         let decoded = hex::decode_to_slice(signature, &mut [0; 64]);
         decoded.map_err(|_| "expected 128 hex digits".into())
@@ -197,7 +198,7 @@ impl TokenIssuer for TestIssuer {
     }
 }
 
-/// What a node refuses by itself, written down by a test.
+/// Node-local bans, set by a test.
 #[derive(Default)]
 pub struct TestBans(pub Mutex<Vec<NodeBan>>);
 
@@ -226,7 +227,7 @@ impl LocalBans for TestBans {
     }
 }
 
-/// What a payout duty knows, written down by a test; it does not serve until then.
+/// Payout state that is set by a test. Simulations fail until then.
 #[derive(Default)]
 pub struct TestPayouts {
     nonce: Mutex<Option<NonceInsight>>,
@@ -238,14 +239,14 @@ impl TestPayouts {
         *self.nonce.lock().unwrap_or_else(PoisonError::into_inner) = Some(nonce);
     }
 
-    /// Simulates a run that pays nobody because of these.
+    /// Makes simulations report a run that pays no one because of these blockers.
     pub fn simulate_as(&self, obstacles: Vec<String>) {
         let mut known = self.obstacles.lock().unwrap_or_else(PoisonError::into_inner);
         *known = Some(obstacles);
     }
 }
 
-/// What the wallet holds beyond the ledger's accounts.
+/// The wallet's balance beyond the ledger's accounts.
 pub const WALLET_SURPLUS_ATOMIC: u64 = 1_000_000_000_000;
 
 impl PayoutInsight for TestPayouts {
@@ -316,7 +317,7 @@ impl PayoutInsight for TestPayouts {
     }
 }
 
-/// A miner this node has refused something, and that is in no ledger.
+/// A miner that this node has rejected and that is not in the ledger.
 pub const REFUSED_MINER: &str = "xet:refused";
 
 pub struct TestClock;
@@ -402,7 +403,7 @@ impl LiveFacts for TestFacts {
     }
 }
 
-/// A node that keeps no backups.
+/// A node without backups.
 pub struct NoBackups;
 
 impl raftpool_api::BackupControl for NoBackups {
@@ -411,7 +412,7 @@ impl raftpool_api::BackupControl for NoBackups {
     }
 }
 
-/// How reads of an [`OddCluster`] go.
+/// How the reads of a [`FaultyCluster`] behave.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Reads {
     Work,
@@ -419,13 +420,13 @@ pub enum Reads {
     Fail,
 }
 
-/// A cluster whose reads hang or fail when the test says so.
+/// A cluster whose reads can be made to hang or fail.
 pub struct OddCluster {
     inner: Arc<MemoryCluster>,
-    /// How reads go that begin now, and how often those that hang were let go.
+    /// The mode of new reads, and the number of times that hanging reads were released.
     reads: Mutex<(Reads, usize)>,
     let_go: Condvar,
-    /// How many have hung.
+    /// The number of reads that have hung.
     hanging: watch::Sender<usize>,
 }
 
@@ -439,19 +440,19 @@ impl OddCluster {
         })
     }
 
-    /// Says how reads go that begin from now on; those that hang stay as they are.
+    /// Sets the mode of new reads, without releasing hanging ones.
     pub fn begin(&self, reads: Reads) {
         self.reads.lock().expect("lock").0 = reads;
     }
 
-    /// Says how reads go, those that hang included.
+    /// Sets the mode of all reads, releasing hanging ones.
     pub fn set(&self, reads: Reads) {
         let mut now = self.reads.lock().expect("lock");
         *now = (reads, now.1 + 1);
         self.let_go.notify_all();
     }
 
-    /// How many reads have hung; changes when another one does.
+    /// Subscribes to the number of reads that have hung.
     pub fn hanging(&self) -> watch::Receiver<usize> {
         self.hanging.subscribe()
     }

@@ -1,4 +1,4 @@
-//! A miner's earnings by day, and the pages of its statement.
+//! A miner's daily earnings and statement pagination.
 
 use anyhow::{Context, Result};
 use raftpool_ledger::command::command::Body;
@@ -11,7 +11,7 @@ use crate::support::{ALICE, NOW_MS, TestPool};
 const HOUR_MS: u64 = 3_600_000;
 const DAY_MS: u64 = 24 * HOUR_MS;
 
-/// Alice is the only miner, and keeps 99% of each block.
+/// Creates a pool in which Alice is the only miner and receives 99% of each block.
 async fn alone() -> Result<TestPool> {
     let pool = TestPool::empty().await?;
     pool.set_up()?;

@@ -1,4 +1,4 @@
-//! The stream of events over three nodes whose ledgers come along at different speeds.
+//! The event stream across three nodes whose ledgers advance at different speeds.
 
 use std::time::Duration;
 
@@ -10,17 +10,17 @@ use serde_json::{Value, json};
 
 use crate::support::{ALICE, BOB, TestPool};
 
-/// How long an event may take: a tick is a second.
+/// Maximum wait for an event. The server ticks once a second.
 const DEADLINE: Duration = Duration::from_secs(20);
 
-/// One event as a browser understands it.
+/// A parsed server-sent event.
 #[derive(Debug)]
 struct Event {
     name: String,
     data: Value,
 }
 
-/// A client that reads a stream and remembers the newest id, as a browser does.
+/// A client that reads a stream and remembers the last event ID, like a browser.
 struct Client {
     response: Response,
     text: String,
@@ -70,7 +70,7 @@ impl Client {
         Ok(Some(Event { name, data }))
     }
 
-    /// Reads up to the next event of a name; gives what came on the way as well.
+    /// Returns all events up to and including the next one with this name.
     async fn until(&mut self, name: &str) -> anyhow::Result<Vec<Event>> {
         let mut events = Vec::new();
         loop {
@@ -82,7 +82,7 @@ impl Client {
     }
 }
 
-/// `(index, change)` of everything that happened, in the order it was told.
+/// Returns the `(index, change)` of each block and payout change, in the order received.
 fn changes(events: &[Event]) -> Vec<(u64, String)> {
     let lists = events.iter().filter(|event| event.name == "blocks" || event.name == "payouts");
     let items = lists.flat_map(|event| event.data["items"].as_array().into_iter().flatten());
@@ -93,7 +93,7 @@ fn changes(events: &[Event]) -> Vec<(u64, String)> {
     items.map(read).collect()
 }
 
-/// What the ledger of every node is given, step by step; says whether it is an event.
+/// Applies one step of the scenario that every node's ledger goes through.
 fn step(pool: &TestPool, number: usize) -> anyhow::Result<()> {
     match number {
         0 => pool.set_up(),
@@ -117,8 +117,8 @@ fn id_of(last_id: Option<&str>) -> Option<u64> {
     last_id.and_then(|id| id.parse().ok())
 }
 
-/// P8: nothing that happened to money is told twice or never, whichever node tells it, also when the
-/// next node is behind the one before.
+/// P8: each change to funds is delivered exactly once across nodes, even if the next node is behind
+/// the previous one.
 #[tokio::test]
 async fn no_event_is_lost_or_doubled_across_changes_of_the_node() -> anyhow::Result<()> {
     let nodes = [TestPool::empty().await?, TestPool::empty().await?, TestPool::empty().await?];
@@ -132,12 +132,12 @@ async fn no_event_is_lost_or_doubled_across_changes_of_the_node() -> anyhow::Res
         random ^= random << 17;
         usize::try_from(random % below as u64).unwrap_or(0)
     };
-    // The ledgers are set up before anybody listens.
+    // Set up the ledgers before any client subscribes.
     for (node, done) in nodes.iter().zip(&mut done) {
         step(node, 0)?;
         *done = 1;
     }
-    // Listening begins before anything happens: whoever comes later is told from then on only.
+    // Subscribe before anything happens, because a new client receives only later changes.
     let mut told = Vec::new();
     let mut client = Client::open(&nodes[0], "pool", None).await?;
     client.until("pool").await?;
@@ -153,10 +153,10 @@ async fn no_event_is_lost_or_doubled_across_changes_of_the_node() -> anyhow::Res
         let node = draw(3);
         let topics = "pool,blocks,payouts";
         let mut client = Client::open(&nodes[node], topics, last_id.as_deref()).await?;
-        // The pool is told when everything that is known already was told.
+        // The `pool` event follows all changes that the node already knows.
         let mut events = client.until("pool").await?;
         ensure!(events[0].name == "hello", "{events:?}");
-        // A node that is behind its client says nothing until it has caught up.
+        // A node that is behind its client sends no changes until it has caught up.
         let is_behind = events[0].data["index"].as_u64() < id_of(last_id.as_deref());
         if draw(3) == 0 && done[node] < STEPS && !is_behind {
             step(&nodes[node], done[node])?;
@@ -173,7 +173,7 @@ async fn no_event_is_lost_or_doubled_across_changes_of_the_node() -> anyhow::Res
         let kind = entry["kind"].as_str().unwrap_or_default().to_owned();
         journal.push((entry["index"].as_u64().unwrap_or_default(), kind));
     }
-    // The last node may be behind: everything is told once it is asked again, and nothing before.
+    // The last node may have been behind, so reconnect once more to receive the remaining changes.
     let mut client = Client::open(&nodes[0], "pool,blocks,payouts", last_id.as_deref()).await?;
     told.extend(changes(&client.until("pool").await?));
     assert_eq!(journal.len(), 7, "{journal:?}");
@@ -255,7 +255,7 @@ async fn whoever_was_away_for_too_long_or_comes_from_another_log_is_told_to_ask_
     let mut client = Client::open(&pool, "pool,blocks", Some("30")).await?;
     let events = client.until("pool").await?;
     assert_eq!(changes(&events).len(), 191);
-    // A new stream to another site cannot set the header.
+    // A new cross-origin stream cannot set the header.
     let path = "/api/v1/events?topics=blocks&last_event_id=220";
     let mut response = pool.get(path).await?;
     let mut text = String::new();
@@ -267,7 +267,7 @@ async fn whoever_was_away_for_too_long_or_comes_from_another_log_is_told_to_ask_
     Ok(())
 }
 
-/// P9: streams are bounded by address, given back, and end with the server.
+/// P9: streams are limited per IP address, release their slots, and end with the server.
 #[tokio::test]
 async fn an_address_has_so_many_streams_and_the_server_ends_them() -> anyhow::Result<()> {
     let pool = TestPool::with(|config| config.event_streams_per_ip_max = 2).await?;
@@ -277,7 +277,7 @@ async fn an_address_has_so_many_streams_and_the_server_ends_them() -> anyhow::Re
     let problem = pool.problem("/api/v1/events", 429).await?;
     assert_eq!(problem["code"], "too_many_streams");
     drop(first);
-    // The server sees that the client is gone when it looks at the connection next.
+    // The server notices the disconnect only when it next polls the connection.
     let opened = async {
         loop {
             if let Ok(client) = Client::open(&pool, "blocks", None).await {

@@ -1,4 +1,5 @@
-//! Payment gateways over HTTP, with amounts that were worked out by hand.
+//! Payment gateways over HTTP. The expected amounts are calculated independently of the
+//! implementation.
 
 mod accounts;
 mod destinations;
@@ -32,7 +33,8 @@ const EMAIL: &str = "carol@example.org";
 const ACCOUNT: &str = "/api/v1/account";
 const DAY_MS: u64 = 86_400_000;
 
-/// Stripe, at which only accounts in Germany complete their onboarding, and France is unreachable.
+/// A Stripe mock in which only German accounts complete onboarding, French requests fail as
+/// unreachable, and Australia is unsupported.
 pub struct TestGateways;
 
 impl GatewayAccess for TestGateways {
@@ -63,12 +65,14 @@ impl GatewayAccess for TestGateways {
     }
 }
 
-/// Two coins at 50.00 are worth 98.00 after the spread; the fee is 0.25 + 0.98.
+/// With these settings, two coins at 50.00 are worth 98.00 after the spread, and the fee is 0.25 +
+/// 0.98.
 fn terms(currency: &str) -> GatewaySettings {
     GatewaySettings { currency: currency.into(), first_max_minor: 50_000, ..sample_gateway() }
 }
 
-/// Offers both providers for the default coin at 50 USD, a price that lasts for three days.
+/// Enables both providers for the default coin and sets a price of 50 USD that expires in three
+/// days.
 pub fn offer(pool: &TestPool) -> Result<()> {
     let settings = LedgerView::new(&pool.cluster.state()).settings()?;
     pool.propose(change_settings(Settings {
@@ -114,7 +118,7 @@ fn paypal() -> Value {
     json!({"provider": "paypal", "email": EMAIL})
 }
 
-/// A new account that owns an address with two coins.
+/// Registers an account that owns an address with a balance of two coins.
 async fn owner(pool: &TestPool, name: &str, miner: &str) -> Result<Browser> {
     fund(pool, miner, 200_000_000)?;
     let browser = pool.register(name).await?;
@@ -122,7 +126,7 @@ async fn owner(pool: &TestPool, name: &str, miner: &str) -> Result<Browser> {
     Ok(browser)
 }
 
-/// Has the wallet sign for the destination of the miner at this path.
+/// Confirms a destination with the wallet's signature. `miner` is the miner's API path.
 async fn sign(who: &Browser, miner: &str) -> Result<()> {
     let path = |rest| format!("{miner}/destination/{rest}");
     let challenge = who.post(&path("challenge"), Value::Null).await?;
@@ -131,7 +135,7 @@ async fn sign(who: &Browser, miner: &str) -> Result<()> {
     Ok(())
 }
 
-/// An owner whose coins are in a reserved PayPal sale.
+/// Registers an owner whose balance is reserved for a PayPal sale.
 pub async fn seller(pool: &TestPool, name: &str, miner: &str, sale_id: u64) -> Result<Browser> {
     let browser = owner(pool, name, miner).await?;
     choose_paypal(pool, &browser, miner).await?;
@@ -139,7 +143,7 @@ pub async fn seller(pool: &TestPool, name: &str, miner: &str, sale_id: u64) -> R
     Ok(browser)
 }
 
-/// Has an address that the account owns paid through PayPal at once.
+/// Switches an owned address to PayPal, skipping the waiting period.
 pub async fn choose_paypal(pool: &TestPool, browser: &Browser, miner: &str) -> Result<()> {
     browser.put(&method_of(miner), paypal()).await?.expect(204)?;
     sign(browser, &format!("/api/v1/miners/{miner}")).await?;
@@ -162,7 +166,8 @@ pub fn attempt(pool: &TestPool, sale_id: u64) -> Result<()> {
     pool.propose(body).map(drop)
 }
 
-/// The provider's ID of the payment is a formula, which must stay text in a spreadsheet.
+/// Records a sale's result. The provider's payment ID looks like a spreadsheet formula, which
+/// exports must escape.
 fn note(pool: &TestPool, sale_id: u64, result: SaleResult) -> Result<()> {
     let body = Body::NoteSale(NoteSale {
         term: 1,
@@ -175,7 +180,8 @@ fn note(pool: &TestPool, sale_id: u64, result: SaleResult) -> Result<()> {
     pool.propose(body).map(drop)
 }
 
-/// A pool whose second coin has 12 decimals and is bought for 5,000 JPY; Carol has two of them.
+/// Creates a pool whose second coin has 12 decimals and a price of 5,000 JPY. Carol holds two of
+/// these coins.
 async fn with_yen() -> Result<TestPool> {
     let parts = CoinParts {
         id: SAMPLE_COIN,
@@ -202,7 +208,7 @@ async fn read(who: &Browser, path: &str) -> Result<Value> {
     who.get(path).await?.expect(200)
 }
 
-/// Some fields of an object, as a list.
+/// Returns the values of the given fields as a JSON array.
 fn pick(object: &Value, fields: &[&str]) -> Value {
     fields.iter().map(|field| object[*field].clone()).collect()
 }

@@ -1,4 +1,4 @@
-//! Groups and private names of workers, over HTTP.
+//! Worker groups and private worker names over HTTP.
 
 mod figures;
 mod overview;
@@ -18,7 +18,8 @@ const GROUPS: &str = "/api/v1/account/groups";
 const WORKERS: &str = "/api/v1/account/workers";
 pub const HOUR_MS: u64 = 3_600_000;
 
-/// An account that follows two addresses, with the workers `attic`, `garage` and `rig`.
+/// Creates an account that follows two addresses, which have the workers `attic`, `garage` and
+/// `rig`.
 pub async fn farm() -> Result<(TestPool, Browser)> {
     let pool = TestPool::with_accounts().await?;
     let farm = pool.register("farm").await?;
@@ -34,7 +35,7 @@ pub async fn make(who: &Browser, name: &str, prefixes: &[&str]) -> Result<u64> {
     made["id"].as_u64().context("no id")
 }
 
-/// Proposes at the time of the pool's clock.
+/// Proposes a command with the pool clock's current time.
 pub fn propose(pool: &TestPool, body: Body) -> Result<()> {
     let command = compose("test", pool.clock.now_ms(), body);
     let outcome = pool.cluster.propose_now(command)?.outcome;
@@ -42,7 +43,7 @@ pub fn propose(pool: &TestPool, body: Body) -> Result<()> {
     Ok(())
 }
 
-/// One field of every row of a list.
+/// Returns the given field of every row.
 pub fn column(list: &Value, field: &str) -> Value {
     let rows = list.as_array().into_iter().flatten();
     rows.map(|row| row[field].clone()).collect()
@@ -52,7 +53,7 @@ fn share(miner: &str, worker: &str, difficulty: u64) -> Share {
     Share { worker: worker.into(), ..sample_share(miner, difficulty, NETWORK_DIFFICULTY) }
 }
 
-/// A share of each worker.
+/// Credits one share to each worker.
 fn work(pool: &TestPool, miner: &str, workers: &[impl AsRef<str>], difficulty: u64) -> Result<()> {
     for some in workers.chunks(1_000) {
         let shares = some.iter().map(|name| share(miner, name.as_ref(), difficulty));

@@ -1,4 +1,4 @@
-//! Liveness, readiness, and answers that are not older than wanted.
+//! Liveness, readiness and `min_index` reads.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ async fn readiness(pool: &TestPool) -> anyhow::Result<(u16, Value)> {
     Ok((response.status().as_u16(), response.json().await?))
 }
 
-/// Asks until the status is as wanted; confirmations of the quorum are reused for a moment.
+/// Polls until readiness has the given status, because quorum confirmations are cached briefly.
 async fn readiness_becomes(pool: &TestPool, status: u16) -> anyhow::Result<Value> {
     let deadline = Instant::now() + Duration::from_secs(10);
     loop {

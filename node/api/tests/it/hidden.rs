@@ -1,5 +1,5 @@
-//! No public response has the address of a hidden miner. The endpoints come from the OpenAPI document,
-//! so a new one is covered without a change here.
+//! Checks that no public response contains a hidden miner's address. The endpoints are taken from
+//! the OpenAPI document, so new ones are covered automatically.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use crate::support::{ALICE, BOB, TestPool, decimal};
 const DEADLINE: Duration = Duration::from_secs(60);
 const CAROL: &str = "xet:carol";
 
-/// The public endpoints that the document does not have.
+/// Public endpoints that are not in the OpenAPI document.
 const OTHER_PATHS: [&str; 17] = [
     "/",
     "/livez",
@@ -39,14 +39,15 @@ const OTHER_PATHS: [&str; 17] = [
     "/api/v2/pools/xel1/payments",
 ];
 
-/// The public endpoints for which the pool has no data, and whose errors are checked instead.
+/// Public endpoints for which the test pool has no data. Their error responses are checked instead.
 const WITHOUT_DATA: [&str; 3] = [
     "/api/v1/account/unsubscribe/{token}",
     "/api/v1/branding/logo/{hash}",
     "/api/v1/referral-codes/{code}",
 ];
 
-/// Alice has work, blocks, payouts and a bonus, and every reason and alarm names her.
+/// Creates a pool in which Alice has work, blocks, payouts and a bonus, and appears in every reason
+/// and alarm.
 async fn pool_with_alice_everywhere() -> Result<TestPool> {
     let pool = TestPool::with_accounts().await?;
     set_rules(&pool, Some(rules()))?;
@@ -92,7 +93,7 @@ async fn hide_alice(pool: &TestPool) -> Result<()> {
     Ok(())
 }
 
-/// A path with each of the pool's blocks or payouts, and with Bob as the miner.
+/// Expands a path template for each of the pool's blocks or payouts, with Bob as the miner.
 fn instances(template: &str) -> BTreeSet<String> {
     let instance = |number: u8| {
         let parts = template.split('/').map(|part| match part {
@@ -108,7 +109,8 @@ fn instances(template: &str) -> BTreeSet<String> {
     (1..=8).map(instance).collect()
 }
 
-/// Every page of a response with one item a page, so that each cursor appears; and whether it succeeded.
+/// Fetches all pages at one item per page, so that every cursor appears. Returns whether the
+/// request succeeded, and the concatenated headers and bodies.
 async fn pages(pool: &TestPool, path: &str, operation: &Value) -> Result<(bool, String)> {
     let parameters = operation["parameters"].as_array().into_iter().flatten();
     let names: Vec<_> = parameters.filter_map(|it| it["name"].as_str()).collect();
@@ -137,7 +139,7 @@ async fn pages(pool: &TestPool, path: &str, operation: &Value) -> Result<(bool, 
     }
 }
 
-/// The whole history of the event stream, and the current state of its topics.
+/// Returns the event stream's full history and the current state of its topics.
 async fn events(pool: &TestPool) -> Result<String> {
     let topics = format!("pool,blocks,payouts,nodes,miner:{BOB}");
     let path = format!("/api/v1/events?topics={topics}&last_event_id=1");
@@ -155,7 +157,7 @@ async fn events(pool: &TestPool) -> Result<String> {
     }
 }
 
-/// The endpoints that show Alice's address to a visitor who does not know it.
+/// Returns the endpoints that reveal Alice's address to a client that does not already know it.
 async fn naming_alice(pool: &TestPool) -> Result<BTreeSet<String>> {
     let document: Value = serde_json::from_str(raftpool_api::openapi_json())?;
     let documented = document["paths"].as_object().context("paths")?.iter();

@@ -1,4 +1,4 @@
-//! Odd requests get clear refusals; none makes the server fail.
+//! Malformed requests are rejected with clear errors and never cause a server failure.
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -76,7 +76,7 @@ async fn cursors_at_the_edges_are_empty_or_whole_pages() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Paths made of pieces that are special somewhere, thrown at the server as raw bytes.
+/// Builds paths from fragments that are special to some parser, and sends them as raw bytes.
 #[tokio::test]
 async fn random_requests_never_make_the_server_fail() -> anyhow::Result<()> {
     let pool = TestPool::with(|config| config.min_index_timeout_ms = 1).await?;
@@ -101,7 +101,7 @@ async fn random_requests_never_make_the_server_fail() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A small generator; its seed is printed, so that a failure can be repeated.
+/// A xorshift generator that prints its seed, so that failures can be reproduced.
 struct Random(u64);
 
 impl Random {

@@ -1,4 +1,5 @@
-//! Fee tiers, referrals and bonuses over HTTP, with figures that were worked out from the documentation.
+//! Fee tiers, referrals and bonuses over HTTP. The expected values are derived from the
+//! documentation.
 
 mod books;
 mod figures;
@@ -23,13 +24,14 @@ use crate::support::{ALICE, BOB, NOW_MS, TestPool, decimal, keys};
 const ANNA: &str = "xet:anna";
 const CAROL: &str = "xet:carol";
 const DAVE: &str = "xet:dave";
-/// Hashes per second over 30 days. One account owns the first two; Carol has a rebate by hand.
+/// Each miner's 30-day hashrate in hashes per second. One account owns the first two, and Carol has
+/// a manually set rebate.
 const MINERS: [(&str, u64); 5] =
     [(ALICE, 61_111), (ANNA, 52_222), (BOB, 7_000), (CAROL, 30_000), (DAVE, 7_000)];
 const JOINT_HASHRATE: u64 = 113_333;
 
 const DAY_MS: u64 = 86_400_000;
-/// The day at which the tests' clock stands.
+/// The day on which the test clock starts.
 const FRIDAY: u64 = NOW_MS / DAY_MS;
 pub const SUNDAY: u64 = FRIDAY + 2;
 
@@ -61,7 +63,7 @@ pub fn set_rules(pool: &TestPool, rules: Option<Incentives>) -> Result<()> {
     pool.propose(change_settings(settings)).map(drop)
 }
 
-/// Lets days pass, each with its run.
+/// Advances the clock day by day and completes each day's credit run.
 pub fn pass_days(pool: &TestPool, days: u64) -> Result<()> {
     for _ in 0..days {
         pool.clock.advance(DAY_MS);
@@ -75,7 +77,7 @@ pub fn pass_days(pool: &TestPool, days: u64) -> Result<()> {
 /// A pool in which each of [`MINERS`] has mined once.
 struct Scene {
     pool: TestPool,
-    /// Owns Alice and Anna, and has its commissions paid to Alice.
+    /// The account that owns Alice and Anna. Its commissions are paid to Alice.
     farm: Browser,
     code: String,
 }
@@ -98,7 +100,7 @@ impl Scene {
         Ok(Self { pool, farm, code })
     }
 
-    /// The same on Monday, with one miner referred.
+    /// Like [`Self::new`], but with one referred miner and the clock advanced to Monday.
     async fn credited(referred: &str) -> Result<Self> {
         let scene = Self::new().await?;
         bind(&scene.owner(referred).await?, referred, &scene.code).await?.expect(200)?;
@@ -107,7 +109,7 @@ impl Scene {
         Ok(scene)
     }
 
-    /// Who has just signed for an address.
+    /// Returns a browser with a new wallet session for `address`.
     async fn owner(&self, address: &str) -> Result<Browser> {
         Ok(self.farm.bearing(&session_of(&self.pool, address).await?))
     }
@@ -138,7 +140,7 @@ async fn bind(who: &Browser, address: &str, code: &str) -> Result<Reply> {
     who.put(&path_of(address, "referral"), json!({"code": code})).await
 }
 
-/// An answer without its place in the log.
+/// Returns the response body without `index` and `ledger_time_ms`.
 async fn read(who: &Browser, path: &str) -> Result<Value> {
     let mut body = who.get(path).await?.expect(200)?;
     if let Some(fields) = body.as_object_mut() {

@@ -1,4 +1,4 @@
-//! What became of found blocks by their lateness, and whether late work earns what other work does.
+//! Block outcomes grouped by delay, and the value of late work relative to on-time work.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! A ledger that is slow or cannot be read costs requests, never the server.
+//! A slow or unreadable ledger fails individual requests, but not the server.
 
 use std::sync::Arc;
 

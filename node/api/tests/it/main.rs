@@ -1,4 +1,4 @@
-//! The API over real HTTP, against a ledger in memory that was filled by real commands.
+//! API integration tests over real HTTP, against an in-memory ledger populated by real commands.
 
 mod access;
 mod account_coins;

@@ -1,4 +1,4 @@
-//! How answers behave towards caches, other sites, and those who ask too often.
+//! Caching, compression, CORS and rate limiting.
 
 use std::io::Read;
 
@@ -52,8 +52,8 @@ async fn answers_are_compressed_for_whoever_takes_that() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// P9: one address that asks without end is refused, told when to come back, and keeps nobody from
-/// the pages, the health of the node, and its metrics.
+/// P9: an address that floods the API is rejected with `Retry-After`, while pages, health checks
+/// and metrics remain available.
 #[tokio::test]
 async fn an_address_that_asks_too_often_is_told_when_to_come_back() -> anyhow::Result<()> {
     let pool = TestPool::with(|config| config.requests_per_minute_per_ip_max = 4).await?;

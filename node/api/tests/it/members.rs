@@ -1,4 +1,4 @@
-//! Changing the members over the admin socket: what is passed on, and how refusals are told.
+//! Membership changes over the admin socket: forwarding and error reporting.
 
 use std::sync::{Arc, PoisonError};
 
@@ -89,7 +89,7 @@ async fn a_body_that_does_not_fit_asks_for_nothing() -> anyhow::Result<()> {
         ("add", body(json!({"kind": "add", "node_id": 2}))),
         ("add", body(json!({"kind": "explode"}))),
         ("add", json!({"author": "", "change": add})),
-        // Why is kept in the books.
+        // The reason is required because it is recorded in the ledger.
         ("finalize", body(json!({"kind": "finalize"}))),
         ("add", json!({"author": "otto", "change": add, "reason": "?"})),
     ];

@@ -1,4 +1,4 @@
-//! The metrics: well formed, complete, and the same as the books.
+//! Checks that metrics are well formed, complete and consistent with the ledger.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,8 @@ use anyhow::{Context, ensure};
 
 use crate::support::{ALICE, TestPool};
 
-/// Reads Prometheus text strictly: every sample belongs to a family that was announced before.
+/// Parses the Prometheus text format strictly: every sample must belong to a previously declared
+/// family.
 pub fn parse(text: &str) -> anyhow::Result<BTreeMap<String, f64>> {
     let mut samples = BTreeMap::new();
     let mut family = "";
@@ -54,7 +55,7 @@ async fn metrics_say_what_the_books_say() -> anyhow::Result<()> {
         ("raftpool_blocks_by_lateness{heights_late=\"9+\",status=\"maturing\"}", 0.0),
         ("raftpool_blocks_by_lateness_paid_atomic{heights_late=\"3\"}", 500.0),
         (
-            // Two of three on time were paid, with 2,000,001 in all.
+            // Two of the three on-time blocks were paid, 2,000,001 in total.
             "raftpool_blocks_by_lateness_difference_atomic{heights_late=\"3\"}",
             500.0 - 666_667.0,
         ),

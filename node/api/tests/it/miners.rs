@@ -1,4 +1,4 @@
-//! Paths for miners beside the API's own.
+//! Miner routes that are served on the API's listener.
 
 use std::net::SocketAddr;
 
@@ -15,7 +15,7 @@ use tokio_tungstenite::tungstenite::Message;
 
 use crate::support::TestPool;
 
-/// Says who came, then repeats what it hears.
+/// Sends the peer's address, then echoes every message.
 async fn echo(ConnectInfo(peer): ConnectInfo<SocketAddr>, upgrade: WebSocketUpgrade) -> Response {
     upgrade.on_upgrade(async move |mut socket| {
         let mut next = Some(Ok(ServerMessage::text(peer.to_string())));
@@ -49,12 +49,11 @@ async fn an_upgraded_connection_is_the_miners_side_and_outlives_the_api() -> any
     Ok(())
 }
 
-/// Says who came.
 async fn visitor(ConnectInfo(peer): ConnectInfo<SocketAddr>) -> String {
     peer.ip().to_string()
 }
 
-/// Or one miner's connections, refusals and bans would be those of all.
+/// Otherwise all miners would share one miner's connection counts, rejections and bans.
 #[tokio::test]
 async fn miners_behind_a_named_proxy_are_told_apart() -> anyhow::Result<()> {
     let miners = || Router::new().route("/visitor", get(visitor));

@@ -1,4 +1,4 @@
-//! The account's side of notices, with a courier that keeps what it is given.
+//! Account notifications, tested with a sender that records its messages.
 
 mod contacts;
 mod settings;
@@ -19,7 +19,7 @@ use crate::support::TestPool;
 const CONTACTS: &str = "/api/v1/account/contacts";
 const NOTICES: &str = "/api/v1/account/notices";
 
-/// Offers every way but Discord; the server of a receiver with `full` in it refuses everything.
+/// Supports every transport except Discord. Sending fails if the recipient contains `full`.
 #[derive(Default)]
 pub struct TestCourier {
     sent: Mutex<Vec<(Receiver, Letter)>>,
@@ -67,7 +67,7 @@ impl Courier for TestCourier {
     }
 }
 
-/// Adds a contact and gives its code back; the contact's id.
+/// Adds a contact, confirms it with its code, and returns its ID.
 pub async fn confirmed(pool: &TestPool, who: &Browser, way: &str, to: &str) -> Result<u64> {
     let id = added(who, way, to).await?;
     confirm(who, id, &pool.courier.last_code()?).await?.expect(204)?;
@@ -93,7 +93,7 @@ fn farms_id(pool: &TestPool) -> Result<u64> {
     Ok(user.context("no account")?.id)
 }
 
-/// What a leader does that misses a worker.
+/// Proposes the command that a leader proposes when it detects an offline worker.
 fn miss(pool: &TestPool, miner: &str, worker: &str, group_id: u64) -> Result<()> {
     let fact = Fact {
         kind: NoticeKind::WorkerSilent.into(),
@@ -111,7 +111,7 @@ fn miss(pool: &TestPool, miner: &str, worker: &str, group_id: u64) -> Result<()>
     propose(pool, Body::RaiseNotices(RaiseNotices { term: 1, findings }))
 }
 
-/// The newest notice about silent workers; null when there is none.
+/// Returns the newest notification about offline workers, or null if there is none.
 async fn silence(who: &Browser) -> Result<Value> {
     let history = who.get(NOTICES).await?.expect(200)?;
     let mut notices = history["items"].as_array().into_iter().flatten();

@@ -1,4 +1,5 @@
-//! What pages show beyond the plain records: the network, ways in, speeds, states, rewards.
+//! Derived and live data in responses: the network, mining endpoints, hashrates, worker states and
+//! rewards.
 
 use serde_json::{Value, json};
 
@@ -65,7 +66,7 @@ async fn the_pool_says_who_works_and_what_waits_to_be_paid() -> anyhow::Result<(
     Ok(())
 }
 
-/// P8: what a page shows of a miner's future follows from what is exported.
+/// P8: a miner's projected reward can be derived from the exported window.
 #[tokio::test]
 async fn what_a_block_would_pay_now_is_the_miners_part_of_the_window() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
@@ -80,7 +81,7 @@ async fn what_a_block_would_pay_now_is_the_miners_part_of_the_window() -> anyhow
     Ok(())
 }
 
-/// P8: rewards add up to what was credited.
+/// P8: rewards sum to the credited amount.
 #[tokio::test]
 async fn rewards_of_a_miner_are_its_parts_of_blocks() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
@@ -202,7 +203,7 @@ async fn the_first_miners_are_in_the_order_that_is_asked_for() -> anyhow::Result
     Ok(())
 }
 
-/// P8: the estimate follows from the network's present figures, not from the pool's last block.
+/// P8: the estimate is based on the network's current values, not on the pool's last block.
 #[tokio::test]
 async fn estimated_earnings_use_the_present_difficulty_and_a_new_miners_recent_hashrate()
 -> anyhow::Result<()> {
@@ -215,7 +216,7 @@ async fn estimated_earnings_use_the_present_difficulty_and_a_new_miners_recent_h
         let block =
             decimal(&network["next_reward_atomic"])? + decimal(&network["average_fees_atomic"])?;
         let hashrate = u128::from(miner["hashrates"][rate].as_u64().unwrap_or(0));
-        // Less the fee of one percent.
+        // Minus the 1% fee.
         let day = hashrate * 86_400 * 99 * block / (decimal(&network["difficulty"])? * 100);
         assert!(day > 0, "{miner}");
         assert_eq!(decimal(&miner["estimated_day_atomic"])?, day, "{rate}");

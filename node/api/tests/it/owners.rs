@@ -1,6 +1,6 @@
-//! Owners of addresses over HTTP: the proof, the session, and what it lets change.
+//! Address owners over HTTP: ownership proof, sessions and the settings that a session can change.
 //!
-//! P9: without the key of an address nobody changes anything of it, whatever is sent.
+//! P9: no request can change an address's settings without the address's key.
 
 use anyhow::{Context, ensure};
 use reqwest::{Method, Response, StatusCode};
@@ -12,7 +12,7 @@ pub fn path_of(address: &str, rest: &str) -> String {
     format!("/api/v1/miners/{address}/{rest}")
 }
 
-/// What the double of the keys takes for a signature.
+/// Returns a signature that the mock verifier accepts.
 pub fn sign(text: &str) -> String {
     hex::encode(&text.as_bytes()[text.len() - 64..])
 }
@@ -228,7 +228,7 @@ async fn bodies_that_cannot_be_used_are_refused_and_change_nothing() -> anyhow::
     let before = pool.cluster.proposal_count();
     let bodies = [
         json!({ "unknown": 1 }),
-        // Whose change it is says the session, and where the money goes says the address.
+        // The session determines the author, and the address determines where payouts go.
         json!({ "is_hidden": true, "author": "otto" }),
         json!({ "is_hidden": true, "payout_address": BOB }),
         json!({ "payout_threshold_atomic": "0" }),

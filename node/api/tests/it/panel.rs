@@ -1,4 +1,4 @@
-//! The admin panel: who gets in, who may do what, and what it shows.
+//! The admin panel: authentication, permissions and responses.
 
 mod changes;
 mod health;
@@ -13,7 +13,7 @@ mod settings;
 
 use std::path::Path;
 
-/// The types of the panel's pages are generated from it.
+/// The panel frontend's types are generated from this document.
 #[test]
 fn the_committed_document_of_the_panel_is_the_one_the_program_makes() -> anyhow::Result<()> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../dashboard/panel.openapi.json");

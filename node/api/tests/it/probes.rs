@@ -1,4 +1,4 @@
-//! The listener for probes: whom a node is ready for, and that it answers when the API does not.
+//! The probe listener: readiness per purpose, and availability while the API is overloaded.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use tokio::net::TcpStream;
 
 use crate::support::TestPool;
 
-/// A listener for probes beside a pool's API.
+/// A probe listener that runs alongside a pool's API.
 struct Probes {
     pool: TestPool,
     server: HealthServer,
@@ -38,7 +38,7 @@ impl Probes {
         Ok((answer.status().as_u16(), answer.text().await?))
     }
 
-    /// The status for each purpose: miners, visitors, the leader's.
+    /// Returns the readiness status codes for `stratum`, `api` and `leader`.
     async fn ready(&self) -> anyhow::Result<[u16; 3]> {
         let mut seen = [0; 3];
         for (status, purpose) in seen.iter_mut().zip(["stratum", "api", "leader"]) {
@@ -112,7 +112,7 @@ async fn probes_are_answered_while_the_api_is_full_and_its_rate_used_up() -> any
         config.requests_per_minute_per_ip_max = 2;
     });
     let probes = Probes::beside(pool.await?).await?;
-    // The only connection, kept open by a request that has been answered.
+    // Occupy the only connection slot with a keep-alive connection.
     let mut hog = TcpStream::connect(probes.pool.server.local_addr()).await?;
     hog.write_all(b"GET /livez HTTP/1.1\r\nhost: pool\r\n\r\n").await?;
     ensure!(hog.read(&mut [0; 64]).await? > 0);

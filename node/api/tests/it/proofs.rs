@@ -1,4 +1,5 @@
-//! The transaction key of a payout reaches the operator and its proven payees, and nobody else.
+//! A payout's transaction key is available only to the operator and to payees who have proven
+//! ownership.
 
 use std::sync::Arc;
 
@@ -21,7 +22,7 @@ use crate::support::{ALICE, BOB, TestPool, keys};
 const KEY: [u8; 96] = [0xc3; 96];
 const PROOF: &str = "payouts/3/proof";
 
-/// Payout 3 to Alice has three variants, of which `confirm` executes the second.
+/// Creates a pool in which payout 3, to Alice, has three variants. `confirm` executes the second.
 async fn with_signed_payout() -> Result<TestPool> {
     let pool = TestPool::with_accounts().await?;
     pool.confirm(2)?;
@@ -62,7 +63,7 @@ async fn only_a_proven_payee_gets_the_key_of_the_executed_variant() -> Result<()
         (ALICE, PROOF, None, 401),
         (ALICE, PROOF, Some(bob.as_str()), 401),
         (BOB, PROOF, Some(bob.as_str()), 404),
-        // One without a key, and one that does not exist.
+        // A payout without a key, and one that does not exist.
         (ALICE, "payouts/1/proof", Some(alice.as_str()), 404),
         (ALICE, "payouts/4/proof", Some(alice.as_str()), 404),
     ] {

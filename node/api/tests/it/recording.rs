@@ -24,7 +24,7 @@ use crate::gateways::choose_paypal;
 use crate::panel::scene::{OWNER_ID, Scene, answer};
 use crate::support::TestPool;
 
-/// The dashboard checks the checksums of addresses.
+/// A valid address, because the dashboard verifies address checksums.
 const MINER: &str = "xet:rppya85kklkyl8ttzu3d0y5zgluprg3ssn95u0sattypy6aqgyyqqvdcwjc";
 const OTHER_MINER: &str = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const WORKERS: [&str; 4] = ["rig-1", "rig-2", BANNED_WORKER, "shed"];
@@ -79,7 +79,7 @@ async fn record(scene: &Scene) -> Result<Value> {
         ensure!(code == "ok", "{rest}: {body}");
         responses.insert(format!("/admin/v1/{rest}"), body);
     }
-    // It would differ after any change to the ledger's records.
+    // The digest would otherwise change with every change to the ledger's records.
     responses["/api/v1/pool"]["digest"] = "0".repeat(64).into();
     let parameters = json!({"address": MINER, "worker": BANNED_WORKER, "hash": hash});
     Ok(json!({"parameters": parameters, "responses": responses}))
@@ -126,7 +126,8 @@ async fn fill(scene: &Scene) -> Result<()> {
     Ok(())
 }
 
-/// Half an hour in which each worker submits a share a minute, and the first one then finds a block.
+/// Simulates half an hour of one share per worker per minute, after which the first worker finds a
+/// block.
 fn mine_block(pool: &TestPool, number: u8, workers: &[&str]) -> Result<()> {
     let share = |miner, worker: &str| Share {
         worker: worker.into(),

@@ -1,4 +1,4 @@
-//! What a node refused to workers the ledger does not know.
+//! A node's rejections of workers that are not in the ledger.
 
 use serde_json::{Value, json};
 

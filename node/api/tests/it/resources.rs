@@ -1,4 +1,4 @@
-//! What each resource answers, and that the answers fit together.
+//! The response of each resource, and consistency between resources.
 
 use raftpool_ledger::command::{PausePayouts, command::Body};
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! Operators' decisions about payouts over the admin socket, and what the public sees of them.
+//! Operator actions on payouts over the admin socket, and their public visibility.
 
 use anyhow::Context;
 use raftpool_api::dto::rules::NonceInsight;
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::socket::{AdminSocket, by_otto};
 use crate::support::{ALICE, BOB, TestPool};
 
-/// An admin socket over a pool with balances and payout 2 signed and open.
+/// An admin socket over a pool that has balances and in which payout 2 is signed and open.
 struct Desk {
     pool: TestPool,
     socket: AdminSocket,
@@ -44,7 +44,7 @@ impl Desk {
         Ok(answer["detail"].as_str().context("no detail")?.to_owned())
     }
 
-    /// Changes the settings that are in force.
+    /// Applies `change` to the current settings.
     fn change(&self, change: impl FnOnce(&mut Settings)) -> anyhow::Result<()> {
         let state = self.pool.cluster.state();
         let mut settings = LedgerView::new(&state).settings()?.context("no settings")?;

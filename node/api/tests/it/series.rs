@@ -1,4 +1,4 @@
-//! Work over time, as the API tells it.
+//! Time series of work in the API.
 
 use raftpool_ledger::command::RejectReason;
 use serde_json::json;

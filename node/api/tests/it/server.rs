@@ -1,4 +1,4 @@
-//! The listener: limits, methods, headers, and how it ends.
+//! The HTTP listener: limits, methods, headers and shutdown.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -111,7 +111,7 @@ async fn a_client_that_says_nothing_is_closed() -> anyhow::Result<()> {
 #[tokio::test]
 async fn a_connection_above_the_limit_is_closed_and_the_others_live() -> anyhow::Result<()> {
     let pool = TestPool::with(|config| config.connections_per_ip_max = 1).await?;
-    // reqwest keeps its connection, so the one place is taken after this request.
+    // reqwest keeps its connection open, so this request occupies the only slot.
     assert_eq!(pool.get("/livez").await?.status(), 200);
     let answer = raw(&pool, b"GET /livez HTTP/1.1\r\nHost: x\r\n\r\n").await?;
     assert_eq!(answer, "");

@@ -1,4 +1,4 @@
-//! The dashboard's files, and the page for every path that nothing else is served at.
+//! The dashboard's static files and the `index.html` fallback for unmatched paths.
 
 use reqwest::Response;
 
@@ -57,11 +57,11 @@ async fn files_with_a_hash_in_their_name_are_kept_for_ever_and_sent_compressed()
     Ok(())
 }
 
-/// P9: what a stranger writes into a name or an address never runs on somebody else's page.
+/// P9: untrusted text in a name or address can never run as a script in another user's browser.
 #[tokio::test]
 async fn the_page_runs_only_its_own_script_and_asks_only_the_nodes() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
-    // The nodes are looked at in the background, for the first time when the server starts.
+    // The nodes are polled in the background, beginning at server startup.
     let deadline = std::time::Instant::now() + std::time::Duration::from_secs(10);
     let policy = loop {
         let answer = pool.get("/").await?;

@@ -1,7 +1,7 @@
-//! An admin socket for tests, and a client that checks the form of every answer.
+//! An admin socket for tests, with a client that validates the format of every response.
 //!
-//! What may surprise: the routes of the cluster's members are not answered from the books and so
-//! name no index; they are asked with [`AdminSocket::ask_unindexed`].
+//! The membership routes are not served from the ledger, so their responses have no index. Call
+//! them with [`AdminSocket::request_unindexed`].
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -18,11 +18,11 @@ use tempfile::TempDir;
 use crate::doubles::NoBackups;
 use crate::support::{TestBans, TestClock, TestControl, TestDrain, TestIssuer, TestPayouts};
 
-/// An admin socket in a directory of its own, what it works with, and a client of it.
+/// An admin socket in a temporary directory, with its mock dependencies and a client.
 pub struct AdminSocket {
     http: reqwest::Client,
     pub path: PathBuf,
-    /// None once a test has taken it, to shut it down.
+    /// `None` after a test has taken the server to shut it down.
     pub server: Option<AdminServer>,
     pub control: Arc<TestControl>,
     pub bans: Arc<TestBans>,
@@ -35,7 +35,8 @@ impl AdminSocket {
         Self::with(parts(cluster)).await
     }
 
-    /// With these parts, but for the default coin's nodes, bans and payouts, which it keeps for the test.
+    /// Starts a socket with the given dependencies. The default coin's control, bans and payouts
+    /// are replaced by mocks that the test can access.
     pub async fn with(mut parts: AdminParts) -> anyhow::Result<Self> {
         let directory = tempfile::tempdir()?;
         let path = directory.path().join("admin.sock");
@@ -50,8 +51,8 @@ impl AdminSocket {
         Ok(Self { http, path, server: Some(server), control, bans, payouts, _directory: directory })
     }
 
-    /// Status and body; checks that a success is JSON whose body names the index of its header,
-    /// and that everything else is a problem document.
+    /// Returns the status and body. Checks that a success is JSON with the same index as its
+    /// header, and that any other response is a problem document.
     pub async fn ask(
         &self,
         method: Method,
@@ -66,7 +67,7 @@ impl AdminSocket {
         Ok((status.as_u16(), body))
     }
 
-    /// As [`Self::ask`], but checks that neither header nor body names an index.
+    /// Like [`Self::request`], but checks that neither the header nor the body has an index.
     pub async fn ask_unindexed(
         &self,
         method: Method,
@@ -78,21 +79,21 @@ impl AdminSocket {
         Ok((status.as_u16(), body))
     }
 
-    /// A successful answer.
+    /// Sends a GET request and fails unless the status is 200.
     pub async fn get(&self, path: &str) -> anyhow::Result<Value> {
         let (status, body) = self.ask(Method::GET, path, None).await?;
         ensure!(status == 200, "{path}: {status} {body}");
         Ok(body)
     }
 
-    /// A successful answer.
+    /// Sends a POST request and fails unless the status is 200.
     pub async fn post(&self, path: &str, body: &Value) -> anyhow::Result<Value> {
         let (status, answer) = self.ask(Method::POST, path, Some(body)).await?;
         ensure!(status == 200, "{path} {body}: {status} {answer}");
         Ok(answer)
     }
 
-    /// An answer of many lines, each JSON.
+    /// Returns the lines of an NDJSON response.
     pub async fn lines(&self, path: &str) -> anyhow::Result<Vec<Value>> {
         let url = format!("http://localhost{path}");
         let response = self.http.get(url).send().await?.error_for_status()?;
@@ -126,7 +127,7 @@ impl AdminSocket {
     }
 }
 
-/// What an admin socket works with, for tests that start one by themselves.
+/// Returns default dependencies, for tests that start their own admin socket.
 pub fn parts(cluster: &Arc<MemoryCluster>) -> AdminParts {
     AdminParts {
         cluster: cluster.clone(),
@@ -139,7 +140,7 @@ pub fn parts(cluster: &Arc<MemoryCluster>) -> AdminParts {
     }
 }
 
-/// What it works with for one coin.
+/// Returns the default dependencies for one coin.
 pub fn coin_parts(id: CoinId) -> AdminCoinParts {
     AdminCoinParts {
         id,
@@ -150,7 +151,7 @@ pub fn coin_parts(id: CoinId) -> AdminCoinParts {
     }
 }
 
-/// The body of a request for a change, made by otto for the reason "a try".
+/// Adds the author "otto" and the reason "a try" to a request body.
 pub fn by_otto(mut body: Value) -> Value {
     body["author"] = json!("otto");
     body["reason"] = json!("a try");

@@ -1,4 +1,4 @@
-//! A running API over a cluster in memory.
+//! A running API server over an in-memory cluster.
 
 mod filling;
 
@@ -29,7 +29,7 @@ pub const BOB: &str = "xet:bob";
 pub const NOW_MS: u64 = 1_800_000_000_000;
 pub const NETWORK_DIFFICULTY: u64 = 1_024;
 
-/// The API, its ledger and its knobs.
+/// An API server with its ledger and mock dependencies.
 pub struct TestPool {
     pub cluster: Arc<MemoryCluster>,
     pub facts: Arc<TestFacts>,
@@ -42,11 +42,11 @@ pub struct TestPool {
     pub issuer: Arc<TestIssuer>,
     tls: Option<ApiTls>,
     sequence: AtomicU64,
-    /// The `coin` field of the commands that are proposed.
+    /// The `coin` field of proposed commands.
     coin: AtomicU32,
 }
 
-/// What the nodes of one pool have in common.
+/// State shared by the nodes of one pool.
 #[derive(Default)]
 struct Shared {
     cluster: Arc<MemoryCluster>,
@@ -58,7 +58,7 @@ struct Shared {
     other_coin: Option<CoinParts>,
 }
 
-/// Stands at [`NOW_MS`] until a test moves it.
+/// A clock that stays at [`NOW_MS`] until a test advances it.
 #[derive(Default)]
 pub struct MovableClock(AtomicU64);
 
@@ -74,23 +74,23 @@ impl Clock for MovableClock {
     }
 }
 
-/// The keys of the accounts.
+/// Returns the keyring for accounts.
 pub fn keys() -> Keyring {
     Keyring::parse(&Keyring::line(1, &[7; 32])).expect("one line of a key")
 }
 
 impl TestPool {
-    /// An API over an empty ledger.
+    /// Starts an API over an empty ledger.
     pub async fn empty() -> anyhow::Result<Self> {
         Self::with(|_| {}).await
     }
 
-    /// An API over an empty ledger, with other limits.
+    /// Starts an API over an empty ledger with a modified configuration.
     pub async fn with(change: impl FnOnce(&mut ApiConfig)) -> anyhow::Result<Self> {
         Self::over(change, |cluster| cluster).await
     }
 
-    /// An API that serves paths for miners as well.
+    /// Starts an API that also serves the given miner routes.
     pub async fn with_miners(
         change: impl FnOnce(&mut ApiConfig),
         miners: axum::Router,
@@ -98,7 +98,7 @@ impl TestPool {
         Self::serve(change, |cluster| cluster, miners, None).await
     }
 
-    /// The same, which speaks TLS too.
+    /// Like [`Self::with_miners`], but also accepts TLS.
     pub async fn with_tls(
         change: impl FnOnce(&mut ApiConfig),
         miners: axum::Router,
@@ -107,7 +107,7 @@ impl TestPool {
         Self::serve(change, |cluster| cluster, miners, Some(tls)).await
     }
 
-    /// An API over what `wrap` makes of the cluster.
+    /// Starts an API over the cluster that `wrap` returns.
     pub async fn over<C: Cluster>(
         change: impl FnOnce(&mut ApiConfig),
         wrap: impl FnOnce(Arc<MemoryCluster>) -> Arc<C>,
@@ -125,17 +125,18 @@ impl TestPool {
         Self::start(shared, change, wrap, miners).await
     }
 
-    /// A filled pool with accounts.
+    /// Starts a populated pool with accounts enabled.
     pub async fn with_accounts() -> anyhow::Result<Self> {
         let first = Self::filled().await?;
         first.propose(finalize_version(1))?;
-        // Some tests read many thousand workers without optimization.
+        // Some tests read thousands of workers in an unoptimized build.
         let patient = |config: &mut ApiConfig| config.request_timeout_ms = 60_000;
         let pool = first.beside(keys(), patient, |cluster| cluster).await?;
         Ok(Self { sequence: first.sequence, ..pool })
     }
 
-    /// A filled pool with accounts that also supports a coin, which has yet to be added.
+    /// Starts a populated pool with accounts enabled and support for a second coin, which is not
+    /// yet added to the ledger.
     pub async fn supporting(
         coin: CoinParts,
         change: impl FnOnce(&mut ApiConfig),
@@ -154,7 +155,7 @@ impl TestPool {
         Ok(Self { sequence: first.sequence, ..pool })
     }
 
-    /// Another node over the same books, with accounts under these keys.
+    /// Starts another node over the same ledger, with accounts that use `keys`.
     pub async fn beside<C: Cluster>(
         &self,
         keys: Keyring,
@@ -183,7 +184,7 @@ impl TestPool {
         let facts = Arc::new(TestFacts::default());
         let registry = Registry::new();
         let mut config = ApiConfig::new("127.0.0.1:0".parse()?);
-        // Tests ask far more often than people, and from one address.
+        // Tests send many requests from a single address, so disable the rate limit.
         config.requests_per_minute_per_ip_max = 0;
         change(&mut config);
         let accounts = keys.map(|keys| AccountParts {
@@ -193,7 +194,7 @@ impl TestPool {
             courier: courier.clone(),
             gateways: Arc::new(TestGateways),
             registry: registry.clone(),
-            // Other tests keep the processor busy.
+            // Keep normal priority, because other tests saturate the CPU.
             hashing_nice: 0,
         });
         let accounts = accounts.map(Accounts::start).transpose()?;
@@ -231,7 +232,8 @@ impl TestPool {
         })
     }
 
-    /// An API over a ledger with settings, work of two miners, five blocks and two payouts.
+    /// Starts an API over a ledger with settings, work from two miners, five blocks and two
+    /// payouts.
     pub async fn filled() -> anyhow::Result<Self> {
         let pool = Self::empty().await?;
         pool.set_up()?;
@@ -259,7 +261,8 @@ impl TestPool {
         Ok(self.http.get(self.url(path)).send().await?)
     }
 
-    /// A successful answer; checks that header and body name the same index.
+    /// Returns the body of a successful response, checking that the header and the body have the
+    /// same index.
     pub async fn json(&self, path: &str) -> anyhow::Result<Value> {
         let response = self.get(path).await?;
         ensure!(response.status() == StatusCode::OK, "{path}: {}", response.status());
@@ -270,7 +273,7 @@ impl TestPool {
         Ok(body)
     }
 
-    /// The same with headers of the request.
+    /// Like [`Self::get`], with request headers.
     pub async fn get_with(&self, path: &str, headers: &[(&str, &str)]) -> anyhow::Result<Response> {
         let mut request = self.http.get(self.url(path));
         for (name, value) in headers {
@@ -279,7 +282,8 @@ impl TestPool {
         Ok(request.send().await?)
     }
 
-    /// A refusal; checks that it is a problem document of this status.
+    /// Returns the body of an error response, checking that it is a problem document with the given
+    /// status.
     pub async fn problem(&self, path: &str, status: u16) -> anyhow::Result<Value> {
         let response = self.get(path).await?;
         ensure!(response.status().as_u16() == status, "{path}: {}", response.status());
@@ -293,7 +297,7 @@ impl TestPool {
         Ok(body)
     }
 
-    /// Proposes the commands of `fill` for another coin.
+    /// Runs `fill` with its commands addressed to `coin`.
     pub fn in_coin<T>(&self, coin: CoinId, fill: impl FnOnce() -> T) -> T {
         self.coin.store(coin.field(), Ordering::Relaxed);
         let filled = fill();
@@ -316,7 +320,7 @@ impl TestPool {
     }
 }
 
-/// What the operator says of the pool.
+/// Returns the pool's operator-configured description.
 fn about() -> About {
     About {
         pool_name: Some("Test pool".into()),
@@ -341,7 +345,7 @@ const SITE: [SiteFile; 3] = [
     SiteFile { path: "favicon.svg", bytes: b"<svg/>" },
 ];
 
-/// Decimal text of the API as a number.
+/// Parses a decimal string from an API response.
 pub fn decimal(value: &Value) -> anyhow::Result<u128> {
     let text = value.as_str().with_context(|| format!("{value} is not text"))?;
     Ok(text.parse()?)

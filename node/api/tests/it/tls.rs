@@ -1,5 +1,5 @@
-//! TLS beside plain HTTP on one port: who is told apart, what browsers are led to, and what a client
-//! that is slow or takes much can use up.
+//! TLS and plain HTTP on one port: client identification, browser redirects, and limits on slow or
+//! demanding clients.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -37,11 +37,11 @@ use crate::support::{TestPool, keys};
 const NAME: &str = "pool.example";
 const DEADLINE: Duration = Duration::from_secs(20);
 
-/// What a balancer says first when it brings 203.0.113.7.
+/// A PROXY protocol v2 header with the source address 203.0.113.7.
 const FROM_VISITOR: &[u8] =
     b"\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c\xcb\0\x71\x07\x7f\0\0\x01\x11\x5c\0\x50";
 
-/// A pool that speaks TLS, and whoever trusts its certificate.
+/// A pool that serves TLS, with the certificate that test clients trust.
 struct Scene {
     pool: TestPool,
     certificate: CertificateDer<'static>,
@@ -94,7 +94,7 @@ impl Scene {
         Ok(TlsConnector::from(Arc::new(config)).connect(name, stream).await?)
     }
 
-    /// One request over HTTP/1.1 and TLS.
+    /// Sends one HTTP/1.1 request over TLS.
     async fn ask(&self, path: &str) -> anyhow::Result<String> {
         ask_over(self.connect(NAME, "http/1.1").await?, path).await
     }
@@ -170,7 +170,7 @@ async fn a_client_that_wants_another_name_refuses_and_others_go_on() -> anyhow::
     Ok(())
 }
 
-/// Says who came, and how.
+/// Responds with the peer's IP address and the scheme.
 async fn visitor(
     ConnectInfo(peer): ConnectInfo<SocketAddr>,
     scheme: Option<Extension<Scheme>>,
@@ -179,7 +179,7 @@ async fn visitor(
     format!("{} over {scheme}", peer.ip())
 }
 
-/// Says which host was asked for.
+/// Responds with the `Host` header.
 async fn host(headers: HeaderMap) -> String {
     let host = headers.get("host").and_then(|host| host.to_str().ok());
     host.unwrap_or("none").to_owned()
@@ -217,14 +217,15 @@ async fn whom_a_balancer_brings_in_plain_gets_his_page_and_the_connections_of_on
     let bring = async || {
         let mut stream = TcpStream::connect(scene.pool.server.local_addr()).await?;
         let request = format!("GET / HTTP/1.1\r\nHost: {NAME}\r\nAccept: text/html\r\n\r\n");
-        // Together, because whoever is refused may be cut off before he could write more.
+        // Use a single write, because a rejected connection may be closed before a second one.
         let all = [FROM_VISITOR, request.as_bytes()].concat();
         stream.write_all(&all).await?;
         let mut answer = [0; 12];
         let read = tokio::time::timeout(DEADLINE, stream.read_exact(&mut answer)).await?;
         Ok::<_, anyhow::Error>((stream, read.is_ok().then_some(answer)))
     };
-    // The balancer may have ended his TLS: led to HTTPS, he would come back here for ever.
+    // The load balancer may have terminated TLS, in which case a redirect to HTTPS would loop
+    // forever.
     let (first, answer) = bring().await?;
     assert_eq!(answer.as_ref(), Some(b"HTTP/1.1 200"));
     let (_, refused) = bring().await?;

@@ -1,4 +1,5 @@
-//! Tokens over the admin socket: shown once, listed without being shown, revoked.
+//! Creating, listing and revoking tokens over the admin socket. A token's secret is shown only
+//! once.
 
 use anyhow::Context;
 use raftpool_ledger::tokens::token_hash;
@@ -9,7 +10,7 @@ use serde_json::{Value, json};
 use crate::socket::{AdminSocket, by_otto};
 use crate::support::{ALICE, NOW_MS, TestPool};
 
-/// An admin socket over a pool that is set up.
+/// An admin socket over a populated pool.
 struct Desk {
     pool: TestPool,
     socket: AdminSocket,
@@ -36,7 +37,7 @@ impl Desk {
         self.socket.get(&format!("/admin/v1/tokens{path}")).await
     }
 
-    /// Asks for a change by otto.
+    /// Posts a change with "otto" as the author.
     async fn post(&self, path: &str, body: Value) -> anyhow::Result<(u16, Value)> {
         self.ask(Method::POST, path, Some(&by_otto(body))).await
     }
@@ -112,7 +113,7 @@ async fn tokens_are_revoked_and_required_and_the_journal_says_by_whom() -> anyho
     Ok(())
 }
 
-/// Requests, the status of their answers, and a word of the reason.
+/// Returns invalid requests as (path, body, expected status, expected substring of the detail).
 fn bad_requests() -> Vec<(&'static str, Value, u16, &'static str)> {
     let long = "w".repeat(33);
     vec![

@@ -1,4 +1,4 @@
-//! Files written and read through a directory.
+//! Tests for writing and reading files through [`ArchiveDirectory`].
 
 use raftpool_ledger::archive::{Column, ColumnKind};
 
@@ -7,7 +7,8 @@ use crate::segment::write_rows;
 
 const WIDE_MAX: u128 = 10_u128.pow(38) - 1;
 
-/// Three rows share each first column, which crosses the range of `i64`.
+/// Builds a test row. Each first-column value is shared by three rows, and the values cross
+/// `i64::MAX`.
 fn row(table: Table, number: u64) -> Row {
     let value = |(position, column): (usize, &Column)| match column.kind {
         ColumnKind::Unsigned if position == 0 => Value::Unsigned((1 << 63) - 9 + number / 3),

@@ -1,4 +1,4 @@
-//! Reads one row group at a time from a file that [`TableWriter`](super::TableWriter) wrote.
+//! Reads files written by [`TableWriter`](super::TableWriter), one row group at a time.
 
 use std::fs::File;
 use std::sync::Arc;
@@ -15,7 +15,8 @@ use raftpool_ledger::archive::{Column, ColumnKind, Row, Table, Value};
 
 use super::{compression, invalid, schema};
 
-/// The positions of a file's row groups. It is a thirtieth of the size of the library's metadata.
+/// The locations of a file's row groups, in about 1/30 of the memory of the Parquet library's
+/// metadata.
 pub(crate) struct Footer {
     table: Table,
     schema: SchemaDescriptor,
@@ -24,9 +25,9 @@ pub(crate) struct Footer {
 
 struct Group {
     rows: usize,
-    /// The greatest value of the first column.
+    /// Maximum value of the first column.
     key_max: u64,
-    /// The offset and length of each column.
+    /// Offset and length of each column chunk.
     chunks: Vec<(u64, u64)>,
 }
 
@@ -52,12 +53,12 @@ impl Footer {
         self.groups.len() * (size_of::<Group>() + chunks_bytes)
     }
 
-    /// The row groups that can have rows whose first column is at least `key`.
+    /// Returns the row groups that may contain rows whose first column is at least `key`.
     pub(crate) fn groups_from(&self, key: u64) -> std::ops::Range<usize> {
         self.groups.partition_point(|group| group.key_max < key)..self.groups.len()
     }
 
-    /// Decodes one of [`Self::groups_from`]. It moves the file's cursor.
+    /// Decodes a row group returned by [`Self::groups_from`]. Moves the file's cursor.
     pub(crate) fn rows(&self, file: &File, group: usize) -> Result<Vec<Row>> {
         let (group, columns) = (&self.groups[group], self.table.columns());
         let mut rows = Vec::from_iter((0..group.rows).map(|_| Row::with_capacity(columns.len())));
@@ -71,7 +72,8 @@ impl Footer {
         Ok(rows)
     }
 
-    /// `None` if a value is not of the column's kind.
+    /// Decodes one column of a row group. Returns `None` if a value does not match the column's
+    /// kind.
     fn values(
         &self,
         file: &File,

@@ -15,7 +15,8 @@ use super::{WIDE_DIGITS, compression, invalid, payload_bytes, schema};
 
 /// A lookup decodes a whole row group, so groups start small.
 const GROUP_ROWS: usize = 8_192;
-/// The size doubles after this many groups, which keeps the footer of a huge table small.
+/// The group size doubles after this many groups, which keeps the footer of a very large table
+/// small.
 const GROUPS_PER_SIZE: usize = 2_048;
 const DOUBLINGS_MAX: usize = 4;
 const GROUP_PAYLOAD_BYTES_MAX: usize = 16 << 20;
@@ -42,7 +43,7 @@ impl<W: Write + Send> TableWriter<W> {
         })
     }
 
-    /// Rows must be added in the order of their keys.
+    /// Adds a row. Rows must be added in key order.
     pub(crate) fn add(&mut self, row: Row) -> Result<()> {
         self.payload_bytes += payload_bytes(&row);
         self.rows.push(row);

@@ -1,4 +1,5 @@
-//! The leader's steps: seal, store and prune, and counting the copies of what is pruned.
+//! The leader's steps: sealing, storing and pruning segments, and counting the copies of pruned
+//! ones.
 
 use futures_util::future::join_all;
 use raftpool_ledger::archive::{ArchiveStep, Segment, Stage, Table, month_name};
@@ -17,14 +18,15 @@ use super::{Keeper, Report, Step};
 use crate::error::{Failure, blocking};
 use crate::segment::write_table;
 
-/// Pruning steps before the copies are counted again.
+/// Maximum number of pruning steps before the copies are counted again.
 const PRUNE_STEPS_PER_ROUND: usize = 256;
-/// The pause after a pruning step as a multiple of the step's duration, which leaves the log to shares.
+/// The pause after a pruning step, as a multiple of the step's duration. Leaves log capacity for
+/// shares.
 const PAUSE_FACTOR: u32 = 3;
-/// The limit of `StoreSegment.node_ids`.
+/// Maximum length of `StoreSegment.node_ids`.
 const HOLDERS_MAX: usize = 64;
 
-/// Which segments the members hold.
+/// The segments held by each member.
 struct Census {
     voters: Vec<u64>,
     /// The segment hashes of each member that responded.
@@ -109,7 +111,7 @@ impl Keeper {
         Ok(())
     }
 
-    /// Takes the next step for a sealed segment, and returns whether there was one to take.
+    /// Performs the next step for a sealed segment and returns whether it made progress.
     async fn advance(
         &mut self,
         segment: &Segment,
@@ -119,7 +121,8 @@ impl Keeper {
         let (number, hash) = (segment.range.number, segment.hash.clone());
         let is_in_state = segment.stage < Stage::Pruning;
         if is_in_state && !held.iter().any(|own| own.hash == hash) {
-            // No source has usable files, but the ledger still has every row to write them again.
+            // No source has usable files, but the ledger still has all rows, so the files can be
+            // rewritten.
             tracing::warn!(coin = self.parts.coin_name, number, "discarding an archive segment");
             let body = Body::DiscardSegment(DiscardSegment { number, hash });
             return self.propose(body, Step::Discarded).await.map(|()| false);
@@ -134,7 +137,8 @@ impl Keeper {
             }
         }
         if is_in_state {
-            // Also for a stored segment, whose ledger may have been restored from a backup.
+            // Stored segments are checked too, because the ledger may have been restored from a
+            // backup.
             self.copy_to_remote(segment, true).await?;
         }
         if segment.stage == Stage::Sealed {
@@ -167,7 +171,8 @@ impl Keeper {
         Ok(())
     }
 
-    /// An unknown outcome needs no retry here, because the next round reads the ledger again.
+    /// Proposes a command. An unknown outcome is not retried, because the next round rereads the
+    /// ledger.
     async fn propose(&self, body: Body, step: Step) -> Result<(), Failure> {
         let author = format!("node {}", self.node_id());
         let command = compose(author, self.parts.clock.now_ms(), body);

@@ -1,4 +1,4 @@
-//! Keeps this node's files complete: scrubs them, and fetches what is missing or damaged.
+//! Keeps this node's files intact by scrubbing them and fetching missing or damaged ones.
 
 use std::path::PathBuf;
 
@@ -14,14 +14,15 @@ use super::{Keeper, Report};
 use crate::error::{Failure, blocking};
 use crate::segment::{compare, set_aside_others};
 
-/// The sources that have not failed to respond in this round.
+/// Download sources. A source is removed for the rest of the round when it fails to respond.
 struct Sources {
     node_ids: Vec<u64>,
     remote: Option<Storage>,
 }
 
 impl Keeper {
-    /// Returns the segments that this node holds, and tells the other nodes the same from now on.
+    /// Repairs the local files, then returns the segments that this node holds and advertises them
+    /// to peers.
     pub(super) async fn keep_files(
         &mut self,
         segments: &[Segment],
@@ -30,13 +31,13 @@ impl Keeper {
         let (members, leadership) = (self.parts.peers.members(), self.parts.cluster.leadership());
         let mut node_ids = [members.voters, members.learners].concat();
         node_ids.retain(|id| *id != leadership.node_id);
-        // The leader has the least bandwidth to spare.
+        // Try the leader last, because it has the least spare bandwidth.
         node_ids.sort_by_key(|id| Some(*id) == leadership.leader_id);
         let remote = self.parts.remote.clone();
         let mut sources = Sources { node_ids, remote };
         let to_scrub = self.next_to_scrub(segments);
         let mut held = Vec::new();
-        // The newest first, because the leader may be waiting for it.
+        // Newest first, because the leader may be waiting for the newest segment.
         for segment in segments.iter().rev() {
             let is_scrubbed = to_scrub == Some(segment.range.number);
             let problems = self.repair(segment, is_scrubbed, &mut sources).await?;
@@ -55,7 +56,8 @@ impl Keeper {
         Ok(held)
     }
 
-    /// One segment per round, so that a restart does not read the whole archive at once.
+    /// Selects at most one segment per round, so that a restart does not read the whole archive at
+    /// once.
     fn next_to_scrub(&mut self, segments: &[Segment]) -> Option<u64> {
         let scrubbed_at = |segment: &Segment| self.scrubbed.get(&segment.hash).copied();
         let oldest = segments.iter().rev().min_by_key(|it| scrubbed_at(it))?;
@@ -66,7 +68,8 @@ impl Keeper {
         Some(oldest.range.number)
     }
 
-    /// Returns a message for each file that is still unusable.
+    /// Fetches a segment's unusable files and returns a message for each one that is still
+    /// unusable.
     async fn repair(
         &mut self,
         segment: &Segment,
@@ -102,7 +105,8 @@ impl Keeper {
         Ok(problems)
     }
 
-    /// How the files differ from this node's ledger, as long as the ledger has their rows.
+    /// Compares the files with this node's ledger, if it still has their rows, and returns any
+    /// difference.
     async fn difference(&mut self, segment: &Segment) -> Result<Option<String>, Failure> {
         match &self.compared {
             Some((hash, difference)) if *hash == segment.hash => return Ok(difference.clone()),
@@ -120,7 +124,7 @@ impl Keeper {
         Ok(difference)
     }
 
-    /// Returns whether a source had an intact copy.
+    /// Fetches a file from peers or remote storage. Returns whether any source had an intact copy.
     async fn fetch(&mut self, file: &ArchiveFile, sources: &mut Sources) -> Result<bool, Failure> {
         for node_id in sources.node_ids.clone() {
             match self.download(node_id, file).await? {
@@ -173,7 +177,7 @@ impl Keeper {
                 Some(response) => response.data,
             };
             out.write_all(&data).await.map_err(Failure::file("write", &partial))?;
-            // No write may still be under way when the next source reuses the file.
+            // Flush, so that no write is still in progress when the next source reuses the file.
             out.flush().await.map_err(Failure::file("write", &partial))?;
             offset_bytes += data.len() as u64;
         }
@@ -188,7 +192,7 @@ impl Keeper {
         blocking(move || directory.create_partial(&name)).await
     }
 
-    /// Returns whether the downloaded copy is intact.
+    /// Installs a downloaded copy if it is intact, and returns whether it was.
     async fn install(&self, partial: PathBuf, file: &ArchiveFile) -> Result<bool, Failure> {
         let (directory, file) = (self.parts.holdings.directory.clone(), file.clone());
         match blocking(move || directory.install(&partial, &file)).await {
@@ -200,7 +204,7 @@ impl Keeper {
 }
 
 enum Download {
-    /// With the path of the unverified copy.
+    /// Contains the path of the unverified copy.
     Complete(PathBuf),
     NotHeld,
     NoResponse,

@@ -1,4 +1,4 @@
-//! Keeps the remote storage complete. Nothing is ever deleted there.
+//! Keeps the remote storage complete. Remote files are never deleted.
 
 use raftpool_ledger::archive::{Segment, Stage};
 use raftpool_ledger::command::ArchiveFile;
@@ -9,8 +9,10 @@ use super::{Keeper, Step};
 use crate::error::{Failure, blocking};
 
 impl Keeper {
-    /// Checks one pruned segment, if one is due. A new leader compares only sizes at first, so that
-    /// elections and restarts do not download the whole archive.
+    /// Checks one pruned segment, if one is due.
+    ///
+    /// A new leader compares only sizes on its first pass, so that elections and restarts do not
+    /// download the whole archive.
     pub(super) async fn scrub_remote(&mut self, held: &[Segment]) -> Result<(), Failure> {
         let checked_at = |segment: &Segment| self.scrubbed_remotely.get(&segment.hash).copied();
         let pruned = held.iter().filter(|it| it.stage >= Stage::Pruning);
@@ -23,7 +25,8 @@ impl Keeper {
         }
     }
 
-    /// Uploads the files that the remote storage lacks or has damaged, and reads each upload back.
+    /// Uploads the files that are missing or damaged in remote storage, and verifies each by
+    /// reading it back.
     pub(super) async fn copy_to_remote(
         &mut self,
         segment: &Segment,

@@ -1,4 +1,4 @@
-//! A coin's rules for payouts, and its configured daemons.
+//! A coin's payout rules and its configured daemons.
 
 use std::sync::Arc;
 
@@ -11,77 +11,73 @@ use super::{Daemon, DaemonError, Input, SpentTo};
 
 /// The chain of one coin on one network.
 pub trait PayoutChain: Send + Sync + 'static {
-    /// The coin's parameters.
     fn params(&self) -> CoinParams;
 
-    /// The network, spelled as in the ledger's settings.
+    /// Returns the network name as it appears in the ledger's settings.
     fn network(&self) -> String;
 
-    /// The address that blocks pay to and payouts are made from.
+    /// Returns the address that receives block rewards and funds payouts.
     fn pool_address(&self) -> &str;
 
-    /// What messages call a topoheight.
+    /// Returns the term for a topoheight in messages.
     fn position_name(&self) -> &'static str {
         "height"
     }
 
-    /// What messages call the setting that names a wallet's daemon.
+    /// Returns the name, for messages, of the setting that selects a wallet's daemon.
     fn wallet_daemon_setting(&self) -> &'static str {
         "its daemon address"
     }
 
-    /// Whether a miner's address is the pool's own in any form. Such a balance is never paid.
+    /// Returns whether a miner's address is any form of the pool's own address. Its balance is
+    /// never paid out.
     fn is_pool(&self, address: &str) -> bool {
         address == self.pool_address()
     }
 
-    /// The most fees of a block that are settled on the word of a single daemon.
+    /// Returns the maximum fees of a block that may be settled based on a single daemon's report.
     fn unverified_fees_max_atomic(&self) -> u64;
 
-    /// What keeps two transactions of one payout from both executing.
+    /// Returns the mechanism that prevents two transactions of one payout from both executing.
     fn slots(&self) -> Slots<'_>;
 
-    /// The configured daemons as one, with failover.
+    /// Returns a single handle that fails over between the configured daemons.
     fn daemons(&self) -> Arc<dyn Daemon>;
 
-    /// Each daemon that can be trusted now, the preferred one first.
+    /// Returns the daemons that are currently trusted, the preferred one first.
     fn opinions(&self) -> Vec<Arc<dyn Daemon>>;
 
-    /// The name and problem of each configured daemon that cannot be trusted now.
+    /// Returns the name and problem of each configured daemon that is not currently trusted.
     fn missing_opinions(&self) -> Vec<(String, String)>;
 
-    /// How the preferred daemon compares with its peers.
+    /// Returns the preferred daemon's sync status relative to its peers.
     fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, DaemonError>>;
 
-    /// Sends a signed transaction to every daemon, and returns the response with its text.
+    /// Sends a signed transaction to every daemon and returns the status with the response text.
     fn submit<'a>(&'a self, tx: &'a [u8]) -> BoxFuture<'a, Result<(Answer, String), DaemonError>>;
 
-    /// Removes a transaction from the daemons' mempools, so that they validate it when it is sent again.
-    /// `None` if daemons drop invalid transactions by themselves. An error names a daemon that may still
-    /// have it, and the remedy.
+    /// Removes a transaction from the daemons' mempools, so that it is validated again when
+    /// resubmitted.
+    ///
+    /// Returns `None` if daemons drop invalid transactions on their own. An error names a daemon
+    /// that may still have the transaction, and the remedy.
     fn evict(&self, _tx: [u8; 32]) -> Option<BoxFuture<'_, Result<(), DaemonError>>> {
         None
     }
 
-    /// Obtains what it takes from a wallet to tell which blocks pay the pool, such as a view key. An
-    /// error means that no node's wallet provides it, and names the cause.
+    /// Fetches from a wallet the data needed to recognize blocks that pay the pool, such as a view
+    /// key. Fails, with the cause, if no node's wallet provides it.
     fn prepare_settlement(&self) -> BoxFuture<'_, Result<(), DaemonError>> {
         Box::pin(async { Ok(()) })
     }
 
-    /// Checks that a transaction can pay an address.
-    ///
-    /// # Errors
-    /// When none can, with the reason.
+    /// Checks that a transaction can pay the address, and returns the reason if none can.
     fn check_payee(&self, address: &str) -> Result<(), String>;
 
-    /// How many of these payees, from the first, may share a transaction; at least one.
+    /// Returns how many of the leading payees fit into one transaction, which is at least one.
     fn fitting_into_transaction(&self, payees: &[(String, u64)]) -> usize;
 
-    /// The ledger's address for a transfer in a wallet's history.
-    ///
-    /// # Errors
-    /// When the ledger cannot be read.
+    /// Maps a transfer in a wallet's history to its payee's address in the ledger.
     fn payee_of(
         &self,
         _view: &LedgerView<'_>,
@@ -90,24 +86,24 @@ pub trait PayoutChain: Send + Sync + 'static {
         Ok(Attribution::Certain(transfer.address.clone()))
     }
 
-    /// Whether an operator may name this address as the payee of such a transfer.
+    /// Returns whether an operator may attribute the transfer to this address.
     fn may_have_paid(&self, transfer: &SpentTo, address: &str) -> bool {
         transfer.address == address
     }
 }
 
-/// How well a transfer in a wallet's history identifies its payee.
+/// The payee of a transfer in a wallet's history, with the degree of certainty.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Attribution {
-    /// It paid this address.
+    /// The transfer paid this address.
     Certain(String),
-    /// This address is the likely one, but another may look the same.
+    /// This is the most likely address, but another one may be indistinguishable from it.
     Guessed(String),
-    /// No address is more likely than all others; these are some that fit.
+    /// No single address is the most likely. Contains some of the candidates.
     Unknown(Vec<String>),
 }
 
-/// A slot is what the chain lets only one transaction use.
+/// The kind of slot that a chain has. A slot is a resource that only one transaction can consume.
 #[derive(Clone, Copy)]
 pub enum Slots<'a> {
     /// A nonce of the pool's account. One payout is open at a time.
@@ -116,43 +112,42 @@ pub enum Slots<'a> {
     Outputs(&'a dyn OutputSource),
 }
 
-/// A chain of accounts.
+/// Nonce queries for an account-based chain.
 pub trait NonceSource: Send + Sync {
-    /// The next nonce of the pool's account in stable blocks.
+    /// Returns the next nonce of the pool's account, considering only stable blocks.
     fn stable_nonce(&self) -> BoxFuture<'_, Result<u64, DaemonError>>;
 
-    /// The same at the tip.
+    /// Returns the next nonce of the pool's account at the tip.
     fn nonce(&self) -> BoxFuture<'_, Result<u64, DaemonError>>;
 }
 
-/// A chain of outputs.
+/// Output queries for an output-based chain.
 pub trait OutputSource: Send + Sync {
-    /// Whether a transaction in a block has spent an output. One in the mempool does not count.
+    /// Returns whether a mined transaction has spent the output. Mempool transactions do not count.
     fn is_spent(&self, input: Input) -> BoxFuture<'_, Result<bool, DaemonError>>;
 }
 
-/// How a daemon compares with its peers.
+/// A daemon's sync status relative to its peers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SyncStatus {
-    /// Its own topoheight.
     pub our_topoheight: u64,
-    /// That of its best peer, if known.
+    /// The topoheight of the daemon's best peer, if known.
     pub best_topoheight: Option<u64>,
-    /// Whether it needs peers to be trusted and has none.
+    /// Whether the daemon has no peers although it needs some to be trusted.
     pub lacks_peers: bool,
 }
 
-/// What the daemons made of a transaction. None of it is proof of anything.
+/// The daemons' response to a submitted transaction. No variant proves whether it will execute.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Answer {
-    /// It is pending, or was executed already.
+    /// The transaction is pending or has already executed.
     Taken,
-    /// Another transaction has its slot, or the slot does not fit.
+    /// Another transaction uses the slot, or the slot is not valid for the current chain state.
     SlotContested,
-    /// They may accept it later.
+    /// The daemons may accept the transaction later.
     TryLater,
-    /// They reject these bytes; repeated rejections lead to a new variant.
+    /// The daemons reject these bytes. Repeated rejections lead to a new variant.
     Refused,
-    /// Whether it arrived is not known.
+    /// The transaction may or may not have arrived.
     Unknown,
 }

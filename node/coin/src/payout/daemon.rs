@@ -6,30 +6,30 @@ use raftpool_ledger::cluster::BoxFuture;
 
 /// One daemon, or several with failover.
 pub trait Daemon: Send + Sync + 'static {
-    /// The name in logs and alarms.
+    /// Returns the name used in logs and alarms.
     fn name(&self) -> String;
 
-    /// Its network and tip.
+    /// Returns the daemon's network and tip.
     fn info(&self) -> BoxFuture<'_, Result<ChainInfo, DaemonError>>;
 
-    /// A block by its hash, also an orphaned one; `None` if the daemon does not know it.
+    /// Returns a block by hash, even if it is orphaned, or `None` if the daemon does not know it.
     fn block(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<Option<ChainBlock>, DaemonError>>;
 
-    /// Every block from topoheight `first` to `last` inclusive, up to 1,440 of them.
+    /// Returns all blocks from topoheight `first` to `last` inclusive, at most 1,440.
     fn ordered_blocks(
         &self,
         first: u64,
         last: u64,
     ) -> BoxFuture<'_, Result<Vec<ChainBlock>, DaemonError>>;
 
-    /// Where a transaction was executed, stable or not.
+    /// Returns the block that executed a transaction, whether or not it is stable.
     fn execution(&self, tx: [u8; 32]) -> BoxFuture<'_, Result<Option<Execution>, DaemonError>>;
 
-    /// Whether a transaction is in the mempool.
+    /// Returns whether a transaction is in the mempool.
     fn is_pending(&self, tx: [u8; 32]) -> BoxFuture<'_, Result<bool, DaemonError>>;
 }
 
-/// A failed call, which says nothing about the chain.
+/// A failed daemon call. It implies nothing about the state of the chain.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DaemonError {
     /// The error with its causes, on one line.
@@ -46,16 +46,15 @@ impl fmt::Display for DaemonError {
 
 impl std::error::Error for DaemonError {}
 
-/// What a daemon reports about itself.
+/// A daemon's network and tip.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ChainInfo {
-    /// Its network, spelled as in the ledger's settings.
+    /// The network name as it appears in the ledger's settings.
     pub network: String,
-    /// Its tip.
     pub tip: Tip,
 }
 
-/// The chain at one moment.
+/// A snapshot of the chain's tip.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Tip {
     /// Position of the last ordered block.
@@ -63,47 +62,43 @@ pub struct Tip {
     /// Found blocks are settled at or below this height. It may lag behind `stable_topoheight`, for
     /// example until their rewards can be spent.
     pub stable_height: u64,
-    /// Positions at or below this one keep their block, so a payout executed there is final.
+    /// Blocks at or below this position cannot be reorganized, so a payout executed there is final.
     pub stable_topoheight: u64,
-    /// The first position whose block the daemon still has; `None` if it has all of them.
+    /// The lowest position whose block the daemon still has, or `None` if it is not pruned.
     pub pruned_topoheight: Option<u64>,
-    /// The most that a block can create for its miner, without fees.
+    /// The maximum miner reward of a block, excluding fees.
     pub reward_max_atomic: u64,
 }
 
-/// A block as a daemon reports it.
+/// A block as reported by a daemon.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ChainBlock {
-    /// Its hash.
     pub hash: [u8; 32],
-    /// Its height.
     pub height: u64,
-    /// The pool's address if the block pays the pool; otherwise any other text, for messages.
+    /// The pool's address if the block pays the pool. Otherwise any other text, used only in
+    /// messages.
     pub miner: String,
-    /// The difficulty that it had to meet, in big-endian bytes without leading zeros.
+    /// The block's difficulty as big-endian bytes without leading zeros.
     pub difficulty: Vec<u8>,
-    /// Its own time, in milliseconds since the Unix epoch.
+    /// The block's timestamp in milliseconds since the Unix epoch.
     pub timestamp_ms: u64,
-    /// Present while it is part of the chain's order.
+    /// Present while the block is part of the chain's order.
     pub ordered: Option<OrderedBlock>,
 }
 
-/// The position of a block, and what it pays there.
+/// A block's position in the chain's order and its reward at that position.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct OrderedBlock {
-    /// Its position.
     pub topoheight: u64,
-    /// The miner's reward without fees.
+    /// The miner's reward, excluding fees.
     pub miner_reward_atomic: u64,
-    /// The fees, which the miner also receives.
+    /// Transaction fees, which the miner also receives.
     pub total_fees_atomic: u64,
 }
 
 /// The block that executed a transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Execution {
-    /// Its hash.
     pub block_hash: [u8; 32],
-    /// Its position.
     pub topoheight: u64,
 }

@@ -1,4 +1,4 @@
-//! What about a gateway needs an operator.
+//! Gateway conditions that need an operator's attention.
 
 use std::fmt::Display;
 
@@ -9,28 +9,27 @@ use raftpool_ledger::text::counted;
 use super::{Driver, Snapshot};
 use crate::{DAY_MS, HOUR_MS, MINUTE_MS, ProviderError};
 
-/// A shorter outage of the provider is not reported.
+/// Shorter provider outages are not reported.
 const OUTAGE_MS_MIN: u64 = 5 * MINUTE_MS;
 const SENDING_MS_MAX: u64 = HOUR_MS;
 const SENT_MS_MAX: u64 = 2 * DAY_MS;
-/// The most sales that one alarm names.
+/// Maximum number of sales listed in one alarm.
 const NAMED_MAX: usize = 10;
 
-/// A kind of alarm. Each has its own runbook.
+/// The kind of an alarm. Each kind has its own runbook.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AlarmKind {
     /// The leader cannot use the provider.
     Unavailable,
-    /// The gateway is paused.
     Paused,
-    /// A sale has an unknown outcome, has had none for too long, or has an unsettled refund.
+    /// A sale has an unknown outcome, has been pending for too long, or has an unsettled refund.
     Unresolved,
-    /// A sale waits for approval.
+    /// A sale is awaiting approval.
     ApprovalWanted,
 }
 
 impl AlarmKind {
-    /// The name of the fault in a node's report.
+    /// Returns the fault name used in a node's health report.
     pub fn name(self) -> &'static str {
         match self {
             Self::Unavailable => "gateway_unavailable",
@@ -41,10 +40,9 @@ impl AlarmKind {
     }
 }
 
-/// A condition that needs an operator.
+/// A condition that needs an operator's attention.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Alarm {
-    /// What kind it is.
     pub kind: AlarmKind,
     /// One line that starts with the provider's name.
     pub detail: String,
@@ -124,7 +122,7 @@ fn with_reason(sale: &Sale) -> String {
     }
 }
 
-/// The number of payments in a condition, and their IDs.
+/// Formats the count and IDs of the payments in a condition. Returns `None` if there are none.
 fn named(condition: &str, sales: impl Iterator<Item = impl Display>) -> Option<String> {
     let mut ids: Vec<String> = sales.map(|sale| format!("#{sale}")).collect();
     let count = counted(ids.len(), "payment");

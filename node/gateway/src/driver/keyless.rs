@@ -1,7 +1,8 @@
-//! Payments that PayPal's history lists without their key.
+//! Payments that appear in PayPal's history without their key.
 //!
-//! Such a payment is matched by the transaction ID of a sale's payout item. One that matches no sale is
-//! taken for other business of the account, unless it could be a sale that would then be paid twice.
+//! Such a payment is matched by the transaction ID of a sale's payout item. An unmatched payment is
+//! assumed to be unrelated activity on the account, unless it could be a sale that would then be
+//! paid twice.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +16,8 @@ use crate::paypal::transaction_id;
 use crate::{Listed, Listing, Provider, ProviderError};
 
 impl Driver {
-    /// Gives each keyless payment of one of `sales` its key, and moves it to the listing's payments.
+    /// Matches keyless payments to `sales`, sets their keys, and moves them to the listing's
+    /// payments.
     pub(super) async fn identify(
         &mut self,
         provider: &dyn Provider,
@@ -33,7 +35,7 @@ impl Driver {
             if by_id.is_empty() || sale.provider_id.is_empty() || listed.contains(&sale.key) {
                 continue;
             }
-            // An operator may have entered the transaction ID itself.
+            // An operator may have entered the transaction ID as the provider ID.
             let mut found = by_id.remove(transaction_id(&sale.provider_id));
             if found.is_none() {
                 let id = self.transaction_of(provider, sale).await?;
@@ -48,7 +50,8 @@ impl Driver {
         Ok(())
     }
 
-    /// The ID is remembered, so that a run that hits a rate limit is continued by the next one.
+    /// Returns a sale's transaction ID. IDs are cached, so that the next run can continue after a
+    /// rate limit.
     async fn transaction_of(
         &mut self,
         provider: &dyn Provider,
@@ -59,7 +62,8 @@ impl Driver {
         }
         let record = match provider.look_up(&sale.provider_id).await {
             Ok(record) => record.filter(|record| self.is_of(sale, record)),
-            // A mistyped ID makes the sale a difference, and must not stop the reconciliation.
+            // A mistyped ID must be reported as a difference instead of aborting the
+            // reconciliation.
             Err(ProviderError::Rejected(_)) => None,
             Err(error) => return Err(error.into()),
         };
@@ -71,7 +75,8 @@ impl Driver {
     }
 }
 
-/// The unmatched payments that may be a returned sale, or one that a restore has lost.
+/// Describes the unmatched payments that may belong to a returned sale or to a sale lost in a
+/// restore.
 pub(super) fn differences(
     unmatched: &[Listed],
     sales: &[Sale],

@@ -1,10 +1,11 @@
 //! Compares the ledger's sales with the provider's list of payments, by key.
 //!
-//! Each run judges what happened since the previous one, up to the time for which the list is complete.
-//! A period with differences is judged again until it is clean or an operator resumes the gateway.
-//! Refunds are looked for in a longer period. They are not differences, because any recipient can cause
-//! one. Keys of other coins and other pools are ignored.
-//! `keyless.rs` handles payments that are listed without a key.
+//! Each run covers the period from the previous run up to the time for which the list is complete.
+//! A period with differences is checked again until it is clean or an operator resumes the gateway.
+//!
+//! Refunds are searched for over a longer period. They do not count as differences, because any
+//! recipient can cause one. Keys of other coins and other pools are ignored. `keyless.rs` handles
+//! payments that are listed without a key.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -23,13 +24,13 @@ use crate::{Attribution, DAY_MS, Listed, MINUTE_MS, Provider, Record, Status};
 const INTERVAL_MS: u64 = DAY_MS;
 /// The interval after a failure, and while differences or a restore keep the gateway paused.
 const RETRY_MS: u64 = 15 * MINUTE_MS;
-/// Longer than PayPal keeps an unclaimed payment.
+/// How far back payments are listed. Longer than PayPal keeps an unclaimed payment.
 const HISTORY_MS: u64 = 35 * DAY_MS;
-/// Allows for the provider's clock and for requests in progress.
+/// Allows for clock skew at the provider and for requests in flight.
 pub(super) const MARGIN_MS: u64 = 10 * MINUTE_MS;
 const PAGE_SALES: usize = 500;
 
-/// One run.
+/// The parameters of one reconciliation run.
 struct Comparison<'a> {
     provider: &'a dyn Provider,
     period: Range<u64>,
@@ -102,7 +103,7 @@ impl Driver {
         self.propose(Body::ReconcileGateway(result)).await.map(drop)
     }
 
-    /// This provider's sales that were reserved since `from_ms`, newest first.
+    /// Returns this provider's sales that were reserved since `from_ms`, newest first.
     fn sales_since(&self, from_ms: u64) -> Step<Vec<Sale>> {
         let (mut sales, mut before) = (Vec::new(), None);
         loop {
@@ -123,7 +124,8 @@ impl Driver {
         }
     }
 
-    /// Compares the payments that have one key with the ledger, and returns the difference.
+    /// Compares the payments that share one key with the ledger, and returns the difference, if
+    /// any.
     async fn compare(
         &mut self,
         run: &Comparison<'_>,
@@ -179,7 +181,7 @@ impl Driver {
             (SaleState::Paid, _) if !is_same_amount => is_new,
             (SaleState::Paid, _) => {
                 self.compare_refunds(sale, payment).await?;
-                // PayPal may give back a part of its fee with a refund.
+                // PayPal may return part of its fee with a refund.
                 if is_live(payment) && payment.partial_reversal.is_none() {
                     self.compare_fee(sale, payment).await?;
                 }
@@ -190,14 +192,14 @@ impl Driver {
             (SaleState::Returned, Status::Pending) => is_new && (is_settled || run.is_restored),
             (SaleState::Reversed, Status::Paid) => is_new && is_settled,
             (SaleState::Reserved, _) => true,
-            // The others are in progress, or already wait for an operator.
+            // The remaining states are in progress or already await an operator.
             _ => false,
         };
         Ok(is_different.then(|| difference(sale, payment)))
     }
 
-    /// Records what has come back of a paid sale. The list is enough evidence, because no coins move
-    /// before an operator has checked it.
+    /// Records the refunded amount of a paid sale. The list is sufficient evidence, because no
+    /// coins move until an operator has checked the refund.
     async fn compare_refunds(&mut self, sale: &Sale, payment: &Listed) -> Step {
         let part = payment.partial_reversal.as_ref();
         let total_minor = match is_live(payment) {
@@ -220,7 +222,7 @@ impl Driver {
         self.note(note).await
     }
 
-    /// Records the fee that the provider lists, and pauses the gateway if it had reported another one.
+    /// Records the listed fee, and pauses the gateway if the provider had reported a different fee.
     async fn compare_fee(&self, sale: &Sale, payment: &Listed) -> Step {
         let listed_minor = fee_minor(payment.fee.as_ref(), &sale.currency);
         if listed_minor == 0 || listed_minor == sale.provider_fee_minor {
@@ -241,7 +243,7 @@ impl Driver {
         self.note(note).await
     }
 
-    /// Brings a sent sale up to date. The list counts only if the payment cannot be looked up.
+    /// Updates a sent sale. The list is used only if the lookup finds no record of the payment.
     async fn refresh(&self, run: &Comparison<'_>, sale: &Sale, payment: &Listed) -> Step {
         if payment.status == Status::Pending {
             return Ok(());
@@ -263,7 +265,8 @@ impl Driver {
         self.conclude(sale, &record).await
     }
 
-    /// Records a payment that a restored ledger lacks, and returns whether that succeeded.
+    /// Records a payment that is missing from a restored ledger, and returns whether that
+    /// succeeded.
     async fn record(&self, payment: &Listed, known: Option<&Sale>) -> Step<bool> {
         let miner = match known {
             Some(sale) => Some(sale.miner.clone()),
@@ -276,7 +279,8 @@ impl Driver {
         };
         let state = match payment.status {
             Status::Pending | Status::Unclaimed => SaleState::Sent,
-            // Returning the coins of a refund would give them back at the old price.
+            // Treat a refund as paid, because returning its coins would value them at the old
+            // price.
             Status::Paid | Status::Reversed => SaleState::Paid,
             Status::Returned => SaleState::Returned,
         };
@@ -296,7 +300,7 @@ impl Driver {
     }
 }
 
-/// The sales that were recorded as paid in the period, and that the provider does not list.
+/// Describes the sales that were recorded as paid in the period but are not listed by the provider.
 fn unlisted(
     sales: &[Sale],
     listed: &BTreeMap<&str, Vec<&Listed>>,
@@ -311,7 +315,8 @@ fn unlisted(
     ids.map(|id| format!("sale {id} is paid, but the provider does not list it")).collect()
 }
 
-/// An operator may have resolved a sale without an ID. An empty one keeps the sale's own.
+/// Returns the payment's ID if the sale has none, as after an operator resolved it without one.
+/// Otherwise returns an empty string, which keeps the sale's ID.
 fn missing_id(sale: &Sale, payment: &Listed) -> String {
     match sale.provider_id.is_empty() {
         true => payment.reference.clone(),
@@ -319,7 +324,7 @@ fn missing_id(sale: &Sale, payment: &Listed) -> String {
     }
 }
 
-/// Whether the recipient has the money or may still get it.
+/// Returns whether the recipient has the money or may still receive it.
 pub(super) fn is_live(payment: &Listed) -> bool {
     !matches!(payment.status, Status::Returned | Status::Reversed)
 }
@@ -334,7 +339,7 @@ fn difference(sale: &Sale, payment: &Listed) -> String {
     format!("sale {id} is {ours}, but the provider lists {} as {theirs}", payment.amount)
 }
 
-/// Resuming the gateway accepts its differences.
+/// Returns whether differences are unresolved. Resuming the gateway accepts them.
 fn has_open_differences(gateway: &Gateway) -> bool {
     let latest = gateway.reconciliation.as_ref();
     gateway.is_paused && latest.is_some_and(|latest| !latest.differences.is_empty())

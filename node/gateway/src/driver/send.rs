@@ -1,8 +1,9 @@
-//! Takes one open sale a step further.
+//! Advances an open sale by one step.
 //!
-//! Coins return to the balance only on proof that nothing was paid: the rejection of a sale's only
-//! attempt that can have had an effect, or the provider's own record of the payment. Anything else is
-//! repeated under the same key while the provider keeps it, and then left to an operator.
+//! Coins are returned to the balance only on proof that nothing was paid: either the rejection of
+//! the only attempt that could have had an effect, or the provider's own record of the payment. In
+//! all other cases the request is retried with the same key while the provider retains that key,
+//! and is then left to an operator.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AttemptSale, NoteSale, SaleResult};
@@ -17,9 +18,10 @@ use crate::{
 
 const RETRY_FIRST_MS: u64 = 5_000;
 const RETRY_MAX_MS: u64 = 10 * MINUTE_MS;
-/// A committed attempt that is older is not sent, because its key may expire before it arrives.
+/// A committed attempt older than this is not sent, because its key could expire before it arrives.
 const ATTEMPT_LIFETIME_MS: u64 = MINUTE_MS;
-/// An unclaimed payment would otherwise give the miner a free 30-day option on the coin's price.
+/// Unclaimed payments are cancelled after this time. Otherwise the miner would have a free 30-day
+/// option on the coin's price.
 const UNCLAIMED_MS_MAX: u64 = DAY_MS;
 
 impl Driver {
@@ -54,7 +56,7 @@ impl Driver {
         }
     }
 
-    /// `None` if this node cannot decrypt the destination.
+    /// Builds the payment for a sale. Returns `None` if this node cannot decrypt the destination.
     pub(super) fn payment(&self, sale: &Sale) -> Option<Payment> {
         let (keys, user) = (self.parts.keys.as_ref()?, sale.user_id.to_be_bytes());
         let plain = keys.open(Purpose::DESTINATION, &user, &sale.sealed_destination);
@@ -75,7 +77,7 @@ impl Driver {
         if sale.attempts > 0 && self.now_ms() < sale.last_attempt_ms + backoff_ms {
             return Ok(());
         }
-        // Stripe would replay an internal error even if it has made the transfer.
+        // Search first, because Stripe replays an internal error even if it has made the transfer.
         if sale.attempts > 0 && self.adopt(&*provider, sale).await? {
             return Ok(());
         }
@@ -92,13 +94,14 @@ impl Driver {
         }
     }
 
-    /// Records the payment that the provider has under the sale's key, and returns whether there is any.
+    /// Records the provider's existing payment with the sale's key, and returns whether there is
+    /// one.
     async fn adopt(&self, provider: &dyn Provider, sale: &Sale) -> Step<bool> {
         match provider.find(&sale.key).await {
             Ok(None) => return Ok(false),
             Ok(Some(reference)) => self.accepted(provider, sale, &reference).await?,
             Err(error @ ProviderError::KeyUsed) => self.failed(sale, sale.attempts, error).await?,
-            // The rejection of a search says nothing about the payment.
+            // A rejected search implies nothing about the payment.
             Err(error) => return Err(error.into()),
         }
         Ok(true)
@@ -130,7 +133,7 @@ impl Driver {
                 self.pause_for(sale, &reason).await?;
                 return self.retrying(sale, &reason, Some(attempt)).await;
             }
-            // The ledger returns the coins only if no other attempt can have had an effect.
+            // The ledger returns the coins only if no other attempt could have had an effect.
             ProviderError::Rejected(_) => (SaleResult::Declined, true),
             ProviderError::Denied(_)
             | ProviderError::Account(_)
@@ -144,7 +147,8 @@ impl Driver {
         self.note(note).await
     }
 
-    /// Records why an attempt failed, and its number if it certainly created no payment.
+    /// Records the reason for a failed attempt, and the attempt's number if it certainly created no
+    /// payment.
     async fn retrying(&self, sale: &Sale, reason: &str, without_effect: Option<u32>) -> Step {
         if !self.is_finalized()? {
             return Ok(());
@@ -165,7 +169,7 @@ impl Driver {
         if record.status != Status::Unclaimed || !is_overdue || !self.is_of(sale, &record) {
             return self.conclude(sale, &record).await;
         }
-        // The recipient may claim it at the same moment, so only the record counts.
+        // The recipient may claim the payment concurrently, so only the record is authoritative.
         let cancelled = provider.cancel(reference).await;
         if let Some(record) = provider.look_up(reference).await? {
             self.conclude(sale, &record).await?;
@@ -173,7 +177,7 @@ impl Driver {
         Ok(cancelled?)
     }
 
-    /// Records what the provider says about an open sale that it has accepted.
+    /// Updates an open sale from the provider's record of its accepted payment.
     pub(super) async fn conclude(&self, sale: &Sale, record: &Record) -> Step {
         let is_finalized = self.is_finalized()?;
         let (result, reason, needs_operator) = match (record.status, record.attribution) {
@@ -189,7 +193,8 @@ impl Driver {
                 (SaleResult::Sent, reason, false)
             }
             (Status::Reversed, _) if is_finalized => (SaleResult::Reversed, String::new(), false),
-            // An older ledger would return the coins of a reversal; the reconciliation reports it.
+            // An older ledger would return the coins of a reversal, so leave it to the
+            // reconciliation to report.
             (Status::Paid | Status::Reversed, _) => (SaleResult::Paid, String::new(), false),
             (Status::Returned, Attribution::Pool) => {
                 let reason = explained("the pool's account cannot make the payment", record);
@@ -200,7 +205,7 @@ impl Driver {
                 (SaleResult::Failed, reason, false)
             }
         };
-        // First, so that a crash between the two commands cannot lose the alarm.
+        // Pause first, so that a crash between the two commands cannot lose the alarm.
         if needs_operator {
             self.pause_for(sale, &reason).await?;
         }
@@ -214,7 +219,8 @@ impl Driver {
         self.note(note).await
     }
 
-    /// Compares as much as both sides know: a closed sale has no destination.
+    /// Returns whether the record matches the sale in all fields known to both. A closed sale has
+    /// no destination.
     pub(super) fn is_of(&self, sale: &Sale, record: &Record) -> bool {
         let Some(theirs) = &record.payment else {
             return true;
@@ -255,13 +261,14 @@ fn explained(reason: &str, record: &Record) -> String {
     }
 }
 
-/// A provider's fee as the ledger records it: 0 if it is unknown or in another currency.
+/// Converts a provider's fee to minor units for the ledger. Returns 0 if it is unknown or in
+/// another currency.
 pub(super) fn fee_minor(fee: Option<&Money>, currency: &str) -> u64 {
     let fee = fee.filter(|fee| fee.currency == currency);
     fee.and_then(|fee| fee.minor(fiat_decimals(currency))).unwrap_or(0)
 }
 
-/// What the miner receives.
+/// Returns the amount that the miner receives.
 pub(super) fn net_amount(sale: &Sale) -> Option<Money> {
     Money::from_minor(&sale.currency, sale.net_minor, fiat_decimals(&sale.currency))
 }

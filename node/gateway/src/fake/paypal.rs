@@ -1,4 +1,5 @@
-//! The fake PayPal: tokens, payouts of one item, and a transaction history that lags by three hours.
+//! The fake PayPal: OAuth tokens, single-item payouts, and a transaction history that lags by three
+//! hours.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -258,7 +259,8 @@ fn row(state: &State, at: usize) -> Value {
     json!({"transaction_info": info})
 }
 
-/// Refunds and reversals alternate, because they differ only in their event code.
+/// Builds a reversal's history row. Rows alternate between refunds and reversals, which differ only
+/// in their event code.
 fn reversal_row(state: &State, at: usize) -> Value {
     let (position, amount_minor, time_ms) = state.reversals[at];
     let currency = &state.payments[position].currency;

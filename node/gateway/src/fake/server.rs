@@ -1,4 +1,4 @@
-//! The HTTP server of a fake, and the faults that concern the connection.
+//! The fakes' HTTP server, including connection-level faults.
 
 use std::io;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ pub(super) async fn serve(listener: TcpListener, shared: Arc<Shared>) {
         connections.spawn(async move {
             let service = service_fn(move |request| respond(shared.clone(), request));
             let serving = http1::Builder::new().serve_connection(TokioIo::new(stream), service);
-            // An error is how a fault closes the connection.
+            // Faults close the connection by returning an error.
             let _ = serving.await;
         });
     }
@@ -64,7 +64,7 @@ async fn respond(
         .map_err(io::Error::other)
 }
 
-/// `None` closes the connection.
+/// Executes a request with the next queued fault. Returns `None` to close the connection.
 async fn with_faults(shared: &Shared, request: FakeRequest) -> Option<FakeResponse> {
     let fault = match request.method == "POST" && request.path == shared.payment_path {
         true => shared.state.lock().faults.pop_front(),

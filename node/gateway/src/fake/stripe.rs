@@ -1,4 +1,5 @@
-//! The fake Stripe: connected accounts, and transfers under idempotency keys that last 24 hours.
+//! The fake Stripe: connected accounts, and transfers with idempotency keys that expire after 24
+//! hours.
 
 use std::collections::BTreeMap;
 
@@ -9,17 +10,17 @@ use crate::{DAY_MS, Status};
 
 const INVALID: &str = "invalid_request_error";
 const COUNTRY: &str = "US";
-/// Some of the countries to which a platform in the US can transfer.
+/// A subset of the countries to which a US platform can transfer.
 const PAYABLE_COUNTRIES: [&str; 6] = [COUNTRY, "CA", "CH", "DE", "FR", "GB"];
-/// Some of the countries in which Stripe opens no account under the full service agreement.
+/// A subset of the countries in which Stripe does not offer the full service agreement.
 const UNSUPPORTED_COUNTRIES: [&str; 2] = ["IS", "NG"];
 
-/// The platform's settings, and what Stripe knows of its connected accounts.
+/// The platform's settings and the profiles of its connected accounts.
 #[derive(Default)]
 pub(super) struct Platform {
     rejects_accounts_v1: bool,
     pays_recipient_accounts: bool,
-    /// By account ID; an account that is not listed is domestic and has the full agreement.
+    /// Keyed by account ID. An unlisted account is domestic and has the full agreement.
     profiles: BTreeMap<String, Profile>,
 }
 
@@ -29,13 +30,13 @@ struct Profile {
 }
 
 impl Fake {
-    /// Whether Stripe creates accounts through Accounts v1, which a new platform must enable.
+    /// Enables or disables account creation through Accounts v1, which new platforms must opt into.
     pub fn set_accounts_v1_support(&self, is_enabled: bool) {
         self.shared.state.lock().platform.rejects_accounts_v1 = !is_enabled;
     }
 
-    /// Puts a Stripe account abroad and under the recipient service agreement. Only older platforms
-    /// can pay it.
+    /// Makes an account foreign and puts it under the recipient service agreement. Only older
+    /// platforms can pay such accounts.
     pub fn set_recipient_agreement(&self, account: &str, is_payable: bool) {
         let profile = Profile { country: "DE".into(), is_recipient: true };
         let mut state = self.shared.state.lock();
@@ -82,7 +83,7 @@ pub(super) fn handle(
 }
 
 fn create(state: &mut State, request: &FakeRequest, fault: Option<Fault>) -> FakeResponse {
-    // These are decided before the key is examined, and are not saved under it.
+    // These errors occur before the idempotency key is examined and are not stored under it.
     match (fault, request.number("amount")) {
         (Some(Fault::RateLimit), _) => return error(429, INVALID, "rate_limit"),
         (Some(Fault::Forbidden), _) => return error(403, INVALID, "account_invalid"),
@@ -161,7 +162,7 @@ fn transfer(state: &State, at: usize) -> Value {
     })
 }
 
-/// The newest first.
+/// Lists transfers, newest first.
 fn list(state: &State, request: &FakeRequest) -> FakeResponse {
     let group = request.fields["transfer_group"].as_str();
     let from = request.number("created[gte]").unwrap_or(0);

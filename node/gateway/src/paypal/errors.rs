@@ -1,13 +1,13 @@
-//! What PayPal's errors say about a request, and whom they name as the cause.
+//! Classifies PayPal's errors by their effect on the request and by the responsible party.
 //!
-//! The names are those of the Payouts API's error table and its test values.
+//! The error names come from the Payouts API's error table and its test values.
 
 use serde_json::Value;
 
 use crate::provider::{Attribution, ProviderError};
 use crate::transport::{Response, identifier};
 
-/// A request with the same key may still be paid, whatever the HTTP status is.
+/// Errors after which a request with the same key may still be paid, regardless of the HTTP status.
 const INCONCLUSIVE: [&str; 5] = [
     "INTERNAL_ERROR",
     "INTERNAL_SERVER_ERROR",
@@ -16,7 +16,7 @@ const INCONCLUSIVE: [&str; 5] = [
     "UNDEFINED",
 ];
 
-/// The body of a successful response to any request but that to pay.
+/// Returns the body of a successful response, or classifies the error. Not for payment requests.
 pub(super) fn success(response: Response) -> Result<Value, ProviderError> {
     if response.is_success() {
         return Ok(response.body);
@@ -31,10 +31,11 @@ pub(super) fn success(response: Response) -> Result<Value, ProviderError> {
     })
 }
 
-/// Why a request to pay failed, unless its key was used before.
+/// Classifies a failed payment request, other than a duplicate key.
 ///
-/// PayPal answers 400 or 422 before it creates a batch. At that point it has examined only the syntax
-/// and the sender's account, so the pool is the cause unless the error is about the recipient.
+/// PayPal returns 400 or 422 before it creates a batch. At that point it has checked only the
+/// syntax and the sender's account, so the pool is responsible unless the error is about the
+/// recipient.
 pub(super) fn payment_error(response: &Response) -> ProviderError {
     let summary = response.summary(&response.body["name"]);
     // A response without a name may come from a proxy.
@@ -52,7 +53,7 @@ pub(super) fn payment_error(response: &Response) -> ProviderError {
     }
 }
 
-/// The receiver is the only field that a miner chooses.
+/// Returns whether the error is about the receiver, which is the only field that a miner controls.
 fn is_about_recipient(name: &str, details: &Value) -> bool {
     let details = details.as_array().into_iter().flatten();
     let fields: Vec<&str> = details.filter_map(|it| it["field"].as_str()).collect();
@@ -62,8 +63,10 @@ fn is_about_recipient(name: &str, details: &Value) -> bool {
         || (fields.is_empty() && matches!(name, "VALIDATION_ERROR" | "INVALID_REQUEST"))
 }
 
-/// An error that either side can cause names nobody: a miner must not be blamed for the pool's account,
-/// and must not be able to pause the gateway.
+/// Maps an error name to the responsible party.
+///
+/// An error that either side can cause is attributed to neither: a miner must not be blamed for the
+/// pool's account, and must not be able to pause the gateway.
 pub(super) fn attribution(name: &str) -> Attribution {
     match name {
         "ACCOUNT_RESTRICTED"

@@ -1,6 +1,7 @@
 //! PayPal's transaction history: payouts, and the reversals and refunds that refer to them.
 //!
-//! A row's `custom_field` is optional, and is described as only "usually" holding the item's key.
+//! A row's `custom_field` is optional, and PayPal documents it as only "usually" containing the
+//! item's key.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,21 +18,22 @@ use crate::{DAY_MS, HOUR_MS, MINUTE_MS, Money};
 const PAYOUT_EVENT: &str = "T0001";
 /// The event codes of a payout's reversal and of its refund.
 const REVERSAL_EVENTS: [&str; 2] = ["T1114", "T1115"];
-/// How long a transaction may take to appear in the history.
+/// Maximum delay before a transaction appears in the history.
 const LISTING_DELAY_MS: u64 = 3 * HOUR_MS;
 /// PayPal lists at most 31 days in one query.
 const QUERY_SPAN_MS: u64 = 30 * DAY_MS;
-/// A shorter query is not split further.
+/// Queries with a shorter span are not split further.
 const QUERY_SPAN_MS_MIN: u64 = 2_000;
 /// Keeps a page within the HTTP client's size limit.
 const PAGE_SIZE: &str = "100";
 
-/// The rows that have been read.
+/// Accumulates the rows read from the history.
 #[derive(Default)]
 struct Rows {
-    /// By transaction ID. Adjacent queries overlap by a second, and a transaction can have several rows.
+    /// Deduplicated by transaction ID, because adjacent queries overlap by a second and a
+    /// transaction can have several rows.
     payouts: BTreeMap<String, Listed>,
-    /// The transaction IDs of the reversals that are counted.
+    /// Transaction IDs of the reversals that have already been counted.
     reversals: BTreeSet<String>,
 }
 
@@ -62,7 +64,8 @@ impl PayPal {
         Ok(Listing { payments, keyless, complete_until_ms })
     }
 
-    /// Visits each row of an event at least once, and returns the time until which they are complete.
+    /// Visits each row of an event type at least once, and returns the time up to which the rows
+    /// are complete.
     async fn each_row(
         &self,
         event: &str,
@@ -94,7 +97,7 @@ impl PayPal {
             if page < body["total_pages"].as_u64().unwrap_or(0) {
                 page += 1;
             } else {
-                // One busy hour must not make every later query as short.
+                // Grow the span again, so that one busy hour does not shorten all later queries.
                 (start_ms, span_ms, page) = (end_ms, QUERY_SPAN_MS.min(2 * span_ms), 1);
             }
         }
@@ -122,7 +125,7 @@ impl PayPal {
 }
 
 impl Rows {
-    /// Ignores the row unless it is a debit whose key has this prefix or is omitted.
+    /// Adds a row if it is a debit whose key is omitted or starts with `key_prefix`.
     fn add_payout(&mut self, info: &Value, key_prefix: &str) -> Result<(), ProviderError> {
         let key = info["custom_field"].as_str().unwrap_or_default();
         if !key.is_empty() && !key.starts_with(key_prefix) {
@@ -159,7 +162,7 @@ impl Rows {
         Ok(())
     }
 
-    /// Ignores the row unless it is a completed credit that refers to one of the payouts.
+    /// Applies a row if it is a completed credit that refers to one of the payouts.
     fn add_reversal(&mut self, info: &Value) -> Result<(), ProviderError> {
         let original = info["paypal_reference_id"].as_str();
         let Some(payout) = original.and_then(|id| self.payouts.get_mut(id)) else {
@@ -183,7 +186,7 @@ impl Rows {
     }
 }
 
-/// Whether an amount is negative, and its magnitude.
+/// Parses an amount into whether it is negative and its magnitude.
 fn signed(amount: &Value) -> Option<(bool, Money)> {
     let value = amount["value"].as_str()?;
     let magnitude = value.strip_prefix('-');
@@ -192,7 +195,7 @@ fn signed(amount: &Value) -> Option<(bool, Money)> {
     Some((magnitude.is_some(), money))
 }
 
-/// RFC 3339, in whole seconds.
+/// Formats a time as RFC 3339, in whole seconds.
 pub(crate) fn date(time_ms: u64) -> String {
     let second = i64::try_from(time_ms / 1_000).unwrap_or(i64::MAX);
     Timestamp::from_second(second).unwrap_or(Timestamp::MAX).to_string()

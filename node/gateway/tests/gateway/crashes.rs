@@ -1,4 +1,4 @@
-//! The leader dies at every step, whatever the provider responds.
+//! Crashes the leader at every step, combined with every provider fault.
 
 use raftpool_gateway::fake::Fault;
 use raftpool_ledger::command::{Provider, SaleState};
@@ -6,7 +6,7 @@ use raftpool_ledger::sales::PROVIDERS;
 
 use crate::scene::{DAY_MS, HOUR_MS, MINUTE_MS, Scene};
 
-/// Before and after each of: reservation, attempt, and two further commands.
+/// One before and one after each of the reservation, the attempt and two further commands.
 const CRASH_POINTS: u32 = 8;
 const FAULTS: [Fault; 11] = [
     Fault::DropBefore,
@@ -33,7 +33,7 @@ async fn run(provider: Provider, faults: &[Fault], crash_point: Option<u32>) {
     }
     *scene.crash_point.lock() = None;
     scene.fake.release();
-    // An operator looks after the pool once a day.
+    // Simulate an operator who checks the pool once a day.
     for _ in 0..6 {
         if scene.gateway().is_paused {
             scene.resume();
@@ -81,7 +81,7 @@ async fn no_response_to_a_retry_returns_coins_that_the_first_attempt_paid_for() 
             run(provider, &[Fault::Hold, Fault::RateLimit, fault], None).await;
         }
     }
-    // Stripe finds the transfer before it retries.
+    // PayPal only, because with Stripe the driver finds the transfer before it retries.
     let of_paypal = [Fault::NoLink, Fault::Named(400, "NON_HOLDING_CURRENCY")];
     for fault in FAULTS.into_iter().chain(of_paypal) {
         run(Provider::Paypal, &[Fault::DropAfter, fault], None).await;

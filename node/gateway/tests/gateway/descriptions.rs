@@ -1,5 +1,5 @@
-//! The clients' requests and the fakes' responses conform to `fields.txt`, so that they cannot drift
-//! away from the providers together.
+//! Checks the clients' requests and the fakes' responses against `fields.txt`, so that the two
+//! cannot jointly drift from the real APIs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ use serde_json::Value;
 use crate::providers::payment;
 use crate::scene::{DAY_MS, TestClock, connect, transport};
 
-/// The words of each row, by what they apply to.
+/// The tokenized rows of `fields.txt`, keyed by section name.
 type Table = BTreeMap<&'static str, Vec<Vec<&'static str>>>;
 
 fn table() -> Table {
@@ -72,7 +72,7 @@ fn check(table: &Table, name: &str, value: &Value, used: &mut BTreeSet<String>) 
 
 fn conforms(row: &[&str], leaf: &Value, is_request: bool) -> bool {
     let text = leaf.as_str().unwrap_or_default();
-    // Forms and queries have only strings.
+    // Form and query values are always strings.
     let has_type = match row[1] {
         "integer" => leaf.is_u64() || (is_request && text.parse::<u64>().is_ok()),
         "boolean" => leaf.is_boolean() || (is_request && text.parse::<bool>().is_ok()),
@@ -86,7 +86,7 @@ fn conforms(row: &[&str], leaf: &Value, is_request: bool) -> bool {
     has_type && row[2..].iter().all(is_within)
 }
 
-/// Makes every call, and provokes every error.
+/// Makes every call and triggers every error.
 async fn exercise(id: Provider) -> Fake {
     let clock = TestClock::start();
     let (fake, provider, destination) = connect(id, &clock).await;

@@ -1,4 +1,4 @@
-//! PayPal's history without the optional field that holds a payment's key.
+//! Reconciliation when PayPal's history omits the optional field that holds a payment's key.
 
 use raftpool_gateway::fake::Fault;
 use raftpool_gateway::{AlarmKind, Status};
@@ -80,7 +80,7 @@ async fn after_a_restore_each_unmatched_payment_must_be_recorded_or_waived() {
     scene.fake.edit_payments(|all| copy_with_key(all, "other business".into()));
     scene.clock.advance(MINUTE_MS);
     scene.restore(backup);
-    // A waiver accepts only what has been reported.
+    // A waiver covers only differences that have already been reported.
     scene.waive();
     for _ in 0..2 {
         scene.after(4 * HOUR_MS).await;

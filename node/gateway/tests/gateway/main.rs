@@ -1,4 +1,4 @@
-//! The providers' clients and the control loop, against the fakes and a cluster in memory.
+//! Tests of the provider clients and the driver, against the fakes and an in-memory cluster.
 
 #![allow(clippy::unwrap_used, reason = "helpers of tests")]
 

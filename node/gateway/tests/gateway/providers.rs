@@ -1,4 +1,4 @@
-//! The clients' reading of responses, and the fakes' handling of keys.
+//! Response parsing in the clients, and idempotency key handling in the fakes.
 
 use std::time::Duration;
 

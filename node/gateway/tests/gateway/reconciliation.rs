@@ -21,7 +21,7 @@ async fn neither_a_lagging_list_nor_other_users_of_the_account_are_differences()
     for provider in PROVIDERS {
         let mut scene = Scene::start(provider).await;
         scene.after(23 * HOUR_MS).await;
-        // More than a page, of another coin or of other business.
+        // More than one page of payments from another coin or from unrelated activity.
         scene.fake.edit_payments(|payments| {
             (0..150).for_each(|n| copy_with_key(payments, format!("rp-other-{n}")));
         });
@@ -85,7 +85,7 @@ async fn a_query_with_too_many_rows_is_split() {
     let mut responses = scene.fake.exchanges().into_iter().map(|it| it.1);
     assert!(responses.any(|(_, body)| body["name"] == "RESULTSET_TOO_LARGE"));
 
-    // Rows of one second cannot be split, and must not be skipped.
+    // A query within a single second cannot be split, and its rows must not be skipped.
     scene.fake.limit_rows(0);
     scene.after(DAY_MS).await;
     assert!(scene.alarms[0].detail.contains("RESULTSET_TOO_LARGE"));

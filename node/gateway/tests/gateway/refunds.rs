@@ -1,4 +1,4 @@
-//! Payments that come back after they were paid.
+//! Refunds and reversals of completed payments.
 
 use raftpool_gateway::{AlarmKind, Status};
 use raftpool_ledger::command::{Account, Provider, SaleState};
@@ -7,7 +7,7 @@ use raftpool_ledger::testing::{finalize_version, sample_gateway, settle_refund};
 
 use crate::scene::{DAY_MS, HOUR_MS, MINUTE_MS, Scene};
 
-/// The only sale was paid ten days ago.
+/// Returns a fixture whose only sale was paid ten days ago.
 async fn paid(provider: Provider) -> Scene {
     let mut scene = Scene::start(provider).await;
     for wait_ms in [0, 10 * DAY_MS] {
@@ -20,7 +20,7 @@ fn reverse(scene: &Scene) {
     scene.fake.edit_payments(|all| all[0].status = Status::Reversed);
 }
 
-/// The refund waits for an operator, no coins have moved, and the gateway runs.
+/// Asserts that the refund awaits an operator, no coins have moved, and the gateway is not paused.
 #[track_caller]
 fn assert_waiting(scene: &Scene, amount_minor: u64) {
     let sale = &scene.sales()[0];

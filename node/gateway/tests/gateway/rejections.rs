@@ -1,4 +1,4 @@
-//! PayPal's errors: which prove that nothing was paid, and whom they count against.
+//! PayPal errors: which ones prove that nothing was paid, and which party they are attributed to.
 
 use raftpool_gateway::fake::Fault;
 use raftpool_gateway::{AlarmKind, Status};
@@ -8,12 +8,13 @@ use raftpool_ledger::sales::PROVIDERS;
 
 use crate::scene::{DAY_MS, MINER, MINUTE_MS, Scene};
 
-/// How many returns count against the destination.
+/// Returns the number of returned payments attributed to the destination.
 fn returns(scene: &Scene) -> u32 {
     scene.view(|view| view.destination(MINER)).unwrap().1.returns
 }
 
-/// The coins are back, the sale names the error, and a later sale pays them once.
+/// Asserts that the coins were returned, the sale's reason names the error, and a later sale pays
+/// them once.
 async fn assert_returned(mut scene: Scene, name: &str, is_paused: bool, blamed: u32) {
     let (sale, gateway) = (scene.sales().remove(0), scene.gateway());
     assert_eq!(sale.state(), SaleState::Returned, "{name}");

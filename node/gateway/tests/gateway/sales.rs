@@ -1,4 +1,4 @@
-//! What becomes of a sale, and the alarms with the steps of their runbooks.
+//! The lifecycle of a sale, and the alarms together with their runbook steps.
 
 use raftpool_gateway::fake::Fault;
 use raftpool_gateway::{AlarmKind, Driver, DriverParts, Status};
@@ -37,7 +37,7 @@ async fn each_provider_gets_a_currency_without_decimals_in_its_own_form() {
         scene.after(DAY_MS).await;
         assert_eq!(scene.states(), [SaleState::Paid]);
         let net_minor = scene.sales()[0].net_minor;
-        // 9.9 coins at 101, less the spread and the fee.
+        // 9.9 coins at a price of 101, minus the spread and the fee.
         assert!((943..=945).contains(&net_minor), "{net_minor}");
         assert_eq!(scene.paid()[0].amount, format!("{net_minor}{suffix}"));
         assert_eq!(scene.alarms, []);

@@ -1,4 +1,4 @@
-//! A pool with one miner who is paid through a fake provider, and a leader that can be killed.
+//! A pool with one miner who is paid through a fake provider, and a leader that can be crashed.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -64,7 +64,7 @@ pub fn transport(fake: &Fake) -> Transport {
     }
 }
 
-/// A fake, a client of it, and a destination that it pays.
+/// Returns a fake provider, a client for it, and a destination that it can pay.
 pub async fn connect(id: ProviderId, clock: &Arc<TestClock>) -> (Fake, Arc<dyn Provider>, String) {
     if id == ProviderId::Paypal {
         let fake = Fake::paypal(clock.clone()).await.unwrap();
@@ -77,11 +77,11 @@ pub async fn connect(id: ProviderId, clock: &Arc<TestClock>) -> (Fake, Arc<dyn P
     (fake, Arc::new(client), "acct_miner".into())
 }
 
-/// One leader's handle. It believes for ever that it leads, as a deposed leader may.
+/// One leader's cluster handle. It always reports itself as the leader, as a deposed leader may.
 struct Leader {
     cluster: Arc<MemoryCluster>,
     leadership: Leadership,
-    /// Each proposal has two crash points: before it is applied, and after.
+    /// Countdown to the crash. Each proposal has two crash points: before and after it is applied.
     crash_point: Arc<Mutex<Option<u32>>>,
     crashed: Arc<Notify>,
 }
@@ -128,7 +128,7 @@ pub struct Scene {
     pub cluster: Arc<MemoryCluster>,
     pub clock: Arc<TestClock>,
     pub fake: Fake,
-    /// What the next leader is made of.
+    /// The dependencies for the next leader's driver.
     pub parts: DriverParts,
     pub registry: Registry,
     pub driver: Driver,
@@ -139,7 +139,7 @@ pub struct Scene {
 }
 
 impl Scene {
-    /// The miner's balance is enough for one sale, which is due.
+    /// Starts a pool in which the miner's balance is due for one sale.
     pub async fn start(id: ProviderId) -> Self {
         Self::with(id, testing::sample_gateway(), 1).await
     }
@@ -185,7 +185,8 @@ impl Scene {
         scene.set_up(gateway, sealed, version);
         scene.earned_atomic = scene.balance_atomic();
         scene.elect();
-        // The destination takes effect, and the first reconciliation runs. Nothing is sold without a price.
+        // Let the destination take effect and the first reconciliation run. Nothing is sold without
+        // a price.
         scene.after(3 * DAY_MS).await;
         assert_eq!(scene.sales(), []);
         scene.clock.advance(MINUTE_MS);
@@ -257,7 +258,8 @@ impl Scene {
         std::mem::replace(&mut self.driver, Driver::new(self.parts.clone()))
     }
 
-    /// Lets time pass and the leader step. A leader that crashes or waits for a hanging request is replaced.
+    /// Advances the clock and runs one driver step. A leader that crashes or blocks on a hanging
+    /// request is replaced.
     pub async fn after(&mut self, wait_ms: u64) {
         self.clock.advance(wait_ms);
         let alarms = tokio::select! {
@@ -284,7 +286,7 @@ impl Scene {
         query(&LedgerView::new(&self.cluster.state())).unwrap()
     }
 
-    /// Oldest first.
+    /// Returns the sales, oldest first.
     pub fn sales(&self) -> Vec<Sale> {
         self.view(|view| view.sales(None, 100)).into_iter().rev().collect()
     }
@@ -305,7 +307,7 @@ impl Scene {
         self.alarms.iter().map(|alarm| alarm.kind).collect()
     }
 
-    /// The payments that the miner has received.
+    /// Returns the payments that the miner has received.
     pub fn paid(&self) -> Vec<FakePayment> {
         let mut payments = self.fake.payments();
         payments.retain(|payment| payment.status == Status::Paid);
@@ -335,7 +337,8 @@ impl Scene {
         }));
     }
 
-    /// Follows the runbook SaleUnresolved: searches the provider's records for each unknown sale's key.
+    /// Follows the SaleUnresolved runbook: searches the provider's records for each unknown sale's
+    /// key.
     pub fn resolve_unknown_sales(&self) {
         for sale in self.sales().iter().filter(|sale| sale.state() == SaleState::Unknown) {
             let is_paid = self.paid().iter().any(|payment| payment.key == sale.key);
@@ -343,8 +346,8 @@ impl Scene {
         }
     }
 
-    /// What must hold at every moment: the balance is paid at most once, and coins that were paid for are
-    /// not available to an on-chain payout.
+    /// Asserts the safety invariant: the balance is paid at most once, and coins that were paid for
+    /// are not available for an on-chain payout.
     #[track_caller]
     pub fn assert_safe(&self) {
         let (paid, sales) = (self.paid(), self.sales());
@@ -355,7 +358,8 @@ impl Scene {
         }
     }
 
-    /// The miner was paid exactly once in US dollars, and the ledger's totals equal the provider's.
+    /// Asserts that the miner was paid exactly once in US dollars, and that the ledger's totals
+    /// equal the provider's.
     #[track_caller]
     pub fn assert_paid_once(&self) {
         self.assert_safe();

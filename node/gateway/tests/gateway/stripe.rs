@@ -1,4 +1,4 @@
-//! Which accounts are created at Stripe, and who is the cause when Stripe rejects a request.
+//! Stripe account creation, and attribution of Stripe's rejections.
 
 use raftpool_gateway::fake::{Fake, Fault, SECRET};
 use raftpool_gateway::{AlarmKind, Provider, ProviderError, Stripe};
@@ -16,7 +16,8 @@ async fn platform() -> (Fake, Stripe) {
 #[tokio::test]
 async fn no_account_is_created_in_a_country_that_the_platform_cannot_pay() {
     let (fake, stripe) = platform().await;
-    // Stripe would open the first account and reject its transfers; it declines the last itself.
+    // Stripe would open an account for the first country but reject its transfers. It declines the
+    // last country itself.
     for country in ["AU", "NG", "ZZ", "IS"] {
         assert_eq!(stripe.create_account(country).await, Ok(None), "{country}");
     }

@@ -1,4 +1,4 @@
-//! Addresses.
+//! Parsing and validation of Monero addresses.
 
 use std::fmt;
 
@@ -11,46 +11,43 @@ const PLAIN_CHARS: usize = 95;
 const INTEGRATED_CHARS: usize = 106;
 const CHECKSUM_BYTES: usize = 4;
 
-/// The kinds of address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum AddressKind {
     /// A wallet's primary address.
     Standard,
-    /// One of a wallet's further addresses. It cannot receive block rewards.
+    /// An additional address of a wallet. It cannot receive block rewards.
     Subaddress,
     /// A standard address with a payment ID. It cannot share a transaction with other payees.
     Integrated,
 }
 
-/// Why a text is not an address. The messages are for the person who entered it.
+/// An address parsing error. The messages are user-facing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum AddressError {
-    /// It has the form of another coin's address.
+    /// The text looks like another coin's address.
     #[error("invalid Monero address: this looks like {0} address")]
     OtherCoin(&'static str),
-    /// It has this many characters.
+    /// The text has the wrong length, given in characters.
     #[error("invalid Monero address: expected 95 characters, found {0}")]
     Length(usize),
-    /// It has a character that is not in the alphabet.
+    /// The text contains a character outside the base58 alphabet.
     #[error("invalid Monero address: it cannot contain {0:?}")]
     Character(char),
-    /// A character is wrong.
+    /// The checksum does not match, which indicates a mistyped character.
     #[error("invalid Monero address: the checksum does not match; copy the address again")]
     Checksum,
-    /// It belongs to another Monero network.
+    /// The address belongs to another Monero network.
     #[error("invalid Monero address: it is for {found}, but the pool is on {expected}")]
     WrongNetwork {
-        /// The address's network.
         found: Network,
-        /// The pool's network.
         expected: Network,
     },
-    /// No wallet can have its keys.
+    /// The address contains keys that no wallet can have.
     #[error("invalid Monero address: it does not contain valid public keys")]
     InvalidKey,
 }
 
-/// A valid address. Every address has exactly one spelling.
+/// A validated address. Each address has exactly one text representation.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Address {
     text: String,
@@ -61,10 +58,8 @@ pub struct Address {
 }
 
 impl Address {
-    /// Parses an address of any kind. Surrounding blanks and the `monero:` of a link are ignored.
-    ///
-    /// # Errors
-    /// When the text is not an address of this network.
+    /// Parses an address of any kind for `network`. Ignores surrounding whitespace and a `monero:`
+    /// URI prefix.
     pub fn parse(text: &str, network: Network) -> Result<Self, AddressError> {
         let text = text.trim();
         let text = text.strip_prefix("monero:").unwrap_or(text);
@@ -86,17 +81,16 @@ impl Address {
         })
     }
 
-    /// Whether both have the same keys, as an integrated address and its standard address do.
+    /// Returns whether both addresses have the same keys, as an integrated address and its standard
+    /// address do.
     pub fn has_keys_of(&self, other: &Self) -> bool {
         (self.spend_key, self.view_key) == (other.spend_key, other.view_key)
     }
 
-    /// Its kind.
     pub fn kind(&self) -> AddressKind {
         self.kind
     }
 
-    /// Its text.
     pub fn as_str(&self) -> &str {
         &self.text
     }
@@ -114,7 +108,7 @@ impl fmt::Debug for Address {
     }
 }
 
-/// The 69 or 77 bytes of an address whose checksum matches.
+/// Decodes an address into its 69 or 77 bytes and verifies the checksum.
 fn decode(text: &str) -> Result<Vec<u8>, AddressError> {
     let is_letter = |c: char| c.is_ascii_alphanumeric() && !"0OIl".contains(c);
     let length = text.chars().count();
@@ -166,14 +160,15 @@ fn kind_of(prefix: u8, expected: Network) -> Result<AddressKind, AddressError> {
     Err(AddressError::OtherCoin("another coin's"))
 }
 
-/// The point of a key that a wallet can have. Anybody could sign for a point of small order.
+/// Decodes a public key, accepting only canonical points that a wallet can have. Anyone could sign
+/// for a point of small order.
 pub(crate) fn public_key(bytes: &[u8; 32]) -> Option<EdwardsPoint> {
     let point = CompressedEdwardsY(*bytes).decompress()?;
     let is_valid = point.compress().0 == *bytes && point.is_torsion_free() && !point.is_identity();
     is_valid.then_some(point)
 }
 
-/// The addresses that miners can use on one network. An integrated address is a miner of its own, and
+/// Validates miner addresses for one network. An integrated address counts as a separate miner, and
 /// its standard address signs for it.
 #[derive(Debug, Clone, Copy)]
 pub struct MoneroAddresses {
@@ -181,7 +176,6 @@ pub struct MoneroAddresses {
 }
 
 impl MoneroAddresses {
-    /// The addresses of this network.
     pub fn new(network: Network) -> Self {
         Self { network }
     }
@@ -196,7 +190,8 @@ impl Addresses for MoneroAddresses {
         Ok(self.payee(text)?.text)
     }
 
-    /// Recognizing a subaddress of the pool takes the view key, so only the payout service excludes those.
+    /// Recognizing the pool's subaddresses requires the view key, so only the payout service
+    /// excludes them.
     fn check_payee(&self, address: &str, pool_address: &str) -> Result<(), String> {
         let address = self.payee(address)?;
         let pool = self.payee(pool_address);

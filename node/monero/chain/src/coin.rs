@@ -1,4 +1,4 @@
-//! Monero's constants, and its definition in the ledger.
+//! Monero's constants and its coin definition in the ledger.
 
 use std::time::Duration;
 
@@ -6,16 +6,16 @@ use raftpool_ledger::coin::{Coin, CoinId, CoinParams, Currency};
 
 /// The average time between blocks.
 pub const TARGET_BLOCK_TIME: Duration = Duration::from_secs(120);
-/// A block's reward can be spent once the chain has this many blocks from it on.
+/// Confirmations, counting the block itself, before a block reward can be spent.
 pub const COINBASE_LOCK_BLOCKS: u64 = 60;
-/// The same for any other output, including change.
+/// Confirmations before any other output, including change, can be spent.
 pub const OUTPUT_LOCK_BLOCKS: u64 = 10;
 /// A transaction has at most 16 outputs, and one of them is the change.
 pub const PAYEES_MAX: u32 = 15;
 
 const CURRENCY: Currency = Currency::new("XMR", 12).expect("a valid symbol");
 
-/// Monero as `AddCoin` records it.
+/// Returns Monero's definition as recorded by `AddCoin`.
 pub fn coin() -> Coin {
     Coin {
         name: "monero".to_owned(),
@@ -23,7 +23,7 @@ pub fn coin() -> Coin {
         params: CoinParams {
             id: CoinId::new(2),
             currency: CURRENCY,
-            // The supply has no limit, so this is the ledger's own: about 9.2 million XMR.
+            // The supply is unbounded, so use the ledger's limit: about 9.2 million XMR.
             supply_max_atomic: (1 << 63) - 1,
             // The first blocks of a regtest chain pay 2^45.
             expected_income_max_atomic: 1 << 46,

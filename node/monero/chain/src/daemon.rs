@@ -19,7 +19,7 @@ use crate::{ChainError, Difficulty, Failure, Hash, Network, Transport, Transport
 const CORE_BUSY: i64 = -9;
 const FLUSH_TXPOOL: &str = "flush_txpool";
 
-/// The other methods and paths that [`Daemon`] calls.
+/// The methods and paths that [`Daemon`] calls, other than `FLUSH_TXPOOL`.
 const CALLS: &[&str] = &[
     "get_info",
     "get_block",
@@ -36,7 +36,7 @@ const CALLS: &[&str] = &[
     "/is_key_image_spent",
 ];
 
-/// A daemon. Clones share the transport.
+/// A `monerod` RPC client. Clones share the transport.
 ///
 /// Every call fails with a [`ChainError`] unless the response is complete and its `status` is `OK`.
 #[derive(Clone)]
@@ -44,10 +44,9 @@ pub struct Daemon {
     rpc: Rpc,
 }
 
-/// A daemon's view of the chain and of itself.
+/// A daemon's status and view of the chain.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Info {
-    /// Its network.
     pub network: Network,
     /// The height of the newest block. The daemon's own `height` is one more.
     pub tip_height: u64,
@@ -55,11 +54,11 @@ pub struct Info {
     pub tip_hash: Hash,
     /// The difficulty of the next block.
     pub difficulty: Difficulty,
-    /// Whether it believes that it has the whole chain.
+    /// Whether the daemon considers itself fully synchronized.
     pub is_synchronized: bool,
-    /// The number of its peers; `None` with `--restricted-rpc`, which hides it.
+    /// The number of peers. `None` with `--restricted-rpc`, which hides it.
     pub peers: Option<u64>,
-    /// Its release; empty with `--restricted-rpc`.
+    /// The daemon's version. Empty with `--restricted-rpc`.
     pub version: String,
 }
 
@@ -79,18 +78,17 @@ struct RawInfo {
 }
 
 impl Daemon {
-    /// A client over this transport.
     pub fn new(transport: Arc<dyn Transport>) -> Self {
         let role = "daemon";
         Self { rpc: Rpc { role, transport } }
     }
 
-    /// The name of its transport.
+    /// Returns the transport's name.
     pub fn name(&self) -> &str {
         self.rpc.transport.name()
     }
 
-    /// The daemon's state. It also responds while it is not synchronized.
+    /// Returns the daemon's status. Also succeeds while the daemon is not synchronized.
     pub async fn info(&self) -> Result<Info, ChainError> {
         const METHOD: &str = "get_info";
         let raw: RawInfo = self.call(METHOD, json!({})).await?;
@@ -107,8 +105,8 @@ impl Daemon {
         })
     }
 
-    /// Passes on a request that another node's [`Daemon`] gave to its transport. Calls that this client
-    /// never makes, such as `/stop_daemon`, are not sent.
+    /// Forwards a request from another node's [`Daemon`]. Calls that this client never makes, such
+    /// as `/stop_daemon`, are rejected without being sent.
     pub async fn forward(&self, path: &str, body: &[u8]) -> Result<Bytes, TransportError> {
         let request: Value = serde_json::from_slice(body).unwrap_or_default();
         let call = match path {
@@ -116,14 +114,14 @@ impl Daemon {
             _ => Some(path).filter(|path| path.starts_with('/')),
         };
         let is_allowed = |call: &str| match call {
-            // Without an ID, it would empty the whole pool.
+            // Without an ID, the call would empty the whole mempool.
             FLUSH_TXPOOL => <[Hash; 1]>::deserialize(&request["params"]["txids"]).is_ok(),
             _ => CALLS.contains(&call),
         };
         if !request.is_object() || !call.is_some_and(is_allowed) {
             return Err(TransportError::NotSent("the call is not allowed".to_owned()));
         }
-        // Encoded again, so that the daemon cannot read a repeated key differently.
+        // Re-encode the body, so that the daemon cannot interpret a duplicate key differently.
         let body = request.to_string().into();
         self.rpc.transport.post(path, body).await
     }
@@ -146,7 +144,7 @@ impl Daemon {
         })
     }
 
-    /// A busy daemon fills all other fields with zeros.
+    /// Checks the `status` field. A busy daemon fills all other fields with zeros.
     fn check_status(&self, method: &'static str, result: &Value) -> Result<(), ChainError> {
         let failure = match result["status"].as_str() {
             Some("OK") => return Ok(()),

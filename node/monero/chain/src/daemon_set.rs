@@ -1,4 +1,4 @@
-//! Several daemons, of which the healthy ones serve queries and all receive blocks and transactions.
+//! A set of daemons. Queries go to the healthy ones, and blocks and transactions are sent to all.
 
 mod broadcast;
 mod health;
@@ -23,7 +23,7 @@ pub struct DaemonSet {
 }
 
 impl DaemonSet {
-    /// No member is healthy until it has been polled.
+    /// Creates a set. No member is healthy until it has been polled.
     pub fn new(network: Network, daemons: Vec<Daemon>) -> Self {
         let members = Arc::new(watch::Sender::new(Vec::new()));
         let set = Self { network, members };
@@ -31,7 +31,8 @@ impl DaemonSet {
         set
     }
 
-    /// Replaces the members. One whose name stays keeps its health; of equal names, the first counts.
+    /// Replaces the members. A member whose name is unchanged keeps its health. Of duplicate names,
+    /// the first is used.
     pub fn set_members(&self, daemons: Vec<Daemon>) {
         self.members.send_modify(|members| {
             let (before, mut names) = (std::mem::take(members), HashSet::new());
@@ -49,17 +50,17 @@ impl DaemonSet {
         });
     }
 
-    /// The members as of their last poll, in order of preference.
+    /// Returns the members' statuses as of their last poll, in order of preference.
     pub fn statuses(&self) -> Vec<MemberStatus> {
         self.members.borrow().clone()
     }
 
-    /// Signals a change of the members, or of a member's health or tip.
+    /// Subscribes to changes in the membership, or in a member's health or tip.
     pub fn subscribe(&self) -> watch::Receiver<Vec<MemberStatus>> {
         self.members.subscribe()
     }
 
-    /// The healthy members: those with the highest tip first, then in order of preference.
+    /// Returns the healthy members, sorted by highest tip and then by preference.
     pub fn healthy(&self) -> Vec<(Daemon, Info)> {
         let members = self.statuses().into_iter();
         let mut healthy: Vec<_> = members
@@ -70,11 +71,12 @@ impl DaemonSet {
         healthy
     }
 
-    /// Runs a query on the [`Self::healthy`] members in turn until it succeeds. Facts that must be
-    /// consistent belong in one query, so that they come from one daemon.
+    /// Runs a query on each of the [`Self::healthy`] members in turn until it succeeds. Reads that
+    /// must be consistent belong in one query, so that they come from the same daemon.
     ///
     /// # Errors
-    /// The first member's error, or [`Failure::Unhealthy`] without a healthy member.
+    ///
+    /// Returns the first member's error, or [`Failure::Unhealthy`] if no member is healthy.
     pub async fn query<T, F>(&self, mut query: impl FnMut(Daemon) -> F) -> Result<T, ChainError>
     where
         F: Future<Output = Result<T, ChainError>>,
@@ -89,22 +91,20 @@ impl DaemonSet {
         Err(first_error.unwrap_or_else(|| unhealthy(&self.statuses())))
     }
 
-    /// Submits a block to all members at once, and waits for all of them.
+    /// Submits a block to all members concurrently and waits for all of them.
     pub async fn submit_block(&self, block: &Block) -> Broadcast<BlockOutcome> {
         let submit = |daemon: Daemon| async move { daemon.submit_block(block).await };
         Broadcast::run(self.statuses(), submit).await
     }
 
-    /// Sends a transaction to all members at once, and waits for all of them.
+    /// Sends a transaction to all members concurrently and waits for all of them.
     pub async fn send_raw_transaction(&self, blob: &[u8]) -> Broadcast<SendOutcome> {
         let send = |daemon: Daemon| async move { daemon.send_raw_transaction(blob).await };
         Broadcast::run(self.statuses(), send).await
     }
 
-    /// Removes a transaction from the pools of all healthy members at once.
-    ///
-    /// # Errors
-    /// The first error, after every member has been tried.
+    /// Removes a transaction from the mempools of all healthy members concurrently. Returns the
+    /// first error after every member has been tried.
     pub async fn flush_transaction(&self, id: Hash) -> Result<(), ChainError> {
         let mut calls = Vec::new();
         for (daemon, _) in self.healthy() {
@@ -119,7 +119,8 @@ impl DaemonSet {
         join_all(members.map(|member| self.poll_member(member.daemon))).await;
     }
 
-    /// Polls every member at this interval until the future is dropped. A slow member delays no other.
+    /// Polls every member at `interval` until the future is dropped. A slow member does not delay
+    /// the others.
     pub async fn run(&self, interval: Duration) {
         let mut ticks = tokio::time::interval(interval);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -140,7 +141,7 @@ impl DaemonSet {
         }
     }
 
-    /// Returns the member's name.
+    /// Polls one member, updates its status, and returns its name.
     async fn poll_member(&self, daemon: Daemon) -> String {
         let (name, result) = (daemon.name(), daemon.info().await);
         self.members.send_if_modified(|members| {
@@ -160,7 +161,7 @@ impl DaemonSet {
     }
 }
 
-/// What subscribers are told about.
+/// Returns the state whose changes are signalled to subscribers.
 fn summary(members: &[MemberStatus]) -> Vec<(Health, Option<Hash>)> {
     let tip = |member: &MemberStatus| member.info.as_ref().map(|info| info.tip_hash);
     let members = members.iter();

@@ -10,34 +10,36 @@ use serde::{Deserialize, Deserializer, de::Error};
 pub struct Difficulty(NonZeroU128);
 
 impl Difficulty {
-    /// Every hash meets it.
+    /// The lowest difficulty, which every hash meets.
     pub const MIN: Self = Self(NonZeroU128::MIN);
 
-    /// `None` for zero.
+    /// Returns `None` for zero.
     pub fn new(hashes: u128) -> Option<Self> {
         NonZeroU128::new(hashes).map(Self)
     }
 
-    /// The number of hashes.
     pub const fn get(self) -> u128 {
         self.0.get()
     }
 
-    /// The highest difficulty that a proof-of-work hash meets.
+    /// Returns the highest difficulty that a proof-of-work hash meets.
     pub fn of_hash(hash: &[u8; 32]) -> Self {
         let quotient = U256::MAX.checked_div(U256::from_le_bytes(*hash));
         let hashes = quotient.map_or(u128::MAX, |quotient| quotient.saturating_to());
         Self::new(hashes).unwrap_or(Self::MIN)
     }
 
-    /// The consensus rule: `hash * difficulty < 2^256`, with the hash read as a little-endian number.
+    /// Checks the consensus rule `hash * difficulty < 2^256`, with the hash read as a little-endian
+    /// number.
     pub fn is_met_by(self, hash: &[u8; 32]) -> bool {
         let product = U256::from_le_bytes(*hash).checked_mul(U256::from(self.get()));
         product.is_some()
     }
 
-    /// The little-endian target of a stratum job. Miners submit hashes whose last 8 bytes are below it;
-    /// all of those meet a difficulty that fits into 64 bits.
+    /// Returns the little-endian target for a stratum job.
+    ///
+    /// Miners submit hashes whose last 8 bytes are below the target. All such hashes meet the
+    /// difficulty if it fits into 64 bits.
     pub fn target(self) -> [u8; 8] {
         let divisor = u64::try_from(self.get()).unwrap_or(u64::MAX);
         (u64::MAX / divisor).to_le_bytes()
@@ -50,14 +52,14 @@ impl fmt::Display for Difficulty {
     }
 }
 
-/// From a daemon's `wide_difficulty`; its `difficulty` has only the low 64 bits.
+/// Parses a daemon's `wide_difficulty`. The `difficulty` field has only the low 64 bits.
 impl<'de> Deserialize<'de> for Difficulty {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         Self::new(wide(deserializer)?).ok_or_else(|| D::Error::custom("the difficulty is zero"))
     }
 }
 
-/// Reads a number of 128 bits such as `"0x3b9aca00"`.
+/// Deserializes a 128-bit hexadecimal string such as `"0x3b9aca00"`.
 pub(crate) fn wide<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u128, D::Error> {
     let text = String::deserialize(deserializer)?;
     text.strip_prefix("0x")

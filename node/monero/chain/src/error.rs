@@ -1,11 +1,11 @@
-//! Failures of calls to daemons and wallets.
+//! Errors from daemon and wallet calls.
 
 use crate::{TemplateError, TransportError};
 
-/// The most characters of a foreign text that go into an error.
+/// Maximum number of characters of external text included in an error.
 const EXCERPT_CHARS: usize = 200;
 
-/// A call that failed.
+/// A failed daemon or wallet call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("cannot call {method} on {endpoint}: {failure}")]
 pub struct ChainError {
@@ -13,31 +13,29 @@ pub struct ChainError {
     pub endpoint: String,
     /// The RPC method or path.
     pub method: &'static str,
-    /// The cause.
     pub failure: Failure,
 }
 
-/// The cause of a [`ChainError`]. Texts are for people; decide by variants and codes.
+/// The cause of a [`ChainError`]. Messages are for display only; branch on variants and codes.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Failure {
     /// There was no response.
     #[error(transparent)]
     Transport(TransportError),
-    /// The daemon is not synchronized, and did nothing.
+    /// The daemon is not synchronized and did not execute the call.
     #[error("the daemon is not synchronized")]
     Busy,
     /// A `status` other than `OK` and `BUSY`.
     #[error("the status is {0:?}")]
     Status(String),
-    /// A JSON-RPC error. Daemons and wallets use the same codes for different things.
+    /// A JSON-RPC error. The same code has different meanings for daemons and wallets.
     #[error("error {code}: {message:?}")]
     Rpc {
-        /// The code; see [`crate::wallet::code`] for a wallet's.
+        /// See [`crate::wallet::code`] for the wallet's codes.
         code: i64,
-        /// The message.
         message: String,
     },
-    /// The response cannot be decoded, or does not fit the request.
+    /// The response cannot be decoded or does not match the request.
     #[error("invalid response: {0}")]
     InvalidResponse(String),
     /// The request was not sent, because it cannot succeed.
@@ -52,7 +50,7 @@ pub enum Failure {
 }
 
 impl ChainError {
-    /// Whether the call may have had its effect. Only `false` is certain.
+    /// Returns whether the call may have taken effect. Only `false` is conclusive.
     pub fn may_have_executed(&self) -> bool {
         match &self.failure {
             Failure::Transport(error) => error.may_have_executed(),
@@ -64,7 +62,7 @@ impl ChainError {
         }
     }
 
-    /// The code of a JSON-RPC error.
+    /// Returns the code of a JSON-RPC error.
     pub fn code(&self) -> Option<i64> {
         match self.failure {
             Failure::Rpc { code, .. } => Some(code),
@@ -72,7 +70,7 @@ impl ChainError {
         }
     }
 
-    /// The template's block version, if that is why it cannot be mined.
+    /// Returns the template's block version if the error is caused by an unsupported fork.
     pub fn unsupported_fork(&self) -> Option<u8> {
         match self.failure {
             Failure::Template(TemplateError::UnsupportedFork { major_version }) => {
@@ -83,7 +81,7 @@ impl ChainError {
     }
 }
 
-/// The start of a foreign text, on one line.
+/// Truncates external text and replaces its control characters with spaces.
 pub(crate) fn excerpt(text: &str) -> String {
     let start = text.chars().take(EXCERPT_CHARS);
     start.map(|c| if c.is_control() { ' ' } else { c }).collect()

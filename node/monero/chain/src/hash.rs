@@ -1,11 +1,11 @@
-//! Values of 32 bytes, and the hash function of blocks and transactions.
+//! 32-byte value types, and the hash function for blocks and transactions.
 
 use std::{fmt, str::FromStr};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 use sha3::{Digest, Keccak256};
 
-/// The text is not a value of 32 bytes.
+/// The input is not a 32-byte value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("invalid hash or key image: expected 64 hexadecimal digits")]
 pub struct InvalidHash;
@@ -66,12 +66,12 @@ bytes32! {
 }
 
 bytes32! {
-    /// The mark that spending an output leaves. The chain accepts each one once, so two transactions that
-    /// share a key image exclude each other.
+    /// A value that is revealed when an output is spent. The chain accepts each key image once, so
+    /// two transactions that share one are mutually exclusive.
     KeyImage
 }
 
-/// Keccak-256 of the concatenated parts.
+/// Returns the Keccak-256 hash of the concatenated parts.
 pub(crate) fn keccak(parts: &[&[u8]]) -> [u8; 32] {
     let mut hasher = Keccak256::new();
     for part in parts {
@@ -80,7 +80,7 @@ pub(crate) fn keccak(parts: &[&[u8]]) -> [u8; 32] {
     hasher.finalize().into()
 }
 
-/// A length in Monero's variable-length encoding.
+/// Encodes a length as a Monero varint.
 pub(crate) fn varint(length: usize) -> Vec<u8> {
     monero::consensus::serialize(&monero::VarInt(length as u64))
 }

@@ -1,7 +1,7 @@
 //! Monero's addresses, message signatures and block templates, and clients for `monerod` and
 //! `monero-wallet-rpc`.
 //!
-//! Amounts are atomic units of 10^-12 XMR.
+//! Start with [`daemon`] and [`wallet`]. Amounts are in atomic units of 10^-12 XMR.
 //!
 //! | Module | Contents |
 //! |---|---|
@@ -12,12 +12,12 @@
 //!
 //! # Invariants
 //!
-//! - A response's `status` is checked before any other field.
-//!   Decisions depend on codes, flags and chain state, never on the text of an error.
+//! - A response's `status` is checked before any other field. Decisions depend on codes, flags and
+//!   chain state, never on the text of an error.
 //! - A template is used only if its block version is supported and its hashing blob equals the
 //!   daemon's.
-//! - A block is accepted only when the main chain has it.
-//! - The wallet builds transactions and never sends them.
+//! - A block counts as accepted only when it is in the main chain.
+//! - The wallet builds transactions but never broadcasts them.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

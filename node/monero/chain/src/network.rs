@@ -5,7 +5,6 @@ use std::{fmt, str::FromStr};
 /// A Monero network.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Network {
-    /// The network with real money.
     Mainnet,
     /// The network on which forks are tested.
     Testnet,
@@ -15,13 +14,13 @@ pub enum Network {
     Regtest,
 }
 
-/// The text names no network.
+/// The text is not the name of a network.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invalid network {0:?}: expected mainnet, testnet, stagenet or regtest")]
 pub struct UnknownNetwork(pub String);
 
 impl Network {
-    /// The name in configuration files.
+    /// Returns the name used in configuration files.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Mainnet => "mainnet",
@@ -31,7 +30,7 @@ impl Network {
         }
     }
 
-    /// The first byte of standard addresses, subaddresses and integrated addresses.
+    /// Returns the prefix bytes of standard addresses, subaddresses and integrated addresses.
     pub(crate) const fn address_prefixes(self) -> [u8; 3] {
         match self {
             Self::Mainnet | Self::Regtest => [18, 42, 19],
@@ -47,7 +46,7 @@ impl fmt::Display for Network {
     }
 }
 
-/// Also accepts `fakechain`, which is what a daemon calls regtest.
+/// Also accepts `fakechain`, the daemon's name for regtest.
 impl FromStr for Network {
     type Err = UnknownNetwork;
 

@@ -1,4 +1,5 @@
-//! Whom a transaction pays, which only the recipient's view key or the sender's transaction key reveals.
+//! Determines a transaction's recipients, which requires the recipient's view key or the sender's
+//! transaction key.
 //!
 //! An output is accepted only if the recipient's wallet would find it and could spend it.
 
@@ -11,12 +12,13 @@ use monero::{VarInt, consensus::encode::deserialize_partial};
 use crate::hash::{keccak, varint};
 use crate::{Address, AddressKind, Hash, KeyImage, daemon::spent_key_images, wallet::Payee};
 
-/// The type of ring signature: CLSAG with Bulletproofs+.
+/// The RingCT type for CLSAG with Bulletproofs+.
 const BULLETPROOF_PLUS: u8 = 6;
 const ENCRYPTED_PAYMENT_ID: u8 = 1;
 const PAYMENT_ID_DOMAIN: u8 = 0x8d;
 
-/// The private view key of a standard address. It finds payments to the address and cannot spend them.
+/// The private view key of a standard address. It can detect payments to the address but cannot
+/// spend them.
 #[derive(Clone)]
 pub struct ViewKey {
     secret: Scalar,
@@ -24,10 +26,8 @@ pub struct ViewKey {
 }
 
 impl ViewKey {
-    /// Parses the 64 hexadecimal digits that a wallet shows.
-    ///
-    /// # Errors
-    /// When the text is not the private view key of `address`.
+    /// Parses the 64 hexadecimal digits that a wallet shows. Fails unless they are the private view
+    /// key of `address`.
     pub fn parse(text: &str, address: &Address) -> Result<Self, String> {
         let mut bytes = [0; 32];
         hex::decode_to_slice(text.trim(), &mut bytes)
@@ -40,7 +40,7 @@ impl ViewKey {
         }
     }
 
-    /// Whether an address of any kind belongs to this wallet.
+    /// Returns whether an address of any kind belongs to this wallet.
     pub fn owns(&self, address: &Address) -> bool {
         point(address.spend_key).is_some_and(|spend_key| match address.kind() {
             AddressKind::Subaddress => (self.secret * spend_key).compress().0 == address.view_key,
@@ -48,7 +48,8 @@ impl ViewKey {
         })
     }
 
-    /// Whether a miner transaction pays its whole amount to this wallet; `None` if it cannot be decoded.
+    /// Returns whether a miner transaction pays its whole amount to this wallet, or `None` if it
+    /// cannot be decoded.
     pub fn receives_reward(&self, miner_transaction: &[u8]) -> Option<bool> {
         let (prefix, _) = deserialize_partial::<TransactionPrefix>(miner_transaction).ok()?;
         let keys = PublicKeys::of(&prefix);
@@ -56,7 +57,7 @@ impl ViewKey {
         Some(!prefix.outputs.is_empty() && (0..prefix.outputs.len()).all(is_ours))
     }
 
-    /// The secret of an output, if it pays this wallet's primary address.
+    /// Returns an output's secret if the output pays this wallet's primary address.
     fn find(&self, prefix: &TransactionPrefix, keys: &PublicKeys, index: usize) -> Option<Scalar> {
         let mut keys = keys.main.iter().chain(keys.additional.get(index));
         keys.find_map(|key| {
@@ -72,23 +73,20 @@ impl fmt::Debug for ViewKey {
     }
 }
 
-/// What the bytes of a transaction say.
+/// Data decoded from a verified transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Payment {
-    /// Its ID.
     pub id: Hash,
-    /// The key images of its inputs.
+    /// The key images of the inputs.
     pub key_images: Vec<KeyImage>,
-    /// Its fee.
     pub fee_atomic: u64,
 }
 
-/// Checks that a transaction pays exactly these amounts to these payees, without a lock, and everything
-/// else to the wallet of `change`. `key` is as in [`crate::wallet::SignedTransaction`]. Signatures and
-/// range proofs are left to the daemons.
+/// Checks that a transaction pays exactly these amounts to these payees, has no unlock time, and
+/// sends everything else to the wallet of `change`.
 ///
-/// # Errors
-/// What is wrong with the transaction.
+/// `key` has the format described in [`crate::wallet::SignedTransaction`]. Signatures and range
+/// proofs are left for the daemons to verify.
 pub fn verify_payment(
     blob: &[u8],
     key: &[u8],
@@ -123,7 +121,7 @@ pub fn verify_payment(
     })
 }
 
-/// The fee of a whole or pruned transaction.
+/// Returns the fee of a full or pruned transaction.
 pub(crate) fn fee_atomic(blob: &[u8]) -> Option<u64> {
     let (_, length) = deserialize_partial::<TransactionPrefix>(blob).ok()?;
     let (fee, _) = deserialize_partial::<VarInt>(blob.get(length + 1..)?).ok()?;
@@ -181,7 +179,7 @@ impl<'a> Transaction<'a> {
         })
     }
 
-    /// The amount of an output, if its commitment is to that amount.
+    /// Decrypts an output's amount, and returns it only if it matches the output's commitment.
     fn amount(&self, index: usize, output_secret: Scalar) -> Option<u64> {
         let secret = &output_secret.as_bytes()[..];
         let pad = keccak(&[b"amount", secret]);
@@ -203,7 +201,7 @@ impl<'a> Transaction<'a> {
 /// The keys that a transaction publishes for its recipients.
 struct PublicKeys {
     main: Option<[u8; 32]>,
-    /// One for each output, or none.
+    /// Either one key per output, or empty.
     additional: Vec<[u8; 32]>,
 }
 
@@ -226,7 +224,8 @@ fn shared_secret(secret: Scalar, public: EdwardsPoint) -> [u8; 32] {
     (secret * public).mul_by_cofactor().compress().0
 }
 
-/// The secret of an output, if it pays this spend key. Wallets skip an output with a wrong view tag.
+/// Returns an output's secret if the output pays this spend key. The view tag must match too,
+/// because wallets skip outputs with a wrong one.
 fn output_secret(
     prefix: &TransactionPrefix,
     index: usize,

@@ -1,13 +1,13 @@
-//! A private Monero chain for tests and the demo: the real `monerod --regtest --offline` and
-//! `monero-wallet-rpc`, on loopback.
+//! A private Monero chain for tests and the demo, running the real `monerod --regtest --offline`
+//! and `monero-wallet-rpc` on loopback.
 //!
-//! The programs must be on the `PATH` (Debian's package is `monero`). They are killed when their handle is
-//! dropped or this process dies. Each requires a login, which is derived from its directory and protects
-//! nothing.
+//! The programs must be on the `PATH` (the Debian package is `monero`). They are killed when their
+//! handle is dropped or this process dies. Each requires a login, which is derived from its
+//! directory and provides no security.
 //!
 //! Every block costs one RandomX hash, and creating or opening a wallet takes 5 to 15 seconds.
-//! So share one chain among the checks of a test, create wallets concurrently, and pay [`address`] where
-//! no wallet is needed.
+//! Tests should therefore share one chain among their checks, create wallets concurrently, and pay
+//! to [`address`] where no wallet is needed.
 
 mod chain;
 mod process;
@@ -22,20 +22,21 @@ pub use wallet::{RegtestWallet, SigningKey};
 
 use crate::{Address, COINBASE_LOCK_BLOCKS, ChainError, Network, hash::keccak};
 
-/// The number of blocks after which a transaction can be built: a ring needs 16 unlocked outputs.
+/// Number of blocks needed before a transaction can be built, because a ring needs 16 unlocked
+/// outputs.
 pub const BLOCKS_FOR_RINGS: u64 = COINBASE_LOCK_BLOCKS + 16;
 
-/// The number of blocks before a pool's first one, so that a transaction can be built at any later time.
-/// The wallet draws 75 different decoys, and never finishes on a chain that has barely more outputs.
+/// Number of blocks to mine before a pool's first block, so that transactions can always be built
+/// later. The wallet draws 75 distinct decoys, and never finishes on a chain with barely more
+/// outputs than that.
 pub const BLOCKS_BEFORE_MINING: u64 = 40;
-/// The limit for each call and each wait.
+/// Timeout for each call and each wait.
 const TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
-/// Why a step on the private chain failed.
+/// An error from an operation on the private chain.
 #[derive(Debug, thiserror::Error)]
 pub enum RegtestError {
-    /// A call failed.
     #[error(transparent)]
     Chain(#[from] ChainError),
     /// A file, port or process cannot be created.
@@ -44,23 +45,18 @@ pub enum RegtestError {
     /// A program exited before it responded.
     #[error("cannot start {program} (is the package monero installed?); its output ends: {output}")]
     Exited {
-        /// The program.
         program: &'static str,
-        /// The end of its output.
+        /// The last part of the program's output.
         output: String,
     },
-    /// A condition did not come true.
     #[error("timed out waiting for {0}")]
     TimedOut(String),
-    /// The chain does not allow the step.
+    /// The operation is not possible in the chain's current state.
     #[error("{0}")]
     Impossible(&'static str),
 }
 
-/// Polls `check` until it returns a value.
-///
-/// # Errors
-/// When `check` fails, or after two minutes.
+/// Polls `check` until it returns a value. Fails if `check` fails, or after two minutes.
 pub async fn wait_for<T, F>(what: &str, mut check: impl FnMut() -> F) -> Result<T, RegtestError>
 where
     F: Future<Output = Result<Option<T>, ChainError>>,
@@ -75,7 +71,8 @@ where
     Err(RegtestError::TimedOut(what.to_owned()))
 }
 
-/// A standard address for each number. Anybody can derive its keys, so it must never receive real money.
+/// Derives a standard address from a number. Anyone can derive its keys, so it must never receive
+/// real money.
 pub fn address(number: u64) -> Address {
     let key = |role: &[u8]| {
         let bytes = keccak(&[role, &number.to_le_bytes()]);
@@ -86,7 +83,7 @@ pub fn address(number: u64) -> Address {
     Address::parse(&address.to_string(), Network::Regtest).expect("an address of valid keys")
 }
 
-/// The integrated address of a standard address and a payment ID.
+/// Builds an integrated address from a standard address and a payment ID.
 pub fn integrated_address(standard: &Address, payment_id: u64) -> Address {
     let [_, _, prefix] = Network::Regtest.address_prefixes();
     let (spend, view) = (&standard.spend_key[..], &standard.view_key[..]);

@@ -49,7 +49,7 @@ impl Rpc {
             .ok_or_else(|| self.invalid(method, "it has neither a result nor an error"))
     }
 
-    /// Unknown fields are ignored, because releases add them.
+    /// Deserializes a result. Unknown fields are ignored because new Monero releases add them.
     pub(crate) fn decode<T: DeserializeOwned>(
         &self,
         method: &'static str,

@@ -1,39 +1,37 @@
-//! Message signatures, as the wallets' `sign` command creates them (`wallet2::verify` in Monero).
+//! Verifies message signatures created by the wallets' `sign` command (see `wallet2::verify` in
+//! Monero).
 
 use curve25519_dalek::{EdwardsPoint, Scalar, traits::IsIdentity};
 
 use crate::hash::{keccak, varint};
 use crate::{Address, address::public_key};
 
-/// Monero hashes the terminating zero as well.
+/// Monero includes the NUL terminator in the hash.
 const DOMAIN: &[u8] = b"MoneroMessageSignature\0";
-/// `SigV2` and 64 bytes in base58.
+/// The `SigV2` prefix plus 64 bytes in base58.
 const SIGNATURE_CHARS: usize = 93;
 
-/// Why a signature does not prove ownership. The messages are for the person who entered it.
+/// The reason a signature does not prove ownership. The messages are shown to users.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum SignatureError {
-    /// It is not a signature.
     #[error("invalid signature: expected 93 characters that begin with SigV2 or SigV1")]
     Malformed,
-    /// It is valid, but view keys are shared with auditors and wallet servers.
+    /// Valid, but made with the view key, which is commonly shared with auditors and wallet
+    /// servers.
     #[error(
         "the signature was created with the view key, which does not prove ownership: sign with the \
          spend key"
     )]
     ViewKey,
-    /// It is for another message or address.
+    /// Signed for a different message or address.
     #[error(
         "the signature does not match this message and address; a subaddress must sign for itself"
     )]
     Mismatch,
 }
 
-/// Checks that the spend key of `address` has signed `message`. Blanks in `signature` are ignored,
-/// because terminals wrap it.
-///
-/// # Errors
-/// When the signature is malformed, does not match, or was created with the view key.
+/// Verifies that `message` was signed with the spend key of `address`. Whitespace in `signature` is
+/// ignored because terminals wrap it.
 pub fn verify_signature(
     address: &Address,
     message: &[u8],

@@ -1,7 +1,8 @@
-//! Block templates, and the work that each connection derives from one.
+//! Block templates and the per-connection work derived from them.
 //!
-//! Every connection has its own extra nonce in the miner transaction, which leaves all four bytes of the
-//! nonce to the miner or its proxy. A [`Work`] costs a few Keccak hashes and does not copy the block.
+//! Each connection has its own extra nonce in the miner transaction, which leaves all four nonce
+//! bytes to the miner or its proxy. Deriving a [`Work`] costs a few Keccak hashes and does not copy
+//! the block.
 
 use std::ops::{Range, RangeInclusive};
 
@@ -13,15 +14,14 @@ use crate::{Difficulty, Hash};
 
 /// The block versions whose layout and proof of work this crate implements. Version 17 changes both.
 pub const SUPPORTED: RangeInclusive<u8> = 12..=16;
-/// The size of the space that templates reserve in the miner transaction.
+/// Size of the space that templates reserve in the miner transaction.
 pub const EXTRA_NONCE_BYTES: usize = 16;
-/// The size of the nonce.
 pub const NONCE_BYTES: usize = 4;
-/// The tag of the field of a transaction's `extra` that holds the reserved space.
+/// Tag of the `extra` field that holds the reserved space.
 const EXTRA_NONCE_TAG: u8 = 2;
 
-/// What distinguishes one connection's work from all other work on the same template. A daemon may give
-/// the same template to several nodes, so it must be unique in the cluster.
+/// Distinguishes one connection's work from all other work on the same template. Must be unique
+/// across the cluster, because a daemon may serve the same template to several nodes.
 pub type ExtraNonce = [u8; EXTRA_NONCE_BYTES];
 /// The nonce in the byte order of the blob and of a miner's `submit`.
 pub type Nonce = [u8; NONCE_BYTES];
@@ -34,10 +34,8 @@ pub enum Algorithm {
 }
 
 impl Algorithm {
-    /// The algorithm of blocks with this major version.
-    ///
-    /// # Errors
-    /// [`TemplateError::UnsupportedFork`] outside [`SUPPORTED`].
+    /// Returns the algorithm for a block major version, or [`TemplateError::UnsupportedFork`]
+    /// outside [`SUPPORTED`].
     pub fn of_version(major_version: u8) -> Result<Self, TemplateError> {
         match SUPPORTED.contains(&major_version) {
             true => Ok(Self::RandomX),
@@ -45,7 +43,7 @@ impl Algorithm {
         }
     }
 
-    /// Its name in stratum messages.
+    /// Returns the name used in stratum messages.
     pub const fn name(self) -> &'static str {
         match self {
             Self::RandomX => "rx/0",
@@ -53,7 +51,7 @@ impl Algorithm {
     }
 }
 
-/// Why a daemon's template cannot be mined.
+/// The reason a daemon's template cannot be mined.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum TemplateError {
     /// The network has upgraded, or the daemon is at the start of the chain.
@@ -63,10 +61,9 @@ pub enum TemplateError {
         SUPPORTED.end()
     )]
     UnsupportedFork {
-        /// The template's version.
         major_version: u8,
     },
-    /// Work derived from it would not be valid.
+    /// Work derived from the template would be invalid.
     #[error("the template has an unknown layout: {0}")]
     UnknownLayout(&'static str),
 }
@@ -74,21 +71,20 @@ pub enum TemplateError {
 /// The result of `get_block_template`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct RawTemplate {
-    /// The block, in hexadecimal.
+    /// The hex-encoded block.
     pub blocktemplate_blob: String,
-    /// The input of the proof of work, in hexadecimal.
+    /// The hex-encoded proof-of-work input.
     pub blockhashing_blob: String,
-    /// The offset of the reserved space in the block.
+    /// Offset of the reserved space in the block.
     pub reserved_offset: usize,
     /// The network difficulty.
     pub wide_difficulty: Difficulty,
-    /// The block's height.
     pub height: u64,
     /// The block's reward, including fees.
     pub expected_reward: u64,
     /// The RandomX key.
     pub seed_hash: Hash,
-    /// The next RandomX key in hexadecimal, or empty.
+    /// The next RandomX key, hex-encoded, or empty.
     #[serde(default)]
     pub next_seed_hash: String,
 }
@@ -96,39 +92,32 @@ pub struct RawTemplate {
 /// A block that lacks only an extra nonce and a nonce.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BlockTemplate {
-    /// The block's version.
     pub major_version: u8,
-    /// Its proof of work.
     pub algorithm: Algorithm,
-    /// Its height.
     pub height: u64,
-    /// The ID of its parent.
     pub prev_hash: Hash,
-    /// Its timestamp, in seconds since the Unix epoch.
+    /// Seconds since the Unix epoch.
     pub timestamp: u64,
     /// The network difficulty.
     pub difficulty: Difficulty,
-    /// What it pays, including fees.
+    /// The block reward, including fees.
     pub reward_atomic: u64,
     /// The RandomX key.
     pub seed_hash: Hash,
     /// The next RandomX key, during the 64 blocks before it changes.
     pub next_seed_hash: Option<Hash>,
-    /// The number of its transactions, without the miner transaction.
+    /// Number of transactions, excluding the miner transaction.
     pub transaction_count: usize,
     blob: Vec<u8>,
-    /// The miner transaction without its last byte. The header ends where it starts.
+    /// Byte range of the miner transaction without its last byte. Starts where the header ends.
     miner_prefix: Range<usize>,
     reserved_offset: usize,
-    /// The siblings on the path from the miner transaction to the root of the transaction tree.
+    /// Merkle siblings on the path from the miner transaction to the root.
     branch: Vec<[u8; 32]>,
 }
 
 impl BlockTemplate {
-    /// Decodes a template, and checks that its hashing blob equals the daemon's.
-    ///
-    /// # Errors
-    /// When the block's version or layout is unknown.
+    /// Decodes a template and checks that the derived hashing blob matches the daemon's.
     pub fn new(raw: &RawTemplate) -> Result<Self, TemplateError> {
         use TemplateError::UnknownLayout;
         let blob = hex::decode(&raw.blocktemplate_blob).unwrap_or_default();
@@ -171,13 +160,13 @@ impl BlockTemplate {
         }
     }
 
-    /// The offset of the nonce in the block and in the hashing blob. Miners assume 39, which it is while
-    /// the timestamp has five bytes.
+    /// Returns the offset of the nonce in both the block and the hashing blob. Miners assume 39,
+    /// which holds as long as the timestamp encodes to five bytes.
     pub fn nonce_offset(&self) -> usize {
         self.miner_prefix.start - NONCE_BYTES
     }
 
-    /// The work for one extra nonce.
+    /// Derives the work for an extra nonce.
     pub fn work(&self, extra_nonce: &ExtraNonce) -> Work {
         let prefix = keccak(&[
             &self.blob[self.miner_prefix.start..self.reserved_offset],
@@ -195,7 +184,7 @@ impl BlockTemplate {
         }
     }
 
-    /// The complete block for a solution.
+    /// Assembles the complete block for a solution.
     pub fn block(&self, extra_nonce: &ExtraNonce, nonce: Nonce) -> Block {
         let mut blob = self.blob.clone();
         blob[self.nonce_offset()..][..NONCE_BYTES].copy_from_slice(&nonce);
@@ -204,7 +193,7 @@ impl BlockTemplate {
     }
 }
 
-/// The input of the proof of work for one extra nonce.
+/// The proof-of-work input for one extra nonce.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Work {
     blob: Vec<u8>,
@@ -212,19 +201,19 @@ pub struct Work {
 }
 
 impl Work {
-    /// The `blob` of a stratum job. Its nonce is the template's, which is zero.
+    /// Returns the `blob` of a stratum job. It carries the template's nonce, which is zero.
     pub fn blob(&self) -> &[u8] {
         &self.blob
     }
 
-    /// The bytes that RandomX hashes for a nonce.
+    /// Returns the RandomX input for `nonce`.
     pub fn hashing_blob(&self, nonce: Nonce) -> Vec<u8> {
         let mut blob = self.blob.clone();
         blob[self.nonce_offset..][..NONCE_BYTES].copy_from_slice(&nonce);
         blob
     }
 
-    /// The ID of the block with this nonce. It is not the proof-of-work hash.
+    /// Returns the block ID for `nonce`. This is not the proof-of-work hash.
     pub fn block_id(&self, nonce: Nonce) -> Hash {
         Hash(keccak(&[&varint(self.blob.len()), &self.hashing_blob(nonce)]))
     }
@@ -233,15 +222,12 @@ impl Work {
 /// A block to submit.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Block {
-    /// Its ID.
     pub id: Hash,
-    /// Its height.
     pub height: u64,
-    /// Its bytes.
     pub blob: Vec<u8>,
 }
 
-/// Whether `offset` is the start of an empty extra nonce field inside `extra`.
+/// Returns whether `offset` is the start of a zeroed extra nonce field inside `extra`.
 fn is_reserved(blob: &[u8], extra: Range<usize>, offset: usize) -> bool {
     let field = offset.saturating_sub(2)..offset.saturating_add(EXTRA_NONCE_BYTES);
     let is_inside = extra.start <= field.start && field.end <= extra.end;
@@ -250,10 +236,10 @@ fn is_reserved(blob: &[u8], extra: Range<usize>, offset: usize) -> bool {
             if usize::from(*size) >= EXTRA_NONCE_BYTES && space.iter().all(|byte| *byte == 0))
 }
 
-/// The siblings of the first leaf. Monero pairs only as many leaves, from the end, as it takes to reach a
-/// power of two.
+/// Returns the Merkle siblings of the first leaf. Monero pairs only as many trailing leaves as are
+/// needed to reach a power of two.
 fn branch(others: impl Iterator<Item = [u8; 32]>) -> Vec<[u8; 32]> {
-    // No sibling depends on the first leaf, so any value can stand for it.
+    // No sibling depends on the first leaf, so a placeholder is enough.
     let mut level: Vec<[u8; 32]> = std::iter::once([0; 32]).chain(others).collect();
     let mut siblings = Vec::new();
     while level.len() > 1 {

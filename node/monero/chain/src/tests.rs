@@ -16,7 +16,7 @@ use serde_json::Value;
 use crate::transport::{BoxFuture, Bytes};
 use crate::{Daemon, Transport, TransportError};
 
-/// A line of `testdata/exchanges.jsonl`.
+/// Returns the named exchange from `testdata/exchanges.jsonl`.
 fn recorded(name: &str) -> Value {
     let lines = include_str!("../testdata/exchanges.jsonl").lines();
     let mut exchanges = lines.map(|line| serde_json::from_str::<Value>(line).unwrap());
@@ -61,7 +61,7 @@ impl Transport for Script {
     }
 }
 
-/// A daemon that gives these recorded responses.
+/// Creates a daemon that replays the named recorded responses.
 fn daemon(names: &[&str]) -> Daemon {
     Daemon::new(Script::new("a", names.iter().map(|name| response(name))))
 }

@@ -1,4 +1,4 @@
-//! How requests reach a daemon or wallet: over HTTP, or through another node.
+//! Transports that carry requests to a daemon or wallet, over HTTP or through another node.
 
 mod digest;
 mod endpoint;
@@ -9,19 +9,19 @@ pub use endpoint::{InvalidEndpoint, Login};
 pub use futures_util::future::BoxFuture;
 pub use http::HttpTransport;
 
-/// The largest response. A wallet's list of 50,000 outputs has about this size.
+/// Maximum response size. A wallet's list of 50,000 outputs is about this large.
 pub const RESPONSE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// Delivers requests to one daemon or wallet.
 pub trait Transport: Send + Sync + 'static {
-    /// The name in errors and status reports, such as `127.0.0.1:18081`. It contains no credentials, and
-    /// identifies a member of a [`crate::DaemonSet`].
+    /// Returns the name used in errors and status reports, such as `127.0.0.1:18081`. It contains
+    /// no credentials and identifies a member of a [`crate::DaemonSet`].
     fn name(&self) -> &str;
 
-    /// Posts a JSON body to a path such as `/json_rpc`, and returns the body of the response.
+    /// Posts a JSON body to a path such as `/json_rpc` and returns the response body.
     ///
-    /// An implementation must finish within a timeout, return at most [`RESPONSE_BYTES_MAX`] bytes, and
-    /// never repeat a request that may have been executed.
+    /// Implementations must finish within a timeout, return at most [`RESPONSE_BYTES_MAX`] bytes,
+    /// and never retry a request that may have been executed.
     fn post<'a>(
         &'a self,
         path: &'a str,
@@ -29,13 +29,13 @@ pub trait Transport: Send + Sync + 'static {
     ) -> BoxFuture<'a, Result<Bytes, TransportError>>;
 }
 
-/// Why a request got no response.
+/// The reason a request got no response.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TransportError {
-    /// The request was certainly not executed.
+    /// The request was definitely not executed.
     #[error("{0}")]
     NotSent(String),
-    /// The server requires a login that is missing or wrong. The request was not executed.
+    /// The credentials are missing or wrong. The request was not executed.
     #[error("the login is missing or wrong; it must match the server's --rpc-login")]
     Denied,
     /// The request may have been executed.
@@ -44,7 +44,7 @@ pub enum TransportError {
 }
 
 impl TransportError {
-    /// Whether the request may have had its effect. Only `false` is certain.
+    /// Returns whether the request may have taken effect. Only `false` is definitive.
     pub fn may_have_executed(&self) -> bool {
         matches!(self, Self::OutcomeUnknown(_))
     }

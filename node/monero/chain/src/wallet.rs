@@ -1,7 +1,7 @@
-//! The client for `monero-wallet-rpc`, which must have a wallet open. Only account 0 is used.
+//! Client for `monero-wallet-rpc`, which must have a wallet open. Only account 0 is used.
 //!
-//! The wallet never sends. In particular there is no `relay_tx`: for a transaction that is already in a
-//! block, it adds the change to the balance a second time.
+//! The wallet never broadcasts. In particular, `relay_tx` is not used: for a transaction that is
+//! already in a block, it adds the change to the balance a second time.
 
 mod types;
 
@@ -42,10 +42,11 @@ pub mod code {
     pub const NO_DAEMON_CONNECTION: i64 = -38;
 }
 
-/// A wallet. Clones share the transport.
+/// A wallet client. Clones share the transport.
 ///
-/// The wallet executes one call at a time, and responds from its cache when its daemon is unreachable:
-/// compare [`Self::tip_height`] with a daemon's before trusting balances and outputs.
+/// The wallet executes one call at a time and responds from its cache when its daemon is
+/// unreachable. Compare [`Self::tip_height`] with a daemon's height before trusting balances and
+/// outputs.
 #[derive(Clone)]
 pub struct Wallet {
     rpc: Rpc,
@@ -53,37 +54,39 @@ pub struct Wallet {
 }
 
 impl Wallet {
-    /// A client over this transport. Building a transaction takes seconds, so allow a long timeout.
+    /// Creates a client. Building a transaction takes seconds, so the transport needs a long
+    /// timeout.
     pub fn new(transport: Arc<dyn Transport>, network: Network) -> Self {
         let role = "wallet";
         let rpc = Rpc { role, transport };
         Self { rpc, network }
     }
 
-    /// The name of its transport.
+    /// Returns the transport's name.
     pub fn name(&self) -> &str {
         self.rpc.transport.name()
     }
 
-    /// Its network.
     pub fn network(&self) -> Network {
         self.network
     }
 
-    /// Its private view key, for [`crate::ViewKey::parse`].
+    /// Returns the private view key, for [`crate::ViewKey::parse`].
     pub async fn view_key(&self) -> Result<String, ChainError> {
         self.field("query_key", json!({"key_type": "view_key"}), "key").await
     }
 
-    /// Its primary address. The call fails if the address is for another network.
+    /// Returns the primary address. Fails if it belongs to another network.
     pub async fn address(&self) -> Result<Address, ChainError> {
         let params = json!({"account_index": 0, "address_index": [0]});
         self.address_from("get_address", params).await
     }
 
-    /// Fails with [`code::DENIED`] or [`code::WATCH_ONLY`] if it can never build a transaction.
+    /// Fails with [`code::DENIED`] or [`code::WATCH_ONLY`] if the wallet can never build a
+    /// transaction.
     ///
-    /// `describe_transfer` checks both before its parameters, and neither signs nor reveals a key.
+    /// Uses `describe_transfer`, which checks both conditions before its parameters and neither
+    /// signs nor reveals a key.
     pub async fn check_can_sign(&self) -> Result<(), ChainError> {
         let Err(error) = self.command("describe_transfer", json!({})).await else {
             return Ok(());
@@ -94,34 +97,36 @@ impl Wallet {
         }
     }
 
-    /// The height of the newest block that it has scanned. The wallet's own `height` is one more.
+    /// Returns the height of the newest scanned block, which is one less than the wallet's own
+    /// `height`.
     pub async fn tip_height(&self) -> Result<u64, ChainError> {
         let count: u64 = self.field("get_height", json!({}), "height").await?;
         Ok(count.saturating_sub(1))
     }
 
-    /// Scans the blocks that its daemon has gained.
+    /// Scans new blocks from the wallet's daemon.
     pub async fn refresh(&self) -> Result<(), ChainError> {
         self.command("refresh", json!({})).await
     }
 
-    /// Its balance, without frozen outputs.
+    /// Returns the balance, excluding frozen outputs.
     pub async fn balance(&self) -> Result<Balance, ChainError> {
         self.call("get_balance", json!({"account_index": 0})).await
     }
 
-    /// The outputs that it believes to be unspent, including locked and frozen ones. Outputs that a
-    /// transaction in the pool spends are among them.
+    /// Returns the outputs that the wallet considers unspent, including locked and frozen ones and
+    /// those spent by a mempool transaction.
     pub async fn unspent_outputs(&self) -> Result<Vec<Output>, ChainError> {
         self.outputs("available").await
     }
 
-    /// The outputs that it believes to be spent.
+    /// Returns the outputs that the wallet considers spent.
     pub async fn spent_outputs(&self) -> Result<Vec<Output>, ChainError> {
         self.outputs("unavailable").await
     }
 
-    /// Excludes an output from transactions. A crash before [`Self::store`] undoes it.
+    /// Excludes an output from transactions. The flag is lost if the wallet crashes before
+    /// [`Self::store`].
     pub async fn freeze(&self, key_image: KeyImage) -> Result<(), ChainError> {
         self.command("freeze", json!({"key_image": key_image})).await
     }
@@ -131,15 +136,14 @@ impl Wallet {
         self.command("thaw", json!({"key_image": key_image})).await
     }
 
-    /// Whether an output is frozen.
     pub async fn is_frozen(&self, key_image: KeyImage) -> Result<bool, ChainError> {
         self.field("frozen", json!({"key_image": key_image}), "frozen").await
     }
 
-    /// Builds and signs one transaction without sending it, so a failed call has spent nothing.
+    /// Builds and signs one transaction without sending it, so a failed call spends nothing.
     ///
-    /// The wallet reserves nothing and chooses among its unfrozen outputs each time. Two builds of one
-    /// payout can both be executed unless they share a key image.
+    /// The wallet reserves nothing and selects from its unfrozen outputs on each call. Two builds
+    /// of the same payout can both execute unless they share a key image.
     pub async fn build_transaction(
         &self,
         payees: &[Payee],
@@ -161,8 +165,8 @@ impl Wallet {
         built.checked(total).map_err(|problem| self.rpc.invalid(METHOD, problem))
     }
 
-    /// Its transactions in these blocks, by height. The wallet does not know whom a transaction paid
-    /// that it did not send itself.
+    /// Returns the wallet's transactions in the given blocks, sorted by height. Destinations are
+    /// known only for transactions that this wallet sent itself.
     pub async fn transfers(
         &self,
         heights: RangeInclusive<u64>,
@@ -174,7 +178,7 @@ impl Wallet {
             #[serde(default)]
             out: Vec<Transfer>,
         }
-        // The wallet's lower limit is exclusive.
+        // `min_height` is exclusive.
         let params = json!({
             "account_index": 0, "in": true, "out": true, "filter_by_height": true,
             "min_height": heights.start().saturating_sub(1), "max_height": heights.end(),
@@ -185,7 +189,7 @@ impl Wallet {
         Ok(incoming)
     }
 
-    /// Writes its state to its file.
+    /// Saves the wallet's state to its file.
     pub async fn store(&self) -> Result<(), ChainError> {
         self.command("store", json!({})).await
     }
@@ -245,7 +249,7 @@ impl fmt::Debug for Wallet {
     }
 }
 
-/// The sum of the amounts, if one transaction can pay them.
+/// Returns the sum of the amounts, or an error if the payees do not fit into one transaction.
 fn total_of(payees: &[Payee]) -> Result<u64, &'static str> {
     if payees.is_empty() || payees.len() > PAYEES_MAX as usize {
         return Err("a transaction has 1 to 15 payees");
@@ -272,7 +276,8 @@ impl Built {
             return Err("the amount differs from the request");
         }
         let blob = hex::decode(self.tx_blob).unwrap_or_default();
-        // Payouts execute once because of their key images, so these come from the bytes that are sent.
+        // Key images ensure that a payout executes only once, so they are read from the bytes that
+        // will be sent.
         let key_images = crate::daemon::spent_key_images(&blob)
             .filter(|key_images| !key_images.is_empty())
             .ok_or("it has no signed transaction; the wallet may be view-only")?;

@@ -1,7 +1,7 @@
-//! A found block on its way to the network.
+//! Submits a found block to the network.
 //!
-//! It is sent to all daemons until a main chain has it or another block takes its place. Daemons know
-//! blocks by their ID, so sending one twice changes nothing.
+//! The block is sent to all daemons until it is in a main chain or another block takes its height.
+//! Daemons identify blocks by ID, so resubmission is idempotent.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,15 +13,15 @@ use tokio::time::Instant;
 
 use crate::jobs::{Job, JobBoard};
 
-/// Operators filter the whole mining server by the name `raftpool_stratum`.
+/// Operators filter all mining server logs by the `raftpool_stratum` prefix.
 const LOG_TARGET: &str = "raftpool_stratum::monero::block";
 
 const BACKOFF_FIRST: Duration = Duration::from_millis(100);
 const BACKOFF_MAX: Duration = Duration::from_secs(2);
-/// Without a daemon the tip is unknown. After five block times it has almost certainly changed.
+/// Maximum time spent resubmitting. Without a daemon the tip is unknown, but after five block times
+/// it has almost certainly changed.
 const SUBMITTING_MAX: Duration = Duration::from_secs(10 * 60);
 
-/// One block's submission.
 pub(crate) struct Submission {
     pub(crate) block: Block,
     pub(crate) job: Job,
@@ -35,7 +35,7 @@ impl Submission {
         let (id, begun) = (self.block.id, Instant::now());
         let mut backoff = BACKOFF_FIRST;
         loop {
-            // Decided first, because the new tip may be this very block.
+            // Evaluated before submitting, because afterwards the new tip may be this block.
             let is_last = !self.board.is_on_tip(&self.job) || begun.elapsed() > SUBMITTING_MAX;
             match self.daemons.submit_block(&self.block).await.outcome() {
                 Ok(BlockOutcome::Accepted(_)) => {
@@ -64,7 +64,7 @@ impl Submission {
                         height of a found block");
                     return;
                 }
-                // The daemons may not have its parent yet.
+                // The daemons may not have the parent yet.
                 Ok(BlockOutcome::NotInMainChain) => (self.count)("refused_for_now"),
                 Ok(BlockOutcome::Unverified(error)) | Err(error) if is_last => {
                     (self.count)("given_up");

@@ -1,4 +1,4 @@
-//! Monero as the mining server sees it.
+//! Implements the mining server's coin traits for Monero.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -25,27 +25,27 @@ use crate::session::Session;
 use crate::templates::Templates;
 use crate::work::{Work, share_difficulty};
 
-/// The server as the Monero protocol sees it.
+/// The mining server's context, specialized for Monero.
 pub(crate) type Context = raftpool_stratum::Context<Monero>;
 
-/// What a mining server needs for Monero.
+/// Monero-specific dependencies of the mining server.
 pub struct MoneroParts {
-    /// The source of templates and the destination of blocks. The caller polls it, at
+    /// Provides templates and receives blocks. The caller must poll it every
     /// [`TIP_POLL_INTERVAL`](crate::TIP_POLL_INTERVAL).
     pub daemons: DaemonSet,
-    /// It needs one thread for each verifier thread. The server sets its seeds.
+    /// Needs one thread per verifier thread. The server sets its seeds.
     pub hasher: Arc<dyn Hasher>,
     /// The standard address that blocks pay to.
     pub pool_address: Address,
     /// The network that miners' addresses must belong to.
     pub network: Network,
-    /// The host and port that a draining node sends its miners to. XMRig uses them instead of its pool's
-    /// URL until it restarts. With `None`, miners reconnect to their own URLs.
+    /// The host and port that a draining node redirects its miners to. XMRig uses them instead of
+    /// its configured pool URL until it restarts. With `None`, miners reconnect to their own URLs.
     pub reconnect_to: Option<(String, u16)>,
 }
 
-/// The settings that a Monero pool should start with. A RandomX hash takes up to 60 ms, so shares are
-/// rarer and queues shorter than in [`StratumConfig::new`].
+/// Returns the default settings for a Monero pool. A RandomX hash takes up to 60 ms, so shares are
+/// less frequent and queues shorter than in [`StratumConfig::new`].
 pub fn default_config(listen: Vec<SocketAddr>) -> StratumConfig {
     StratumConfig {
         starting_difficulty: 50_000,
@@ -61,11 +61,14 @@ pub fn default_config(listen: Vec<SocketAddr>) -> StratumConfig {
     }
 }
 
-/// Starts the mining server for Monero. It serves jobs as soon as a daemon and the hasher are available.
+/// Starts the mining server for Monero. It serves jobs as soon as a daemon and the hasher are
+/// available.
+///
 /// Must be called within a tokio runtime.
 ///
 /// # Errors
-/// As [`StratumServer::start`].
+///
+/// See [`StratumServer::start`].
 pub async fn start(
     config: StratumConfig,
     parts: StratumParts,
@@ -88,7 +91,7 @@ pub async fn start(
     Ok((server, Feed(board)))
 }
 
-/// The coin.
+/// Monero's implementation of the coin traits.
 pub(crate) struct Monero {
     templates: Templates,
     pub(crate) identity: NodeIdentity,
@@ -102,7 +105,7 @@ impl Monero {
 
     fn payee(&self, text: &str) -> Result<Address, String> {
         Address::parse(text, self.templates.network).map_err(|error| {
-            // The server begins the message with "invalid address".
+            // The server already prefixes the message with "invalid address".
             let problem = error.to_string().replace("invalid Monero address: ", "");
             format!("{problem} (this port is for Monero)")
         })

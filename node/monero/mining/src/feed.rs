@@ -1,4 +1,4 @@
-//! What the rest of the node sees of Monero's jobs.
+//! Read-only view of Monero's jobs for the rest of the node.
 
 use std::fmt;
 use std::sync::Arc;
@@ -8,28 +8,28 @@ use raftpool_monero_chain::{BlockTemplate, ChainError, TemplateError};
 
 use crate::jobs::JobBoard;
 
-/// Whether miners get jobs, and if not, why. Every condition ends by itself when its cause does.
+/// Whether jobs are being served and, if not, why. Each failure state clears automatically with its
+/// cause.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Condition {
     /// The node is waiting for its first template and for the hasher.
     Starting,
-    /// Miners get jobs.
+    /// Jobs are being served.
     Mining,
     /// No daemon provides a template.
     NoDaemon(ChainError),
     /// This release cannot mine the daemon's template.
     Unsupported(TemplateError),
-    /// Shares could not be verified.
+    /// The hasher is down, so shares cannot be verified.
     HasherUnavailable,
 }
 
 impl Condition {
-    /// Whether miners get jobs.
     pub fn is_mining(&self) -> bool {
         *self == Self::Mining
     }
 
-    /// Why there are no jobs, for miners: it names no daemon.
+    /// Returns the miner-facing reason that there are no jobs. It does not name any daemon.
     pub(crate) fn message_for_miners(&self) -> Option<&'static str> {
         Some(match self {
             Self::Mining => return None,
@@ -43,7 +43,7 @@ impl Condition {
     }
 }
 
-/// A sentence for operators.
+/// Formats the status for operators.
 impl fmt::Display for Condition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -61,22 +61,21 @@ impl fmt::Display for Condition {
 pub struct Feed(pub(crate) Arc<JobBoard>);
 
 impl Feed {
-    /// Whether miners get jobs.
     pub fn condition(&self) -> Condition {
         self.0.condition()
     }
 
-    /// The template of the newest job; `None` without jobs.
+    /// Returns the template of the newest job, or `None` if there are no jobs.
     pub fn template(&self) -> Option<Arc<BlockTemplate>> {
         self.0.current().map(|job| job.template.clone())
     }
 
-    /// The reward of the newest job without fees.
+    /// Returns the newest job's reward, excluding fees.
     pub fn base_reward_atomic(&self) -> Option<u64> {
         self.0.current().map(|job| job.base_reward_atomic)
     }
 
-    /// The time since the newest job was published.
+    /// Returns the time since the newest job was published.
     pub fn template_age(&self) -> Option<Duration> {
         self.0.current().map(|job| job.published.elapsed())
     }

@@ -6,8 +6,8 @@ use serde_json::Value;
 
 use crate::messages::{self, Call, METHOD_CHARS_MAX};
 
-/// Parses a request and responds to it. Panics unless the responses are lines of JSON that repeat its ID,
-/// and describes the outcome in a few words.
+/// Parses a request, responds to it and returns a short description of the outcome. Panics unless
+/// each response is a JSON line that echoes the request ID.
 pub fn request(data: &[u8]) -> String {
     let line = String::from_utf8_lossy(data);
     let request = match messages::parse(&line) {
@@ -15,7 +15,7 @@ pub fn request(data: &[u8]) -> String {
         Err(problem) => return problem.to_owned(),
     };
     let Ok(sent) = serde_json::from_str::<Value>(&line) else {
-        // Huge numbers, deep nesting or half characters, in a field that is not read.
+        // An ignored field contains a huge number, deep nesting or an unpaired surrogate.
         return "JSON that is not read as a whole".to_owned();
     };
     let mut out = BytesMut::new();

@@ -1,23 +1,21 @@
-//! The source of RandomX hashes.
+//! Abstraction over the RandomX hasher.
 
 use raftpool_randomx::{Algorithm, Hash, HashError, HasherPool, Seed};
 
-/// Computes RandomX hashes. The methods mean what those of [`HasherPool`] do, and only
-/// [`Hasher::hash`] blocks.
+/// Computes RandomX hashes. The methods mirror those of [`HasherPool`], and only [`Hasher::hash`]
+/// blocks.
 pub trait Hasher: Send + Sync + 'static {
-    /// Sets the seed of new jobs, and keeps the previous one for late shares.
+    /// Sets the seed for new jobs and keeps the previous one for late shares.
     fn set_seed(&self, seed: Seed);
 
-    /// Builds the seed that follows the current one in advance.
+    /// Initializes the next seed in advance.
     fn prepare(&self, next_seed: Seed);
 
-    /// Whether `seed` can be hashed now.
+    /// Returns whether hashes for `seed` can be computed now.
     fn is_ready(&self, seed: &Seed) -> bool;
 
-    /// Computes a hash.
-    ///
-    /// # Errors
-    /// When the hasher is unavailable, which says nothing about the blob's proof of work.
+    /// Computes a hash. An error means that the hasher is unavailable, not that the proof of work
+    /// is invalid.
     fn hash(&self, algorithm: Algorithm, seed: &Seed, blob: &[u8]) -> Result<Hash, HashError>;
 }
 

@@ -1,4 +1,4 @@
-//! The newest job, and how late the earlier ones are.
+//! Tracks the newest job and the staleness of earlier ones.
 
 use std::mem::discriminant;
 use std::sync::Arc;
@@ -12,14 +12,15 @@ use tokio::time::Instant;
 use crate::feed::Condition;
 use crate::metrics::Metrics;
 
-/// Operators filter the whole mining server by the name `raftpool_stratum`.
+/// Operators filter all mining server logs by the `raftpool_stratum` prefix.
 const LOG_TARGET: &str = "raftpool_stratum::monero::jobs";
 
-/// The number of jobs whose shares are still checked.
+/// Number of recent jobs whose shares are still verified.
 pub(crate) const JOBS_KEPT: usize = 32;
 
-/// How long work on the previous tip counts. It covers shares that were on their way, and a block of that
-/// age can still win the race. A whole height of grace would pay for two minutes of worthless work.
+/// How long work on the previous tip is still credited. This covers shares in transit, and a block
+/// of that age can still win the race. A grace period of a whole height would pay for two minutes
+/// of worthless work.
 const PREVIOUS_TIP_GRACE: Duration = Duration::from_secs(3);
 
 /// A template that all connections derive their work from.
@@ -27,7 +28,7 @@ const PREVIOUS_TIP_GRACE: Duration = Duration::from_secs(3);
 pub(crate) struct Job {
     pub(crate) number: u64,
     pub(crate) template: Arc<BlockTemplate>,
-    /// The block's reward without fees.
+    /// The block reward, excluding fees.
     pub(crate) base_reward_atomic: u64,
     pub(crate) published: Instant,
 }
@@ -55,20 +56,21 @@ impl raftpool_coin::Job for Job {
     }
 }
 
-/// The jobs of one server.
+/// The job state of one server.
 pub(crate) struct JobBoard {
     current: watch::Sender<Option<Arc<Job>>>,
     state: Mutex<State>,
     metrics: Metrics,
-    /// Signalled when a daemon accepts one of the pool's blocks, which is sooner than the next poll.
+    /// Notified when a daemon accepts one of the pool's blocks, so that the next job need not wait
+    /// for a poll.
     pub(crate) block_accepted: Notify,
 }
 
 struct State {
     condition: Condition,
-    /// It outlasts a withdrawal.
+    /// Kept when jobs are withdrawn.
     newest: Option<Arc<Job>>,
-    /// The tip before that of the newest job, and when it was replaced.
+    /// The tip before the newest job's, and the time it was replaced.
     previous_tip: Option<(Hash, Instant)>,
 }
 
@@ -98,7 +100,7 @@ impl JobBoard {
         self.state.lock().condition.clone()
     }
 
-    /// Why there are no jobs, for miners.
+    /// Returns the miner-facing reason that there are no jobs.
     pub(crate) fn withdrawal(&self) -> Option<&'static str> {
         self.state.lock().condition.message_for_miners()
     }
@@ -138,21 +140,22 @@ impl JobBoard {
         self.current.send_if_modified(|job| job.take().is_some());
     }
 
-    /// The number of the oldest job whose shares are still checked.
+    /// Returns the number of the oldest job whose shares are still verified.
     pub(crate) fn oldest_number(&self) -> u64 {
         let newest = self.state.lock().newest.as_ref().map(|job| job.number);
         newest.unwrap_or(0).saturating_sub(JOBS_KEPT as u64 - 1)
     }
 
-    /// Whether the job extends the same block as the newest job.
+    /// Returns whether `job` has the same parent as the newest job.
     pub(crate) fn is_on_tip(&self, job: &Job) -> bool {
         let state = self.state.lock();
         let is_sibling = |newest: &Arc<Job>| newest.template.prev_hash == job.template.prev_hash;
         state.newest.as_ref().is_some_and(is_sibling)
     }
 
-    /// Zero on the tip, and on the previous tip during its grace. At least one otherwise, even after a
-    /// reorganization that did not lengthen the chain.
+    /// Returns how many heights `job` is behind: zero on the tip, and on the previous tip during
+    /// the grace period. Otherwise at least one, even after a reorganization that did not lengthen
+    /// the chain.
     pub(crate) fn heights_late(&self, job: &Job) -> u64 {
         let state = self.state.lock();
         let parent = job.template.prev_hash;
@@ -168,8 +171,8 @@ impl JobBoard {
         }
     }
 
-    /// Whether the chain could still pay for a block of this job. A lost daemon may return in time, whereas
-    /// a fork means that the chain has moved on.
+    /// Returns whether the chain could still pay for a block from `job`. An unreachable daemon may
+    /// return in time, whereas a fork means that the chain has moved on.
     pub(crate) fn can_be_paid(&self, job: &Job) -> bool {
         let is_forked = matches!(
             self.condition(),

@@ -1,5 +1,5 @@
-//! Monero for the mining server (`raftpool_stratum`): jobs, proof of work, blocks, and the stratum
-//! protocol of XMRig.
+//! Monero support for the mining server (`raftpool_stratum`): jobs, proof of work, block submission
+//! and XMRig's stratum protocol. Start reading at [`start`].
 //!
 //! | Module | Contents |
 //! |---|---|
@@ -13,9 +13,9 @@
 //!
 //! # Invariants
 //!
-//! - Every job that is sent has its own extra nonce, so a work is valid on one connection and at one
+//! - Every job sent has its own extra nonce, so its work is valid on only one connection and at one
 //!   difficulty.
-//! - A failure of the hasher never counts against a miner.
+//! - A hasher failure never counts against a miner.
 //! - Without a supported template or a hasher there are no jobs, and no miner stays connected.
 //! - The reward in a share excludes fees.
 

@@ -1,7 +1,7 @@
-//! The messages of Monero's stratum protocol, as XMRig and xmrig-proxy send and read them.
+//! Messages of Monero's stratum protocol, as implemented by XMRig and xmrig-proxy.
 //!
-//! XMRig disconnects at an error that begins with "Unauthenticated" or "Invalid job id", so no rejection
-//! of a share may begin that way.
+//! XMRig disconnects on an error that begins with "Unauthenticated" or "Invalid job id", so share
+//! rejections must not begin with either.
 
 use bytes::{BufMut, BytesMut};
 use raftpool_monero_chain::Algorithm;
@@ -11,17 +11,17 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use serde_json::value::{RawValue, Value};
 
-/// The most characters of an unknown method that are repeated.
+/// Maximum number of characters echoed from an unknown method name.
 pub(crate) const METHOD_CHARS_MAX: usize = 64;
 
-/// One line of a miner.
+/// A request line from a miner.
 #[derive(Debug)]
 pub(crate) struct Request {
     pub(crate) id: RequestId,
     pub(crate) call: Call,
 }
 
-/// What a miner requests.
+/// The method and parameters of a request.
 #[derive(Debug)]
 pub(crate) enum Call {
     Login(Login),
@@ -51,7 +51,7 @@ impl Login {
     }
 }
 
-/// A share. Its session ID is ignored, because the connection identifies the miner.
+/// A submitted share. Its session ID is ignored because the connection identifies the miner.
 #[derive(Debug)]
 pub(crate) struct Submit {
     pub(crate) job_id: String,
@@ -59,7 +59,7 @@ pub(crate) struct Submit {
     pub(crate) result: Option<[u8; 32]>,
 }
 
-/// A job as it is sent. Bytes are in hexadecimal.
+/// The wire format of a job. Binary fields are hex-encoded.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct JobMessage {
     pub(crate) blob: String,
@@ -82,13 +82,10 @@ struct RawRequest<'a> {
     params: Value,
 }
 
-/// Reads one line.
-///
-/// # Errors
-/// A message for the miner, when the line is not a request.
+/// Parses one line. The error is a message for the miner.
 pub(crate) fn parse(line: &str) -> Result<Request, &'static str> {
     const NO_REQUEST: &str = "the line is not a JSON request of Monero's stratum protocol";
-    // The JSON library would also read an array as the fields in their order.
+    // `serde_json` would also accept an array as positional fields.
     if !line.trim_start().starts_with('{') {
         return Err(NO_REQUEST);
     }
@@ -135,7 +132,7 @@ fn submit(params: &Value) -> Result<Submit, &'static str> {
     })
 }
 
-/// Exactly `N` bytes.
+/// Decodes exactly `N` bytes from hex.
 pub(crate) fn from_hex<const N: usize>(text: &str) -> Option<[u8; N]> {
     let mut bytes = [0; N];
     hex::decode_to_slice(text, &mut bytes).ok()?;
@@ -159,8 +156,8 @@ pub(crate) fn write_status(out: &mut BytesMut, id: &RequestId, status: &str) {
     write_result(out, id, &json!({"status": status}));
 }
 
-/// The extension `nicehash` is not offered: it would reserve the last byte of the nonce, which
-/// xmrig-proxy uses to divide a job among its miners.
+/// Writes the login response. The `nicehash` extension is not offered: it would reserve the last
+/// nonce byte, which xmrig-proxy uses to split a job among its miners.
 pub(crate) fn write_login(out: &mut BytesMut, id: &RequestId, job: &JobMessage) {
     let result = json!({
         "id": job.id,

@@ -1,4 +1,4 @@
-//! The metric that says why Monero's jobs are stopped.
+//! Metric that reports why Monero jobs are stopped.
 
 use prometheus::{IntGaugeVec, Opts, Registry};
 use raftpool_monero_chain::TemplateError;

@@ -1,5 +1,5 @@
-//! A small miner for the demo and for tests. It speaks the protocol as XMRig does, and computes one hash
-//! at a time.
+//! A small miner for the demo and for tests. It uses the same protocol as XMRig and computes one
+//! hash at a time.
 
 use std::io;
 use std::net::SocketAddr;
@@ -19,11 +19,11 @@ use crate::messages::{JobMessage, from_hex};
 use crate::work::NONCE_OFFSET;
 
 const LINE_BYTES_MAX: usize = 16 * 1024;
-/// As in XMRig.
+/// Matches XMRig's timeout.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 const RECONNECT_PAUSE: Duration = Duration::from_millis(500);
 
-/// Why a [`Miner`] could not do what it was asked.
+/// An error from a [`Miner`] operation.
 #[derive(Debug, thiserror::Error)]
 pub enum MinerError {
     /// The pool rejected the login or the share with this message.
@@ -35,7 +35,7 @@ pub enum MinerError {
     /// The connection failed, ended or timed out.
     #[error("cannot communicate with the pool")]
     Connection(#[from] io::Error),
-    /// XMRig would not accept what the pool sent.
+    /// The pool sent a message that XMRig would not accept.
     #[error("invalid message from the pool: {0}")]
     Protocol(&'static str),
     /// The miner's own hasher failed.
@@ -52,23 +52,21 @@ impl From<LinesCodecError> for MinerError {
     }
 }
 
-/// A job as a miner receives it.
+/// A job as received by a miner.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MinerJob {
-    /// Its ID.
     pub id: String,
-    /// The input of the hash, with a nonce of zero.
+    /// The hash input, with a zero nonce.
     pub blob: Vec<u8>,
-    /// The last 8 bytes of a share's hash are a little-endian number below this one.
+    /// A hash is a share if its last 8 bytes, read as a little-endian number, are below this value.
     pub target: u64,
-    /// The block's height.
     pub height: u64,
     /// The RandomX key.
     pub seed: [u8; 32],
 }
 
 impl MinerJob {
-    /// The difficulty of its shares.
+    /// Returns the share difficulty.
     pub fn difficulty(&self) -> u64 {
         u64::MAX / self.target.max(1)
     }
@@ -90,11 +88,10 @@ impl MinerJob {
 /// A share.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Solution {
-    /// The ID of its job.
     pub job_id: String,
-    /// Its nonce, in the byte order of the blob.
+    /// The nonce, in the byte order of the blob.
     pub nonce: [u8; NONCE_BYTES],
-    /// Its hash; `None` from a miner without a hasher.
+    /// The hash, or `None` if the miner has no hasher.
     pub result: Option<[u8; 32]>,
 }
 
@@ -109,10 +106,12 @@ pub struct Miner {
 }
 
 impl Miner {
-    /// Logs in. Without a hasher every nonce is taken for a share, which is right at difficulty 1.
+    /// Connects and logs in. Without a hasher every nonce is treated as a share, which is correct
+    /// at difficulty 1.
     ///
     /// # Errors
-    /// [`MinerError::Rejected`] for an invalid login, and while the pool has no jobs.
+    ///
+    /// Returns [`MinerError::Rejected`] if the login is invalid or the pool has no jobs.
     pub async fn connect(
         pool: SocketAddr,
         login: &str,
@@ -137,24 +136,18 @@ impl Miner {
         Ok(miner)
     }
 
-    /// The newest job that was read.
+    /// Returns the most recently received job.
     pub fn job(&self) -> &MinerJob {
         &self.job
     }
 
     /// Waits for a new job.
-    ///
-    /// # Errors
-    /// When the connection ends.
     pub async fn next_job(&mut self) -> Result<&MinerJob, MinerError> {
         while self.receive().await?["method"] != "job" {}
         Ok(&self.job)
     }
 
-    /// Hashes until it has a share of the newest job.
-    ///
-    /// # Errors
-    /// When the connection ends or the hasher fails.
+    /// Hashes until it finds a share for the newest job.
     pub async fn find_share(&mut self) -> Result<Solution, MinerError> {
         loop {
             while let Some(received) = self.receive().now_or_never() {
@@ -173,10 +166,8 @@ impl Miner {
         }
     }
 
-    /// Submits a share and waits for the response.
-    ///
-    /// # Errors
-    /// After [`MinerError::Rejected`], the connection can still be used.
+    /// Submits a share and waits for the response. The connection remains usable after
+    /// [`MinerError::Rejected`].
     pub async fn submit(&mut self, solution: &Solution) -> Result<(), MinerError> {
         let params = json!({
             "id": self.session_id,
@@ -192,9 +183,6 @@ impl Miner {
     }
 
     /// Finds a share and submits it.
-    ///
-    /// # Errors
-    /// As [`Self::find_share`] and [`Self::submit`].
     pub async fn mine_share(&mut self) -> Result<(), MinerError> {
         let solution = self.find_share().await?;
         self.submit(&solution).await
@@ -222,7 +210,7 @@ impl Miner {
         }
     }
 
-    /// Reads one message, and takes the job in it. Nothing is lost if the future is dropped.
+    /// Reads one message and switches to its job, if it has one. Cancel safe.
     async fn receive(&mut self) -> Result<Value, MinerError> {
         let Some(line) = self.lines.next().await else {
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
@@ -256,7 +244,8 @@ async fn hash(
     nonce: [u8; NONCE_BYTES],
 ) -> Result<[u8; 32], MinerError> {
     let hashed = tokio::task::spawn_blocking(move || {
-        // The hasher may be a node's as well, whose current seed a late job must not replace.
+        // The hasher may be shared with a node, whose current seed must not be replaced by a late
+        // job's.
         if !hasher.is_ready(&job.seed) {
             hasher.set_seed(job.seed);
         }
@@ -266,8 +255,8 @@ async fn hash(
     Ok(hashed.await.map_err(io::Error::other)??)
 }
 
-/// Mines until the future is dropped, with a pause after each share. After any failure other than a
-/// rejected share, it connects to the next pool.
+/// Mines until the future is dropped, pausing after each share. Connects to the next pool after any
+/// failure other than a rejected share.
 pub async fn run(
     pools: Vec<SocketAddr>,
     login: String,

@@ -1,4 +1,4 @@
-//! One miner's session: its login, the jobs that it was sent, and its shares. It does no I/O.
+//! A miner's session state: login, issued jobs and share submission. Performs no I/O.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -15,13 +15,13 @@ use crate::jobs::{JOBS_KEPT, Job};
 use crate::messages::{self, Call, JobMessage, Login, Request, Submit};
 use crate::work::{Work, extra_nonce, share_difficulty};
 
-/// The label of connections that are closed because the node has no jobs.
+/// Close reason for connections that are dropped because the node has no jobs.
 const NO_JOBS: &str = "no_jobs";
 const NOT_LOGGED_IN: &str = "log in first";
 
-/// A job as this miner received it.
+/// A job as sent to this miner.
 struct SentJob {
-    /// One of the server's unique numbers, from which the job's ID and extra nonce are derived.
+    /// A server-wide unique number from which the job ID and extra nonce are derived.
     number: u64,
     job: Arc<Job>,
     difficulty: u64,
@@ -29,9 +29,10 @@ struct SentJob {
 
 pub(crate) struct Session {
     client: Arc<Client>,
-    /// Begins every ID, so that a proxy cannot confuse the jobs of two nodes or of two starts.
+    /// Prefix of every ID, so that a proxy cannot confuse jobs from different nodes or process
+    /// runs.
     tag: String,
-    /// The login whose response waits for the first job.
+    /// ID of the login request whose response is deferred until the first job.
     login_id: Option<RequestId>,
     /// Oldest first.
     sent: VecDeque<SentJob>,
@@ -89,12 +90,13 @@ impl LineSession<Monero> for Session {
         }
     }
 
-    /// A target is part of a job.
+    /// The target is part of the job, so a retarget requires a new job.
     fn sends_job_on_retarget(&self) -> bool {
         true
     }
 
-    /// The protocol cannot pause a miner: it works on its last job for as long as it is connected.
+    /// Closes the connection. The protocol cannot pause a miner, which works on its last job for as
+    /// long as it is connected.
     fn jobs_withdrawn(&mut self, context: &Context, out: &mut BytesMut) -> Next {
         self.last_word(no_jobs(context), out);
         Next::Close(NO_JOBS)
@@ -107,7 +109,7 @@ impl LineSession<Monero> for Session {
         }
     }
 
-    /// In this protocol it is the miner that pings.
+    /// In this protocol only the miner sends pings.
     fn ping(&self, _: &mut BytesMut) {}
 
     fn last_word(&self, message: &str, out: &mut BytesMut) {
@@ -182,7 +184,7 @@ impl Session {
                     context.note_remark(remote, &remark);
                 }
                 self.login_id = Some(id);
-                // After the first login, the server sends the job.
+                // After the first login, the server sends the job itself.
                 if was_authorized {
                     self.job(&job, context, out);
                 }
@@ -191,7 +193,7 @@ impl Session {
             Err(refusal) => {
                 context.note_rejected_login(remote, &refusal);
                 messages::write_error(out, &id, &refusal.message);
-                // XMRig logs in once for each connection, and would otherwise wait on this one.
+                // XMRig logs in only once per connection and would hang if this one stayed open.
                 match was_authorized {
                     true => Next::Continue,
                     false => Next::Close(refusal.closes.unwrap_or("unauthorized")),
@@ -200,7 +202,7 @@ impl Session {
         }
     }
 
-    /// Returns remarks about the login.
+    /// Authorizes the login and returns any remarks about it.
     fn authorize(
         &self,
         login: &Login,
@@ -224,8 +226,8 @@ impl Session {
         Ok(remarks)
     }
 
-    /// Gives a job a new ID and extra nonce, so that no job is ever repeated, at which XMRig would
-    /// disconnect. `None` before the login.
+    /// Issues `job` with a new ID and extra nonce, because XMRig disconnects on a duplicate job.
+    /// Returns `None` before login.
     fn issue(&mut self, job: &Arc<Job>, context: &Context) -> Option<JobMessage> {
         let difficulty = context.difficulty_for(&self.client, job)?;
         let number = context.unique_number();
@@ -295,7 +297,7 @@ impl Session {
 }
 
 fn no_jobs(context: &Context) -> &'static str {
-    // Jobs may have returned in the meantime.
+    // Jobs may have resumed in the meantime.
     let withdrawal = context.coin().board().withdrawal();
     withdrawal.unwrap_or("no jobs: try again")
 }

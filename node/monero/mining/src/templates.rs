@@ -1,4 +1,5 @@
-//! Templates become jobs: at once on a new tip, and periodically for new fees and a new timestamp.
+//! Publishes templates as jobs: immediately on a new tip, and periodically to pick up new fees and
+//! a new timestamp.
 //!
 //! Jobs are withdrawn while work on them would be wasted, so that miners move to another node.
 
@@ -16,27 +17,28 @@ use crate::hasher::Hasher;
 use crate::jobs::JobBoard;
 use crate::work::NONCE_OFFSET;
 
-/// The interval for [`DaemonSet::run`]. On average, miners work on an old tip for half of it.
+/// Poll interval for [`DaemonSet::run`]. On average, miners work on an old tip for half of it.
 pub const TIP_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// How long one daemon may take for a template before the next one is tried.
+/// Timeout for a template request to one daemon, after which the next is tried.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
-/// How long jobs go on without a daemon or hasher. A restart of either should not disconnect all miners.
+/// How long jobs are still served without a daemon or hasher. Restarting either should not
+/// disconnect all miners.
 const OUTAGE_MAX: Duration = Duration::from_secs(20);
 
-/// The smallest reward of a block without fees, and that of every mainnet block since 2022.
+/// The minimum block reward excluding fees, and that of every mainnet block since 2022.
 const TAIL_EMISSION_ATOMIC: u64 = 600_000_000_000;
 /// Until the tail emission, each block emits 2^-19 of the remaining supply.
 const EMISSION_SPEED: u32 = 19;
 
-/// A template and its reward without fees.
+/// A template and its reward excluding fees.
 struct Offer {
     template: BlockTemplate,
     base_reward_atomic: u64,
 }
 
-/// Feeds a [`JobBoard`].
+/// Fetches templates and publishes them to a [`JobBoard`].
 #[derive(Clone)]
 pub(crate) struct Templates {
     pub(crate) board: Arc<JobBoard>,
@@ -49,7 +51,7 @@ pub(crate) struct Templates {
 }
 
 impl Templates {
-    /// Runs until it is dropped.
+    /// Runs until the future is dropped.
     pub(crate) async fn follow(self) {
         let mut members = self.daemons.subscribe();
         let mut failing_since = None;
@@ -76,7 +78,7 @@ impl Templates {
         }
     }
 
-    /// Publishes a job if one is due, and returns the time until the next.
+    /// Publishes a job if one is due and returns the time until the next refresh.
     async fn update(&self) -> Result<Duration, Condition> {
         let Offer { template, base_reward_atomic } = self.request().await?;
         self.hasher.set_seed(template.seed_hash.0);
@@ -113,8 +115,10 @@ impl Templates {
         }
     }
 
-    /// A fork is a result, so that the query ends with it. A daemon that still offers the old version has
-    /// missed the upgrade, and its chain pays nothing.
+    /// Fetches a template from one daemon.
+    ///
+    /// An unsupported fork is returned as the inner error, which prevents failover: a daemon that
+    /// still offers the old version has missed the upgrade, and its chain pays nothing.
     async fn request_from(
         &self,
         daemon: Daemon,
@@ -150,15 +154,16 @@ impl Templates {
         Ok(Ok(Offer { template, base_reward_atomic }))
     }
 
-    /// The reward without fees. A template does not separate them, and with them PPS would pay as FPPS
-    /// does, and FPPS would pay them twice.
+    /// Returns the reward excluding fees, which a template does not report separately. If they were
+    /// included, PPS would pay like FPPS, and FPPS would pay them twice.
     async fn base_reward(&self, daemon: &Daemon, template: &BlockTemplate) -> u64 {
         if template.transaction_count == 0 {
             return template.reward_atomic;
         }
         let mut emission = TAIL_EMISSION_ATOMIC;
         if self.network != Network::Mainnet {
-            // A daemon with `--restricted-rpc` rejects this, which leaves the lower bound.
+            // A daemon with `--restricted-rpc` rejects this call, in which case the lower bound is
+            // used.
             let request = daemon.coinbase_sum(template.height - 1, 1);
             if let Ok(Ok(parent)) = timeout(REQUEST_TIMEOUT, request).await {
                 let parent = u64::try_from(parent.emission_atomic).unwrap_or(0);

@@ -1,8 +1,8 @@
-//! What a miner hashed for one share.
+//! The proof-of-work input of a share.
 //!
-//! Every job that is sent has an extra nonce of its own, even if only its difficulty is new. A work is
-//! therefore valid on one connection, for one job and at one difficulty, and the server finds duplicates
-//! without asking the cluster (promise P2).
+//! Every job sent has its own extra nonce, even if only the difficulty changed. A `Work` is
+//! therefore valid for only one connection, job and difficulty, and the server detects duplicates
+//! without querying the cluster (guarantee P2).
 
 use raftpool_coin::HashError;
 use raftpool_monero_chain::template::{ExtraNonce, Nonce};
@@ -11,7 +11,7 @@ use raftpool_stratum::NodeIdentity;
 
 use crate::hasher::Hasher;
 
-/// The position of the nonce in a hashing blob, which miners assume.
+/// Offset of the nonce in a hashing blob, as assumed by miners.
 pub(crate) const NONCE_OFFSET: usize = 39;
 
 const WRONG_RESULT: &str =
@@ -27,13 +27,14 @@ pub(crate) struct Work {
 }
 
 impl Work {
-    /// The claimed hash is left out, so that it cannot make a duplicate look new.
+    /// Returns the key for duplicate detection. The claimed hash is excluded so that changing it
+    /// cannot disguise a duplicate.
     pub(crate) fn fingerprint(&self) -> u128 {
         let nonce = u32::from_le_bytes(self.nonce);
         (u128::from_le_bytes(self.extra_nonce) << 32) | u128::from(nonce)
     }
 
-    /// The proof-of-work hash. Blocks.
+    /// Computes the proof-of-work hash. Blocks the calling thread.
     pub(crate) fn hash(
         &self,
         hasher: &dyn Hasher,
@@ -57,8 +58,8 @@ impl Work {
     }
 }
 
-/// The extra nonce for one of the server's unique numbers. The three inputs have more bits than fit, so
-/// they are hashed, which also keeps the number of nodes and jobs off the chain.
+/// Derives the extra nonce for one of the server's unique numbers. The three inputs are hashed
+/// because they do not fit, which also keeps the node and job counts off the chain.
 pub(crate) fn extra_nonce(identity: NodeIdentity, number: u64) -> ExtraNonce {
     let mut hasher = blake3::Hasher::new();
     for part in [identity.node_id, identity.epoch, number] {
@@ -69,7 +70,7 @@ pub(crate) fn extra_nonce(identity: NodeIdentity, number: u64) -> ExtraNonce {
     extra_nonce
 }
 
-/// A share difficulty in the chain's terms.
+/// Converts a share difficulty to the chain's difficulty type.
 pub(crate) fn share_difficulty(difficulty: u64) -> Difficulty {
     Difficulty::new(difficulty.into()).unwrap_or(Difficulty::MIN)
 }

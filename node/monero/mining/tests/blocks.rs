@@ -1,4 +1,4 @@
-//! Found blocks.
+//! Tests for the submission of found blocks.
 
 use raftpool_ledger::cluster;
 use raftpool_ledger::view::LedgerView;
@@ -20,7 +20,7 @@ async fn a_block_reaches_every_daemon_despite_failures_and_is_recorded_under_its
     let mut miner = pool.connect(4).await.unwrap();
     let (mut blob, share) = (miner.job().blob.clone(), miner.find_share().await.unwrap());
     miner.submit(&share).await.unwrap();
-    // No poll is needed for the next job.
+    // The next job is published without a poll.
     until(|| pool.feed.template().unwrap().height == 3).await;
     assert_eq!(pool.metric(SUBMISSIONS, "failed"), 2);
     assert_eq!(pool.metric(SUBMISSIONS, "accepted"), 1);
@@ -52,7 +52,7 @@ async fn a_sibling_of_the_new_tip_is_submitted_but_an_older_block_is_stale() {
     assert_eq!(pool.daemons[0].chain.lock().submitted.len(), 1);
 }
 
-/// A pool whose daemons reject so many submissions of the block that a miner has just found.
+/// Starts a pool and finds a block, whose first `rejections` submissions each daemon rejects.
 async fn with_rejected_block(rejections: u32) -> Pool {
     let pool = Pool::start().await;
     pool.grow(|chain| {

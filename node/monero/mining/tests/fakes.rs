@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 /// The reward of the recorded template, which has no transactions.
 pub const BASE_REWARD: u64 = 35_184_338_534_400;
-/// The emission of the block before it.
+/// The emission of the recorded template's parent block.
 const PARENT_EMISSION: u64 = 35_184_405_643_328;
 
 fn recorded(method: &str) -> Value {
@@ -23,27 +23,27 @@ fn recorded(method: &str) -> Value {
 
 #[derive(Default)]
 pub struct Chain {
-    /// The IDs of the main chain, by height.
+    /// Block IDs of the main chain, by height.
     pub ids: Vec<[u8; 32]>,
     pub difficulty: u64,
     pub major_version: u64,
-    /// `None`: the recorded one.
+    /// `None` uses the recorded seed.
     pub seed: Option<Seed>,
     pub next_seed: Option<Seed>,
-    /// With fees, the template has one transaction.
+    /// If nonzero, the template has one transaction.
     pub fees: u64,
     pub has_longer_hashing_blob: bool,
     pub is_restricted: bool,
     pub is_down: bool,
-    /// The number of submissions that get no response.
+    /// Number of upcoming submissions that get no response.
     pub lost_submissions: u32,
-    /// The number of submissions that are rejected.
+    /// Number of upcoming submissions that are rejected.
     pub rejected_submissions: u32,
     pub submitted: Vec<monero::Block>,
 }
 
 impl Chain {
-    /// Somebody else has found a block.
+    /// Appends a block found outside the pool.
     pub fn grow(&mut self) {
         self.ids.push([self.ids.len() as u8; 32]);
     }
@@ -67,7 +67,7 @@ impl Chain {
             "submit_block" => {
                 let blob = hex::decode(params[0].as_str().unwrap()).unwrap();
                 let block: monero::Block = deserialize(&blob).unwrap();
-                // The real daemon also responds OK to a sibling and to a repetition.
+                // The real daemon also responds OK to a sibling and to a duplicate.
                 if block.header.prev_id.0 == self.tip() {
                     self.ids.push(block.id().0);
                 }
@@ -120,7 +120,7 @@ pub struct FakeDaemon {
 }
 
 impl FakeDaemon {
-    /// It has one block, and a difficulty at which no share is a block.
+    /// Creates a daemon with one block and a difficulty too high for any share to be a block.
     pub fn new(name: &'static str) -> Arc<Self> {
         let chain = Mutex::new(Chain {
             ids: vec![[0; 32]],
@@ -165,13 +165,13 @@ pub struct HasherState {
     pub previous: Option<Seed>,
     pub next: Option<Seed>,
     pub is_down: bool,
-    /// The results of the next calls.
+    /// Errors that the next calls return.
     pub failures: VecDeque<HashError>,
     /// The hashes of recorded shares, by nonce.
     pub recorded: HashMap<Vec<u8>, Hash>,
 }
 
-/// Hashes with BLAKE3, and keeps seeds as the real hasher does.
+/// Hashes with BLAKE3 and tracks seeds like the real hasher.
 #[derive(Default)]
 pub struct FakeHasher(pub Mutex<HasherState>);
 

@@ -1,4 +1,4 @@
-//! When jobs are published and withdrawn.
+//! Tests for publishing and withdrawing jobs.
 
 use raftpool_monero_chain::TemplateError;
 use raftpool_monero_mining::Condition;
@@ -9,7 +9,7 @@ use crate::harness::{Pool, assert_rejected, skip, until};
 
 const STOPPED: &str = "raftpool_monero_jobs_stopped";
 
-/// Checks that the miner is disconnected and that logins are rejected, both with the reason.
+/// Asserts that the miner is disconnected and that logins are rejected, both with `reason`.
 async fn assert_stopped(pool: &Pool, mut miner: Miner, label: &str, reason: &str) {
     let error = loop {
         if let Err(error) = miner.next_job().await {

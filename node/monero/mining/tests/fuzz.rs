@@ -1,4 +1,4 @@
-//! The fuzz target for Monero's requests. It uses the fuzzer of the XELIS protocols.
+//! Fuzz target for Monero stratum requests. Reuses the fuzzer of the XELIS protocols.
 
 #[path = "../../../xelis/mining/tests/fuzz/engine.rs"]
 mod engine;
@@ -7,7 +7,7 @@ mod mutate;
 
 use crate::harness::{CONVERSATIONS, lines_of};
 
-/// Requests that the recordings lack, and inputs that once failed.
+/// Requests missing from the recordings, and regression inputs.
 const CORPUS: [&str; 3] = [
     r#"{"id":7,"jsonrpc":"2.0","method":"keepalived","params":{"id":"session"}}"#,
     r#"{"id":"a","method":"getjob"}"#,

@@ -1,4 +1,4 @@
-//! A pool of one server with two daemons.
+//! Test pool with one mining server and two fake daemons.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ pub const CONVERSATIONS: [&str; 2] =
 const NOW_MS: u64 = 1_700_000_000_000;
 const DEADLINE: Duration = Duration::from_secs(60);
 
-/// Each line of a conversation, and whether the miner sent it.
+/// Returns each line of a conversation and whether the miner sent it.
 pub fn lines_of(conversation: &str) -> Vec<(bool, Value)> {
     let entries = conversation.lines();
     let entries = entries.map(|entry| serde_json::from_str::<Value>(entry).unwrap());
@@ -52,7 +52,7 @@ pub async fn until(mut condition: impl FnMut() -> bool) {
     }
 }
 
-/// Moves the runtime's clock, which verifier threads do not see.
+/// Advances the tokio clock. Verifier threads are not affected.
 pub async fn skip(seconds: u64) {
     tokio::time::pause();
     tokio::time::advance(Duration::from_secs(seconds)).await;
@@ -91,7 +91,7 @@ impl Pool {
         Self::start_with(|_, _| {}).await
     }
 
-    /// Returns when it has a job.
+    /// Starts the pool and waits for its first job.
     pub async fn start_with(change: impl FnOnce(&mut StratumConfig, &mut MoneroParts)) -> Self {
         let memory = Arc::new(MemoryCluster::new());
         let monero = add_coin(coin().to_definition(), sample_coin_settings());
@@ -134,14 +134,14 @@ impl Pool {
         self.server.local_addresses()[0]
     }
 
-    /// A miner of the worker `rig`, at a fixed difficulty.
+    /// Connects a miner as worker `rig` with a fixed difficulty.
     pub async fn connect(&self, difficulty: u64) -> Result<Miner, MinerError> {
         let hasher: Arc<dyn Hasher> = Arc::new(FakeHasher::default());
         let login = format!("{MINER}.rig+{difficulty}");
         Miner::connect(self.address(), &login, Some(hasher)).await
     }
 
-    /// Changes both daemons, and lets the node notice.
+    /// Applies `change` to both daemons and polls them.
     pub async fn change(&self, change: impl Fn(&mut Chain)) {
         for daemon in &self.daemons {
             change(&mut daemon.chain.lock());
@@ -149,7 +149,7 @@ impl Pool {
         self.set.poll().await;
     }
 
-    /// Adds a block with this change, and waits for the job on it.
+    /// Appends a block, applies `change` and waits for the job on the new tip.
     pub async fn grow(&self, change: impl Fn(&mut Chain)) {
         self.change(|chain| {
             chain.grow();
@@ -160,7 +160,7 @@ impl Pool {
         until(|| self.feed.template().is_some_and(|job| job.height == height)).await;
     }
 
-    /// The shares that the ledger has credited to one of `MINER`'s workers.
+    /// Returns the number of shares credited to one of `MINER`'s workers.
     pub fn credited(&self, worker: &str) -> u64 {
         let worker =
             cluster::read(&*self.cluster, |state| LedgerView::new(state).worker(MINER, worker));
@@ -176,7 +176,7 @@ impl Pool {
         share.unwrap()
     }
 
-    /// The value of the series of a metric that has this label value.
+    /// Returns the value of the metric series with this label value.
     pub fn metric(&self, name: &str, label: &str) -> u64 {
         use prometheus::Encoder;
         let mut text = Vec::new();
@@ -194,7 +194,7 @@ impl Pool {
     }
 }
 
-/// A connection that sends any line.
+/// A raw connection for sending arbitrary lines.
 pub struct Socket(BufReader<TcpStream>);
 
 impl Socket {
@@ -209,7 +209,7 @@ impl Socket {
         self.request(&request.to_string()).await
     }
 
-    /// `Null` at the end of the connection.
+    /// Reads the next message, or returns `Null` at end of stream.
     pub async fn read(&mut self) -> Value {
         let mut line = String::new();
         let read = tokio::time::timeout(DEADLINE, self.0.read_line(&mut line)).await;

@@ -1,4 +1,4 @@
-//! The Monero mining server over real connections, with its ledger in memory and fake daemons.
+//! Tests the Monero mining server over real connections, with an in-memory ledger and fake daemons.
 
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]

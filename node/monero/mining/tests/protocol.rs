@@ -1,4 +1,4 @@
-//! The protocol: XMRig's recorded conversations, logins, bad input and draining.
+//! Protocol tests: recorded XMRig conversations, logins, bad input and draining.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -10,7 +10,7 @@ use crate::harness::{CONVERSATIONS, MINER, POOL, Pool, assert_error, bytes_of, l
 /// An integrated address of `POOL`.
 const INTEGRATED: &str = "4GsSmqv2sam8dtWAKNyyjMcSPoxvgZ25G31FjDCJKU2nBCDanRzuJTtNaRqVQMAKdDDRzSy3X7B4RjkuX3VRDMY7fz3PSfL2A4nGPVXRSS";
 
-/// Checks a job against the recorded one, and notes its ID.
+/// Compares a job with the recorded one and maps the recorded job ID to the new one.
 fn compare_job(ours: &Value, recorded: &Value, ids: &mut HashMap<String, Value>) {
     let fields = |job: &Value| -> HashSet<String> {
         let job = job.as_object().unwrap();
@@ -22,7 +22,8 @@ fn compare_job(ours: &Value, recorded: &Value, ids: &mut HashMap<String, Value>)
     assert_eq!(ours["target"], "b81e85eb51b81e05");
     let blob = bytes_of(&ours["blob"]);
     assert_eq!(blob.len(), bytes_of(&recorded["blob"]).len());
-    // Otherwise XMRig would leave the last byte alone, and a proxy could not divide the nonces.
+    // With a nonzero nonce XMRig would leave the last byte fixed, and a proxy could not split the
+    // nonce space.
     assert_eq!(blob[39..43], [0; 4]);
     ids.insert(recorded["job_id"].to_string(), ours["job_id"].clone());
 }

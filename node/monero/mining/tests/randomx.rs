@@ -1,4 +1,4 @@
-//! Shares with the real RandomX, in light mode.
+//! Tests share verification with the real RandomX in light mode.
 
 use std::os::unix::net::UnixListener;
 use std::process::Command;
@@ -12,7 +12,7 @@ use raftpool_randomx::{Algorithm, HasherPool, Launcher, Mode, Settings};
 
 use crate::harness::{CONVERSATIONS, MINER, Pool, assert_rejected, bytes_of, lines_of};
 
-/// A hasher whose service is a thread of this process.
+/// Creates a hasher whose service runs on a thread of this process.
 fn hasher(directory: &std::path::Path) -> Arc<dyn Hasher> {
     let path = directory.join("hasher");
     let listener = UnixListener::bind(&path).unwrap();

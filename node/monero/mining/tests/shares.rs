@@ -1,4 +1,4 @@
-//! Which shares are credited.
+//! Tests for share validation and crediting.
 
 use std::time::Duration;
 

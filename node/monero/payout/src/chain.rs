@@ -1,4 +1,4 @@
-//! The rules of Monero for payouts, and its configured daemons.
+//! Implements [`PayoutChain`] for Monero over the configured daemons.
 
 use std::sync::Arc;
 
@@ -16,7 +16,8 @@ use crate::errors::daemon_error;
 use crate::pool::Pool;
 use crate::rules;
 
-/// 1 XMR. A full block has about 0.01 XMR of fees; above the limit, an operator can confirm the block.
+/// Maximum block fees accepted from a single daemon: 1 XMR. A full block has about 0.01 XMR of
+/// fees. Above the limit, an operator can confirm the block.
 const FEES_OF_ONE_DAEMON_MAX_ATOMIC: u64 = 1_000_000_000_000;
 
 pub(crate) struct MoneroChain(pub(crate) Arc<Pool>);
@@ -69,8 +70,9 @@ impl PayoutChain for MoneroChain {
         healthy.map(|(daemon, _)| self.adapt(Some(daemon))).collect()
     }
 
-    /// Orphaning a block takes this node's own daemons, and in a cluster a second opinion. The daemons
-    /// of a node that is down leave the set, so their absence shows only in the count.
+    /// Orphaning a block requires this node's own daemons and, in a cluster, confirmation by a
+    /// second daemon. The daemons of an offline node leave the set, so their absence shows only in
+    /// the count.
     fn missing_opinions(&self) -> Vec<(String, String)> {
         let members = self.0.daemons.statuses();
         let mut missing: Vec<_> = members
@@ -90,7 +92,7 @@ impl PayoutChain for MoneroChain {
         missing
     }
 
-    /// A daemon that is behind or has no peers is not healthy, and is not asked.
+    /// A daemon that lags or has no peers is unhealthy and is not queried.
     fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, DaemonError>> {
         Box::pin(async move {
             let info = self.adapt(None).info().await?;
@@ -121,7 +123,8 @@ impl PayoutChain for MoneroChain {
         })
     }
 
-    /// A daemon keeps the transactions of undone blocks for a week, even those with invalid rings.
+    /// A daemon keeps the transactions of reverted blocks for a week, even those with invalid
+    /// rings.
     fn evict(&self, tx: [u8; 32]) -> Option<BoxFuture<'_, Result<(), DaemonError>>> {
         Some(Box::pin(async move {
             let id = Hash(tx);

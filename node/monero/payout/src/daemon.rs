@@ -1,4 +1,4 @@
-//! A Monero daemon, as the payout service reads it. Each result comes from a single daemon.
+//! Adapts Monero daemons to the payout service. Each result comes from a single daemon.
 
 use std::sync::Arc;
 
@@ -12,12 +12,12 @@ use crate::errors::daemon_error;
 use crate::pool::Pool;
 use crate::rules::{self, TAIL_EMISSION_ATOMIC};
 
-/// The daemon's code for an unknown block, and for other failures.
+/// The daemon's error code for an unknown block, which it also uses for other failures.
 const INTERNAL_ERROR: i64 = -5;
 
 pub(crate) struct MoneroDaemon {
     pub(crate) pool: Arc<Pool>,
-    /// `None` for all daemons, with failover.
+    /// The daemon to query, or `None` to query the whole set with failover.
     pub(crate) only: Option<Daemon>,
 }
 
@@ -38,14 +38,14 @@ impl MoneroDaemon {
         Ok(block.map_err(daemon_error)?.map(|block| block.height))
     }
 
-    /// Finds out whom blocks of the main chain pay, and how much of it are fees.
+    /// Determines the recipient and the fees of each main-chain block.
     async fn describe(
         &self,
         daemon: &Daemon,
         key: &ViewKey,
         headers: Vec<BlockHeader>,
     ) -> Result<Vec<ChainBlock>, ChainError> {
-        // The genesis block pays nobody, and its transaction has an older format.
+        // The genesis block has no recipient, and its transaction has an older format.
         let mined = headers.iter().filter(|header| header.height > 0);
         let ids: Vec<Hash> = mined.map(|header| header.miner_tx_hash).collect();
         let mut rewards = daemon.pruned_transactions(&ids).await?.into_iter();
@@ -61,7 +61,7 @@ impl MoneroDaemon {
                 None => return Err(invalid(daemon, "a miner transaction cannot be decoded")),
             };
             let fees_atomic = match self.pool.network {
-                // This is net of the penalty for a large block, as the miner's income is.
+                // Net of the large-block penalty, like the miner's income.
                 Network::Mainnet => header.reward_atomic.saturating_sub(TAIL_EMISSION_ATOMIC),
                 _ if header.transaction_count == 0 => 0,
                 _ => daemon.block_fees_atomic(header.hash).await?,
@@ -94,7 +94,7 @@ impl payout::Daemon for MoneroDaemon {
         })
     }
 
-    /// A block outside the main chain pays nothing, and counts as unknown.
+    /// A block outside the main chain pays nothing and is reported as unknown.
     fn block(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<Option<ChainBlock>, DaemonError>> {
         Box::pin(async move {
             let height = self.recorded_height(hash)?;
@@ -141,10 +141,11 @@ impl payout::Daemon for MoneroDaemon {
     }
 }
 
-/// The header of a block, if it is in the main chain.
+/// Returns the header of a block if it is in the main chain.
 ///
-/// An unknown ID looks like an internal failure. So the block is missing only if the main chain also has
-/// another one, or none, at the height that the ledger has recorded.
+/// The daemon reports an unknown ID as an internal error. The block is therefore considered missing
+/// only if the main chain also has a different block, or none, at the height recorded in the
+/// ledger.
 async fn main_header(
     daemon: &Daemon,
     id: Hash,

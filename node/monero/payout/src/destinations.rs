@@ -1,12 +1,13 @@
-//! Whom an outgoing transaction paid, as far as the wallet knows.
+//! Extracts the recipients of an outgoing transaction from the wallet's records.
 
 use raftpool_coin::payout::SpentTo;
 use raftpool_monero_chain::wallet::Transfer;
 use raftpool_monero_chain::{Address, Network};
 
-/// The total that a transaction sent to others, and its transfers if they are all known.
+/// Returns the total that a transaction sent to others, and the individual transfers if all are
+/// known.
 ///
-/// The wallet that sent a transaction counts a transfer to itself as sent, unless it paid nobody else.
+/// The sending wallet counts a transfer to itself as sent, unless there is no other recipient.
 /// Every other wallet counts it as change, and so does the ledger.
 pub(crate) fn sent_to_others(
     transfer: &Transfer,
@@ -39,7 +40,7 @@ mod tests {
 
     use super::*;
 
-    /// The total and the known amounts of a transaction of `address(0)`.
+    /// Returns the total and the known amounts of a transaction sent by `address(0)`.
     fn sent(amount: u64, destinations: &[(&str, u64)]) -> (u64, Vec<u64>) {
         let destinations = destinations.iter();
         let destinations =

@@ -1,4 +1,4 @@
-//! Why a call failed, and who can do something about it.
+//! Maps chain errors to the payout service's wallet and daemon errors.
 
 use raftpool_coin::payout::{DaemonError, WalletError, WalletErrorKind};
 use raftpool_monero_chain::{ChainError, Failure, TransportError, wallet::code};
@@ -22,7 +22,7 @@ pub(crate) fn wallet_error(error: ChainError) -> WalletError {
     WalletError { kind, message }
 }
 
-/// The cause and the remedy, if a wallet's error means that it can never sign a payout.
+/// Returns the cause and the remedy if the error means that the wallet can never sign a payout.
 pub fn signing_obstacle(error: &ChainError) -> Option<(&'static str, &'static str)> {
     match error.code()? {
         code::DENIED => Some((
@@ -37,12 +37,13 @@ pub fn signing_obstacle(error: &ChainError) -> Option<(&'static str, &'static st
     }
 }
 
-/// A failure that is neither a payee's fault nor a reason to make a payout smaller.
+/// Creates an error that is neither a payee's fault nor a reason to shrink the payout.
 pub(crate) fn unavailable(problem: impl ToString) -> WalletError {
     WalletError { kind: WalletErrorKind::Unreachable, message: problem.to_string() }
 }
 
-/// A pruned Monero daemon still has everything that is asked of it, so no error counts as a rejection.
+/// A pruned Monero daemon still has all the data that payouts query, so no error counts as a
+/// rejection.
 pub(crate) fn daemon_error(problem: impl ToString) -> DaemonError {
     DaemonError { message: problem.to_string(), is_rejection: false }
 }

@@ -1,10 +1,12 @@
-//! Whether outputs are spent, queried once per block.
+//! Caches the spent status of key images, so that a daemon is queried once per block.
 //!
-//! For each `/is_key_image_spent` call, a daemon converts its whole mempool while it holds the chain's lock.
+//! For each `/is_key_image_spent` call, a daemon converts its whole mempool while holding the chain
+//! lock.
 //!
-//! A block's ID commits to every earlier block, so it determines which key images are spent in the chain.
-//! A response is reused only while the same daemon reports the tip ID that it had before and after the
-//! call. `SpentInChain` is therefore what a new call would return; only `SpentInPool` can be outdated.
+//! A block ID commits to every earlier block, so it determines which key images are spent in the
+//! chain. A response is reused only while the same daemon reports the tip ID that it had both
+//! before and after the call. A cached `SpentInChain` therefore matches a fresh call; only
+//! `SpentInPool` can be outdated.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -24,14 +26,15 @@ pub(crate) struct KeyImageCache(Mutex<State>);
 
 #[derive(Default)]
 struct State {
-    /// By the daemon's name, with the tip. A failure counts too, so that a slow daemon gets a pause.
+    /// The tip and response, keyed by daemon name. Failures are cached too, to relieve a slow
+    /// daemon.
     responses: HashMap<String, (Hash, Result<Statuses, ChainError>)>,
     /// The key images that the last call found unspent in the chain. The next call includes them.
     unspent: BTreeSet<KeyImage>,
 }
 
 impl KeyImageCache {
-    /// The status of each key image, in the order of `wanted`.
+    /// Returns the status of each key image, in the order of `requested`.
     pub(crate) async fn statuses(
         &self,
         daemons: &DaemonSet,
@@ -69,7 +72,7 @@ impl State {
             others.remove(key_image);
         }
         let batch = Vec::from_iter(wanted.iter().copied().chain(others));
-        // This stays if the caller stops waiting.
+        // This entry remains if the caller is cancelled.
         let unfinished = (tip, Err(no_response(daemon)));
         self.responses.insert(name.to_owned(), unfinished);
         let result = daemon.is_key_image_spent(&batch).await;
@@ -90,7 +93,8 @@ impl State {
     }
 }
 
-/// The anchors of open and abandoned payouts. They only save calls, so an unreadable ledger has none.
+/// Returns the anchors of open and abandoned payouts. They are only prefetched to save calls, so a
+/// ledger error yields an empty set.
 fn anchors(cluster: &dyn Cluster) -> BTreeSet<KeyImage> {
     let payouts = read(cluster, |state| {
         let view = LedgerView::new(state);

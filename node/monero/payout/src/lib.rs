@@ -1,7 +1,7 @@
-//! Monero for the payout service: the traits of [`raftpool_coin::payout`] over its daemons and wallets.
+//! Monero support for the payout service: implements the traits of [`raftpool_coin::payout`] over
+//! Monero daemons and wallets. Start reading at [`MoneroPayouts`].
 //!
-//! A slot is a wallet output.
-//! A wallet, whether this node's or a peer's, only lists outputs and signs.
+//! A slot is a wallet output. A wallet, whether local or on a peer, only lists outputs and signs.
 //!
 //! | Module | Contents |
 //! |---|---|
@@ -12,12 +12,12 @@
 //!
 //! # Invariants
 //!
-//! - A block is the pool's only if the pool's view key finds its whole reward.
-//! - The node that stores a transaction verifies its payees, amounts, change, inputs and fee from its
-//!   bytes.
+//! - A block belongs to the pool only if the pool's view key matches its entire reward.
+//! - The node that stores a transaction verifies its payees, amounts, change, inputs and fee from
+//!   its bytes.
 //! - Nothing depends on which outputs an earlier build left frozen.
-//! - A lent wallet returns a signed transaction only for an open payout of its own ledger, and only to
-//!   the leader.
+//! - A wallet shared with peers returns a signed transaction only for an open payout in its own
+//!   node's ledger, and only to the leader.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
@@ -57,35 +57,35 @@ pub use raftpool_monero_chain::wallet::Priority;
 pub use rules::{BLOCK_STABILITY_BLOCKS, PAYEES_PER_TRANSACTION, PAYOUT_STABILITY_BLOCKS};
 pub use server::WalletServer;
 
-/// Lists the IDs of the cluster's other members as of now.
+/// Returns the IDs of the cluster's other current members.
 pub type OtherNodes = Arc<dyn Fn() -> Vec<u64> + Send + Sync>;
 
-/// What Monero payouts are made with.
+/// Dependencies and settings for Monero payouts.
 pub struct MoneroPayouts {
-    /// The daemons, which the caller keeps polling.
+    /// The caller must keep polling this set.
     pub daemons: DaemonSet,
-    /// Whether any of them is in this node's configuration, rather than borrowed.
+    /// Whether any daemon is configured on this node, as opposed to reached through a peer.
     pub has_own_daemon: bool,
     /// The cluster's other members.
     pub other_nodes: OtherNodes,
-    /// The network that all of it must be on.
+    /// The network that all daemons, wallets and addresses must belong to.
     pub network: Network,
-    /// The standard address that blocks pay to and payouts are made from.
+    /// The standard address that receives block rewards and funds payouts.
     pub pool_address: Address,
     /// The coin's ledger.
     pub cluster: Arc<dyn Cluster>,
-    /// This node's wallet of the pool, if it has one.
+    /// This node's pool wallet, if any.
     pub wallet: Option<LocalWallet>,
-    /// The other nodes, whose wallets sign while that one is missing or fails.
+    /// The other nodes, whose wallets sign while the local wallet is missing or failing.
     pub peers: Option<Arc<dyn WalletPeers>>,
-    /// The view key of the pool's address. Without it, blocks wait until a wallet has provided it.
+    /// The view key of the pool address. If unset, settlement waits until a wallet provides it.
     pub view_key: Option<ViewKey>,
     /// The fee priority of the payouts that this node plans and signs as the leader.
     pub fee_priority: Priority,
 }
 
 impl MoneroPayouts {
-    /// The coin as the payout service takes it.
+    /// Builds the [`PayoutCoin`] for the payout service.
     pub fn into_coin(self) -> PayoutCoin {
         let pool = Arc::new(Pool {
             daemons: self.daemons,

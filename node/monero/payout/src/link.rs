@@ -1,4 +1,5 @@
-//! The calls to a wallet, and their way to this node's wallet or a peer's. Between nodes they are JSON.
+//! Wallet calls and their routing to the local wallet or a peer's. Calls between nodes are encoded
+//! as JSON.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,16 +15,16 @@ use serde_json::Value;
 use crate::LocalWallet;
 use crate::errors::unavailable;
 
-/// For a call that builds nothing.
+/// Timeout for calls that do not build a transaction.
 pub(crate) const READ_TIMEOUT: Duration = Duration::from_secs(10);
 const BUILD_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The transport to the [`WalletServer`](crate::WalletServer) of each other node.
 pub trait WalletPeers: Send + Sync + 'static {
-    /// The IDs of all other members as of now.
+    /// Returns the IDs of all other current members.
     fn other_members(&self) -> Vec<u64>;
 
-    /// Sends a request and waits for the response, no longer than `timeout`.
+    /// Sends a request and waits up to `timeout` for the response.
     fn ask(
         &self,
         node_id: u64,
@@ -32,34 +33,37 @@ pub trait WalletPeers: Send + Sync + 'static {
     ) -> BoxFuture<'_, Result<Vec<u8>, String>>;
 }
 
-/// A call, with the type of its result.
+/// A wallet call. Each variant documents its result type.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Call {
-    /// `String`.
+    /// Returns `String`.
     Address,
-    /// `String`.
+    /// Returns `String`.
     ViewKey,
-    /// `bool`: whether it could scan its daemon's new blocks.
+    /// Returns `bool`: whether the wallet could scan its daemon's new blocks.
     Refresh,
-    /// `()`: the same, but a failure is the wallet's own error. It is not sent to peers.
+    /// Returns `()`. Like `Refresh`, but a failure returns the wallet's own error. Not sent to
+    /// peers.
     Reconnect,
-    /// `u64`.
+    /// Returns `u64`.
     Height,
-    /// `Vec<Output>`: the unspent ones, including locked and frozen ones.
+    /// Returns `Vec<Output>`: the unspent outputs, including locked and frozen ones.
     Outputs,
-    /// `Vec<Transfer>`: the outgoing ones from this height on.
+    /// Returns `Vec<Transfer>`: the outgoing transfers from this height on.
     Spends(u64),
-    /// `Vec<Transfer>`: all in the block at this height. Release 0.3.0 does not know it.
+    /// Returns `Vec<Transfer>`: all transfers in the block at this height. Not supported by release
+    /// 0.3.0.
     Transfers(u64),
-    /// `()`.
+    /// Returns `()`.
     Thaw,
-    /// [`Built`].
+    /// Returns [`BuiltTransaction`].
     Build(Order),
-    /// `()`: builds an order that is not in the ledger, and discards it. Release 0.3.0 does not know it.
+    /// Returns `()`. Builds an order that is not in the ledger and discards the transaction. Not
+    /// supported by release 0.3.0.
     Probe(Order),
 }
 
-/// What is signed: the relevant part of a payout, and the fee priority.
+/// The fields of a payout that are needed for signing, plus the fee priority.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Order {
     pub(crate) payout_id: u64,
@@ -67,7 +71,8 @@ pub(crate) struct Order {
     /// The first is the anchor.
     pub(crate) inputs: Vec<KeyImage>,
     pub(crate) fee_budget_atomic: u64,
-    /// The leader chooses it. Release 0.3.0 neither sends nor reads it, and uses the lowest.
+    /// Chosen by the leader. Release 0.3.0 neither sends nor reads it, and uses the lowest
+    /// priority.
     #[serde(default)]
     pub(crate) priority: Priority,
 }
@@ -96,7 +101,7 @@ impl Order {
     }
 }
 
-/// A signed transaction that has not been verified. `blob` and `key` are hexadecimal.
+/// A signed transaction that has not been verified. `blob` and `key` are hex-encoded.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Built {
     pub(crate) id: Hash,
@@ -105,7 +110,7 @@ pub(crate) struct Built {
     pub(crate) height: u64,
 }
 
-/// What a peer's wallet made of a call.
+/// The result of a call to a peer's wallet.
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Response {
     Done(Value),
@@ -126,7 +131,7 @@ enum Kind {
     Other,
 }
 
-/// The way to one wallet.
+/// A handle to the local wallet or a peer's.
 #[derive(Clone)]
 pub(crate) enum Link {
     Local(LocalWallet),
@@ -145,7 +150,7 @@ impl Link {
         let result = match self {
             Self::Local(wallet) => wallet.execute(call).await?,
             Self::Peer(node_id, peers) => {
-                // A wallet that hangs on a payee can outlast the request to its node.
+                // A wallet that hangs on a payee can outlast the timeout of the peer request.
                 let (timeout, kind) = match call {
                     Call::Build(_) | Call::Probe(_) => (BUILD_TIMEOUT, WalletErrorKind::TooSlow),
                     _ => (READ_TIMEOUT, WalletErrorKind::Unreachable),
@@ -168,7 +173,7 @@ impl Link {
         serde_json::from_value(result).map_err(|_| self.undecodable())
     }
 
-    /// Without the decoder's message, which could quote a key.
+    /// Omits the decoder's message, which could quote a key.
     fn undecodable(&self) -> WalletError {
         WalletError::other(format!("cannot decode the response of {}", self.name()))
     }

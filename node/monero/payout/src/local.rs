@@ -1,7 +1,7 @@
-//! This node's wallet, which is made to spend a payout's inputs by freezing all other outputs.
+//! This node's wallet. It is forced to spend a payout's inputs by freezing all other outputs.
 //!
-//! Nothing relies on these flags: they are set anew before each build, and balances count frozen outputs.
-//! So a wallet that dies or hangs in a build leaves nothing behind that matters.
+//! Nothing relies on leftover frozen flags: they are reset before each build, and balances include
+//! frozen outputs. A wallet that crashes or hangs during a build therefore needs no cleanup.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use crate::errors::wallet_error;
 use crate::link::{Built, Call, Order};
 use crate::rules::own_transfer_atomic;
 
-/// A wallet of the pool that only this process uses. Clones share the lock that serializes builds.
+/// A pool wallet used only by this process. Clones share the lock that serializes builds.
 #[derive(Debug, Clone)]
 pub struct LocalWallet {
     client: Wallet,
@@ -23,7 +23,7 @@ pub struct LocalWallet {
 }
 
 impl LocalWallet {
-    /// Call it once for each wallet.
+    /// Call only once per wallet, so that all users share one lock.
     pub fn new(client: Wallet) -> Self {
         let flags = Arc::default();
         Self { client, flags }
@@ -36,7 +36,8 @@ impl LocalWallet {
     pub(crate) async fn execute(&self, call: Call) -> Result<Value, WalletError> {
         let client = &self.client;
         let result = match call {
-            // Every use of a wallet begins with this call, so one that cannot sign is never chosen.
+            // Every use of a wallet begins with this call, so a wallet that cannot sign is never
+            // selected.
             Call::Address => {
                 client.check_can_sign().await.map_err(wallet_error)?;
                 client.address().await.map(|it| json!(it.as_str()))
@@ -64,7 +65,8 @@ impl LocalWallet {
         result.map_err(wallet_error)
     }
 
-    /// Builds the order, if any, and thaws. A task does it, so that it finishes when the caller gives up.
+    /// Builds the order, if any, and thaws all outputs, holding the build lock. Runs in a spawned
+    /// task so that it completes even if the caller is cancelled.
     async fn exclusively(&self, order: Option<Order>) -> Result<Value, WalletError> {
         let (lock, client) = (self.flags.clone().lock_owned().await, self.client.clone());
         let task = tokio::spawn(async move {
@@ -137,7 +139,8 @@ async fn sign(
         Err(error) if error.code().is_none() => return Err(error),
         larger => larger,
     };
-    // The additional output was too expensive. If the anchor needs it, the payout is planned anew.
+    // The extra output was too expensive. If it is needed to spend the anchor, the payout is
+    // replanned.
     let plain = client.build_transaction(payees, order.priority).await?;
     match order.inputs.first() {
         Some(anchor) if !plain.key_images.contains(anchor) => larger,

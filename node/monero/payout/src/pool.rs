@@ -1,4 +1,4 @@
-//! What the chain, the daemons and the wallets of one node share.
+//! State shared by a node's chain, daemon and wallet adapters.
 
 use std::sync::{Arc, OnceLock};
 
@@ -40,7 +40,7 @@ impl Pool {
         members.map(|id| Link::Peer(id, peers.clone())).collect()
     }
 
-    /// The status of each key image. The mempool's part of it may be as old as the newest block.
+    /// Returns the status of each key image. Mempool state may be as old as the newest block.
     pub(crate) async fn key_image_statuses(
         &self,
         wanted: &[KeyImage],
@@ -49,7 +49,8 @@ impl Pool {
         cache.statuses(&self.daemons, &*self.cluster, wanted).await
     }
 
-    /// The least fee of a transaction that this wallet builds at the configured priority.
+    /// Returns a lower bound on the fee of a transaction that this wallet builds at the configured
+    /// priority.
     pub(crate) async fn estimate_fee_atomic(
         &self,
         link: &Link,
@@ -61,7 +62,7 @@ impl Pool {
             .ok_or_else(|| unavailable(format!("the daemon has no fee for priority {priority:?}")))
     }
 
-    /// The priority at which this wallet builds an order.
+    /// Returns the priority at which this wallet builds `order`.
     pub(crate) async fn priority_for(
         &self,
         link: &Link,
@@ -74,8 +75,10 @@ impl Pool {
         Ok(rules::affordable_priority(&self.fees().await?, wanted, order))
     }
 
-    /// Until the upgrade is finalized, a peer may ignore the priority and use the lowest. With a higher
-    /// estimate, each of its transactions would look underpriced and be replaced.
+    /// Returns the priority to assume for this wallet.
+    ///
+    /// Until the upgrade is finalized, a peer may ignore the priority and use the lowest. With a
+    /// higher estimate, all of its transactions would look underpriced and be replaced.
     fn priority_of(&self, link: &Link) -> Result<Priority, WalletError> {
         let finalized = read(&*self.cluster, |state| LedgerView::new(state).finalized_version());
         let is_finalized = finalized.map_err(unavailable)?.version >= WALLET_VERSION;
@@ -90,7 +93,7 @@ impl Pool {
         self.daemons.query(query).await.map_err(unavailable)
     }
 
-    /// The view key, from this wallet unless it is known already.
+    /// Returns the view key, fetching it from this wallet if it is not cached.
     pub(crate) async fn view_key_from(&self, link: &Link) -> Result<&ViewKey, WalletError> {
         if let Some(key) = self.view_key.get() {
             return Ok(key);
@@ -102,7 +105,8 @@ impl Pool {
         Ok(self.view_key.get_or_init(|| key))
     }
 
-    /// The view key, from the first wallet that provides it unless it is known already.
+    /// Returns the view key, fetching it from the first wallet that provides it if it is not
+    /// cached.
     pub(crate) async fn any_view_key(&self) -> Result<&ViewKey, DaemonError> {
         if let Some(key) = self.view_key.get() {
             return Ok(key);

@@ -1,4 +1,4 @@
-//! When things are final, and what a transaction looks like. Nothing here calls anything.
+//! Finality depths and transaction construction rules. Performs no I/O.
 
 use raftpool_coin::payout::{InputRequest, Selection, Tip};
 use raftpool_monero_chain::daemon::FeeEstimate;
@@ -7,23 +7,26 @@ use raftpool_monero_chain::{Address, AddressKind, COINBASE_LOCK_BLOCKS, Network,
 
 use crate::link::Order;
 
-/// The blocks on top of a payout that make it final. Mainnet has had a reorganization of 18.
+/// Number of blocks on top of a payout that make it final. Mainnet has had a reorganization of 18
+/// blocks.
 pub const PAYOUT_STABILITY_BLOCKS: u64 = 20;
-/// The blocks on top of a found block before it is settled. Its reward can be spent by then.
+/// Number of blocks on top of a found block before it is settled. Its reward is spendable by then.
 pub const BLOCK_STABILITY_BLOCKS: u64 = COINBASE_LOCK_BLOCKS;
 
-/// What each block of mainnet creates since 2022.
+/// Emission of every mainnet block since 2022.
 pub(crate) const TAIL_EMISSION_ATOMIC: u64 = 600_000_000_000;
-/// What the first block of any network creates.
+/// Emission of the first block on any network.
 const EMISSION_MAX_ATOMIC: u64 = 1 << 45;
-/// The most payees of a payout. One more output is kept for a transfer to the pool itself.
+/// Maximum number of payees per payout. One more output is reserved for a transfer to the pool
+/// itself.
 pub const PAYEES_PER_TRANSACTION: usize = PAYEES_MAX as usize - 1;
-/// The wallet rejects a transaction of about 140 inputs.
+/// The wallet rejects transactions with about 140 inputs.
 const INPUTS_MAX: usize = 100;
-/// Two for each payout that may be open, because change cannot be used until it is stable.
+/// Target number of wallet outputs: two per payout that may be open, because change cannot be used
+/// until it is stable.
 const OUTPUTS_WANTED: usize = 16;
 
-/// A network as the ledger's settings spell it.
+/// Returns the network name used in the ledger's settings.
 pub(crate) fn network_name(network: Network) -> String {
     match network {
         Network::Regtest => "devnet".to_owned(),
@@ -44,7 +47,7 @@ pub(crate) fn tip_at(height: u64, network: Network) -> Tip {
     }
 }
 
-/// How many of these payees, from the first, share a transaction. An integrated address is paid alone.
+/// Returns how many leading payees fit into one transaction. An integrated address is paid alone.
 pub(crate) fn fitting(payees: &[(String, u64)], network: Network) -> usize {
     let can_share = |(address, _): &&(String, u64)| {
         !Address::parse(address, network).is_ok_and(|it| it.kind() == AddressKind::Integrated)
@@ -53,7 +56,8 @@ pub(crate) fn fitting(payees: &[(String, u64)], network: Network) -> usize {
     first.take_while(can_share).count().max(1)
 }
 
-/// Chooses among stable outputs only, because a reorganization could remove any other anchor.
+/// Selects inputs from stable outputs only, because a reorganization could remove an unstable
+/// anchor.
 pub(crate) fn select(request: InputRequest<'_>, outputs: &[Output], height: u64) -> Selection {
     let is_stable = |output: &&Output| {
         output.is_unlocked && output.height.saturating_add(PAYOUT_STABILITY_BLOCKS) <= height
@@ -63,10 +67,11 @@ pub(crate) fn select(request: InputRequest<'_>, outputs: &[Output], height: u64)
     request.largest_first(stable.collect(), INPUTS_MAX)
 }
 
-/// What a payout's transaction sends to the pool in addition to its change, given all unspent outputs.
+/// Returns the amount that a payout's transaction sends to the pool in addition to its change.
+/// `outputs` lists all unspent outputs.
 ///
-/// Such a transfer makes the wallet spend an anchor that it could otherwise do without. It also splits
-/// the change while the wallet has too few outputs for concurrent payouts.
+/// This transfer forces the wallet to spend an anchor that it would not otherwise need. It also
+/// splits the change while the wallet has too few outputs for concurrent payouts.
 pub(crate) fn own_transfer_atomic(order: &Order, outputs: &[Output]) -> Option<u64> {
     let (bound, others): (Vec<&Output>, Vec<&Output>) =
         outputs.iter().partition(|output| order.inputs.contains(&output.key_image));
@@ -85,7 +90,7 @@ pub(crate) fn own_transfer_atomic(order: &Order, outputs: &[Output]) -> Option<u
     (useful < OUTPUTS_WANTED && spare / 2 > paid).then_some(spare / 2)
 }
 
-/// The fee for this weight; `None` if the daemon has no rate for the priority.
+/// Returns the fee for `weight`, or `None` if the daemon has no rate for the priority.
 pub(crate) fn fee_atomic(fees: &FeeEstimate, priority: Priority, weight: u64) -> Option<u64> {
     let rate = match priority {
         Priority::Low => fees.per_weight_atomic,
@@ -94,8 +99,9 @@ pub(crate) fn fee_atomic(fees: &FeeEstimate, priority: Priority, weight: u64) ->
     Some(rate.saturating_mul(weight))
 }
 
-/// The highest priority up to `wanted` that the order's budget covers, or else the lowest. A signed payout
-/// keeps its budget, so its replacement must remain possible after the priority is raised.
+/// Returns the highest priority up to `requested` that the order's budget covers, or else the
+/// lowest. A signed payout keeps its budget, and must remain replaceable after the configured
+/// priority is raised.
 pub(crate) fn affordable_priority(fees: &FeeEstimate, wanted: Priority, order: &Order) -> Priority {
     let weight = weight_min(order.inputs.len(), order.transfers.len());
     let is_affordable = |priority: &Priority| {
@@ -106,7 +112,8 @@ pub(crate) fn affordable_priority(fees: &FeeEstimate, wanted: Priority, order: &
     higher.into_iter().find(is_affordable).unwrap_or_default()
 }
 
-/// The least weight of a transaction with change. Real ones are 1 to 10 percent heavier.
+/// Returns a lower bound on the weight of a transaction with change. Real transactions are 1 to 10
+/// percent heavier.
 pub(crate) fn weight_min(inputs: usize, payees: usize) -> u64 {
     const FIXED: u64 = 43;
     // A ring of 16, a key image, a signature and a commitment.
@@ -116,7 +123,7 @@ pub(crate) fn weight_min(inputs: usize, payees: usize) -> u64 {
     let outputs = payees.max(1) as u64 + 1;
     let padded = outputs.next_power_of_two();
     let range_proof = 32 * (18 + 2 * u64::from(padded.ilog2()));
-    // Consensus charges for most of what separate proofs for each two outputs would add.
+    // Consensus charges for most of the size that a separate proof per pair of outputs would add.
     let surcharge = (320 * padded).saturating_sub(range_proof) * 4 / 5;
     FIXED + inputs.max(1) as u64 * PER_INPUT + outputs * PER_OUTPUT + range_proof + surcharge
 }

@@ -1,7 +1,7 @@
-//! Lends this node's wallet to the other nodes.
+//! Exposes this node's wallet to the other nodes.
 //!
-//! It signs only an open payout of its own ledger, and only for the leader, so a node cannot spend
-//! anything through it that the ledger has not recorded. The transaction of a probe never leaves this node.
+//! The server signs only open payouts in its own ledger, and only for the leader, so a peer cannot
+//! spend anything that the ledger has not recorded. A probe's transaction never leaves this node.
 
 use std::sync::Arc;
 
@@ -14,10 +14,10 @@ use tokio::sync::Semaphore;
 use crate::LocalWallet;
 use crate::link::{Call, Order, Response};
 
-/// Requests that the wallet works on at once.
+/// Maximum number of concurrent wallet requests.
 const REQUESTS_MAX: usize = 8;
 
-/// Responds to other nodes from this node's wallet.
+/// Serves wallet requests from other nodes.
 pub struct WalletServer {
     wallet: LocalWallet,
     cluster: Arc<dyn Cluster>,
@@ -34,7 +34,8 @@ impl WalletServer {
     /// [`WalletPeers`](crate::WalletPeers).
     ///
     /// # Errors
-    /// When the request is not allowed. A failure of the wallet is part of the response.
+    ///
+    /// Fails if the request is rejected. Wallet failures are encoded in the response instead.
     pub async fn respond(&self, from_node: u64, request: &[u8]) -> Result<Vec<u8>, String> {
         let call: Call =
             serde_json::from_slice(request).map_err(|_| "cannot decode the request")?;

@@ -1,4 +1,4 @@
-//! The crate with the real payout service and a ledger in memory.
+//! Tests this crate with the real payout service and an in-memory ledger.
 
 mod daemon_load;
 mod ledger;

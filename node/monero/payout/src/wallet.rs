@@ -1,4 +1,4 @@
-//! A Monero wallet, this node's or a peer's, as the payout service uses it.
+//! Adapts a local or remote Monero wallet to the payout service.
 
 use std::sync::Arc;
 
@@ -24,7 +24,7 @@ pub(crate) struct MoneroWallet {
 }
 
 impl MoneroWallet {
-    /// The outputs that the wallet considers unspent, and their key images.
+    /// Returns the outputs that the wallet considers unspent, and their key images.
     async fn outputs(&self) -> Result<(Vec<Output>, Vec<KeyImage>), WalletError> {
         let outputs: Vec<Output> = self.link.call(Call::Outputs).await?;
         let key_images = outputs.iter().map(|it| it.key_image).collect();
@@ -37,7 +37,8 @@ impl Wallet for MoneroWallet {
         self.link.name()
     }
 
-    /// The service asks this first, so the view key is known before any payout is planned.
+    /// Also fetches the view key. The service calls this first, so the key is known before any
+    /// payout is planned.
     fn address(&self) -> BoxFuture<'_, Result<String, WalletError>> {
         Box::pin(async move {
             let address: String = self.link.call(Call::Address).await?;
@@ -52,7 +53,7 @@ impl Wallet for MoneroWallet {
         Box::pin(self.link.call::<bool>(Call::Refresh))
     }
 
-    /// The wallet connects to its daemon whenever it needs to.
+    /// The wallet connects to its daemon on demand.
     fn reconnect(&self) -> BoxFuture<'_, Result<(), WalletError>> {
         Box::pin(self.link.call::<()>(Call::Reconnect))
     }
@@ -61,7 +62,7 @@ impl Wallet for MoneroWallet {
         Box::pin(self.link.call::<u64>(Call::Height))
     }
 
-    /// The wallet's own figure omits frozen outputs.
+    /// Sums the outputs, because the wallet's own balance omits frozen ones.
     fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, WalletError>> {
         Box::pin(async move {
             let outputs: Vec<Output> = self.link.call(Call::Outputs).await?;
@@ -101,7 +102,8 @@ impl Wallet for MoneroWallet {
         })
     }
 
-    /// A reward is known by its height, because the ledger has the block's ID and not its transaction's.
+    /// Rewards are matched by height, because the ledger stores the block ID but not the miner
+    /// transaction's ID.
     fn knows(&self, entry: HistoryEntry) -> BoxFuture<'_, Result<bool, WalletError>> {
         Box::pin(async move {
             let transfers: Vec<Transfer> =
@@ -196,7 +198,7 @@ impl Wallet for MoneroWallet {
         })
     }
 
-    /// A reconciliation must see the mempool as it is now, so this bypasses the cache.
+    /// Bypasses the cache, because a reconciliation must see the current mempool.
     fn pending_inputs(&self) -> BoxFuture<'_, Result<Vec<Input>, WalletError>> {
         Box::pin(async move {
             let (_, key_images) = self.outputs().await?;

@@ -1,4 +1,4 @@
-//! Compares the hashrate through the hasher process with that of the library in this process.
+//! Benchmarks the hasher process against direct in-process use of the library.
 
 use std::time::{Duration, Instant};
 
@@ -12,22 +12,21 @@ use crate::{
 };
 
 const SEED: Seed = [0x5e; 32];
-/// The two rates are measured in alternating slices, so that other load affects both equally.
+/// The two rates are measured in alternating slices, so that background load affects both equally.
 const SLICE: Duration = Duration::from_millis(500);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The result of [`measure`].
 #[derive(Debug, Clone)]
 pub struct Measurement {
-    /// Hashes per second and thread of the library in this process.
+    /// Hashes per second per thread when calling the library directly.
     pub bare_rate: f64,
-    /// Hashes per second and thread of [`HasherPool::hash`].
+    /// Hashes per second per thread through [`HasherPool::hash`].
     pub process_rate: f64,
     /// The state of the hasher after the measurement.
     pub status: Status,
 }
 
-/// Why a measurement failed.
 #[derive(Debug, thiserror::Error)]
 pub enum BenchError {
     /// The pool could not be created.
@@ -42,15 +41,12 @@ pub enum BenchError {
     /// The hasher did not become ready.
     #[error("cannot prepare the hasher: {0}")]
     Hasher(String),
-    /// The two sides disagree.
     #[error("the hasher and the library computed different hashes")]
     Mismatch,
 }
 
-/// Measures both rates on `threads` threads, each for `duration`. Fast mode needs two datasets.
-///
-/// # Errors
-/// If either side fails.
+/// Measures both rates on `threads` threads, each for `duration`. Fast mode needs memory for two
+/// datasets.
 pub fn measure(
     launcher: Launcher,
     is_fast: bool,
@@ -59,7 +55,7 @@ pub fn measure(
 ) -> Result<Measurement, BenchError> {
     let mode = if is_fast { Mode::Fast } else { Mode::Light };
     let settings = Settings { mode, threads, ..Settings::default() };
-    // With fewer huge pages than this, they are all left to the hasher.
+    // Unless there are huge pages for two datasets, leave them all to the hasher.
     let huge_bytes = Memory::read().huge_bytes;
     let pages = if huge_bytes >= 2 * DATASET_BYTES { Pages::Huge } else { Pages::Normal };
     let pool = HasherPool::start(launcher, settings, &Registry::new())?;
@@ -97,7 +93,7 @@ fn wait_until_ready(pool: &HasherPool, is_fast: bool) -> Result<(), BenchError> 
     }
 }
 
-/// The mean number of hashes per second and thread during one slice.
+/// Returns the mean hashes per second per thread over one slice.
 fn rate(
     threads: usize,
     hash: &(impl Fn(&[u8]) -> Result<Hash, BenchError> + Sync),

@@ -1,4 +1,4 @@
-//! The hasher process: threads that serve requests, and a main loop that manages the seeds.
+//! The hasher process: worker threads that serve requests, and a main loop that manages the seeds.
 
 mod plan;
 mod store;
@@ -23,19 +23,17 @@ use crate::{Algorithm, Mode, Seed, THREADS_MAX};
 
 const EVENTS_MAX: usize = 16;
 
-/// Why the hasher stopped.
+/// The reason the hasher stopped.
 #[derive(Debug, thiserror::Error)]
 pub enum ServeError {
     /// The connection failed, or the node sent an invalid message.
     #[error("cannot communicate with the node")]
     Connection(#[from] io::Error),
-    /// The node is of another release.
+    /// The node runs an incompatible release.
     #[error("unsupported protocol version {0}: expected {VERSION}; restart the node")]
     Version(u32),
-    /// A thread could not be created.
     #[error("cannot start a thread")]
     Thread(#[source] io::Error),
-    /// A thread panicked.
     #[error("the {0} thread panicked")]
     Panic(&'static str),
     /// The RandomX library failed.
@@ -50,7 +48,7 @@ enum Event {
     Failed(ServeError),
 }
 
-/// The state of the hashing threads.
+/// State shared by the hashing threads.
 struct Workers {
     socket: UnixStream,
     /// The thread that reads a request also serves it, which saves a context switch per hash.
@@ -59,11 +57,13 @@ struct Workers {
     events: SyncSender<Event>,
 }
 
-/// Serves the node on `socket` until the node disconnects. The caller must then exit the process,
-/// because threads may still be running. `on_alive` is called at least once a second.
+/// Serves the node on `socket` until it disconnects. The caller must then exit the process, because
+/// threads may still be running. `on_alive` is called at least once a second.
 ///
 /// # Errors
-/// If the self-test, an allocation or the protocol fails. The node is sent the reason as well.
+///
+/// Fails if the self-test, an allocation or the protocol fails. The reason is also sent to the
+/// node.
 pub fn serve(socket: &UnixStream, on_alive: impl Fn()) -> Result<(), ServeError> {
     // If memory runs out, the kernel should kill the hasher rather than the node.
     let _ = std::fs::write("/proc/self/oom_score_adj", "1000");

@@ -1,4 +1,4 @@
-//! A thread-safe wrapper of the RandomX library for one seed, and the self-test.
+//! A thread-safe wrapper around the RandomX library for one seed, and the self-test.
 
 use parking_lot::Mutex;
 use randomx_rs::{RandomXCache, RandomXDataset, RandomXError, RandomXFlag, RandomXVM};
@@ -26,9 +26,9 @@ pub enum EngineError {
     /// The library computed a wrong hash, because of a faulty build or faulty hardware.
     #[error("the RandomX self-test failed: expected {expected}, got {actual}")]
     SelfTest {
-        /// The correct hash, in hexadecimal.
+        /// The correct hash, hex-encoded.
         expected: String,
-        /// The computed hash, in hexadecimal.
+        /// The computed hash, hex-encoded.
         actual: String,
     },
 }
@@ -141,18 +141,20 @@ impl Pages {
     }
 }
 
-/// Checks every algorithm against its known answer.
+/// Checks every algorithm against its reference test vector.
 pub(crate) fn self_test(is_jit: bool) -> Result<(), EngineError> {
     let engine = Engine::light(TEST_KEY, is_jit, Pages::Normal)?;
     TEST_HASHES.into_iter().try_for_each(|(algorithm, expected)| engine.check(algorithm, expected))
 }
 
-/// Whether the JIT compiler exists for this CPU and may run in this process.
+/// Returns whether the JIT compiler supports this CPU and is allowed to run in this process.
 pub(crate) fn is_jit_usable() -> bool {
     RandomXFlag::get_recommended_flags().contains(RandomXFlag::FLAG_JIT)
         && can_make_memory_executable()
 }
 
+/// Returns whether this process may make memory executable.
+///
 /// The library ignores a failed `mprotect` and then crashes, so this tries the same call first.
 /// Unlike `PR_GET_MDWE`, it also detects seccomp filters and SELinux policies.
 #[allow(unsafe_code, reason = "there is no safe interface to mprotect")]

@@ -1,9 +1,11 @@
 //! RandomX hashing in a separate, supervised process.
 //!
 //! RandomX is C++ code that generates machine code at run time and needs gigabytes of memory.
-//! Running it in the hasher process keeps a crash or an out-of-memory kill away from the log, and
+//! Running it in the hasher process isolates the Raft log from crashes and out-of-memory kills, and
 //! lets the node keep systemd's `MemoryDenyWriteExecute`.
-//! This crate contains both ends of the Unix socket between them.
+//!
+//! This crate contains both ends of the Unix socket between the two processes. Start reading at
+//! [`HasherPool`] for the node and at [`serve`] for the hasher.
 //!
 //! | Module | Contents |
 //! |---|---|
@@ -18,8 +20,8 @@
 //!
 //! - The node's process never runs RandomX.
 //! - A hash request never creates a seed.
-//! - A hasher computes nothing before it has passed a known-answer test, and exits when its connection
-//!   closes.
+//! - A hasher computes nothing before it has passed a known-answer test, and exits when its
+//!   connection closes.
 
 #![deny(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
@@ -42,10 +44,10 @@ pub type Seed = [u8; 32];
 /// A RandomX hash, in the byte order that the algorithm produces.
 pub type Hash = [u8; 32];
 
-/// The largest input to a hash. A Monero hashing blob has about 76 bytes.
+/// Maximum size of a hash input. A Monero hashing blob is about 76 bytes.
 pub const BLOB_BYTES_MAX: usize = 1024;
 
-/// The largest number of hashing threads.
+/// Maximum number of hashing threads.
 pub const THREADS_MAX: usize = 128;
 
 /// A version of the hash function. All versions share a seed's cache and dataset.
@@ -55,7 +57,7 @@ pub enum Algorithm {
     RandomXV1,
 }
 
-/// How much memory the hasher trades for speed.
+/// The hasher's trade-off between memory and speed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Mode {
     /// Fast mode while enough memory is available, and light mode otherwise.

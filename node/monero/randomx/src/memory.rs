@@ -1,4 +1,4 @@
-//! How much memory this process uses and may still use, according to `/proc` and its cgroups.
+//! Reads this process's used and available memory from `/proc` and its cgroups.
 
 use std::path::{Path, PathBuf};
 
@@ -17,7 +17,7 @@ pub(crate) struct Memory {
     pub(crate) huge_bytes: u64,
 }
 
-/// The files that describe a limit, in one version of cgroups.
+/// The files that describe a limit in one cgroup version.
 struct Limit {
     /// The version 1 controller, or empty for version 2.
     controller: &'static str,
@@ -70,7 +70,8 @@ impl Memory {
         Self::read_under(Path::new("/"))
     }
 
-    /// A cache uses only the huge pages that are left over after whole datasets.
+    /// Returns the page type for a cache, which may use only the huge pages left over after whole
+    /// datasets.
     pub(crate) fn pages_for_cache(&self) -> Pages {
         if self.huge_bytes % DATASET_BYTES >= CACHE_BYTES { Pages::Huge } else { Pages::Normal }
     }
@@ -99,7 +100,8 @@ impl Memory {
 }
 
 impl Limit {
-    /// The process's cgroup and its ancestors. In a container, only the topmost may be visible.
+    /// Returns the directories of the process's cgroup and its ancestors. In a container, only the
+    /// topmost may be visible.
     fn directories(&self, root: &Path, cgroups: &str) -> Vec<PathBuf> {
         let path = cgroups.lines().find_map(|line| {
             let (controllers, path) = line.split_once(':')?.1.split_once(':')?;
@@ -111,7 +113,7 @@ impl Limit {
         ancestors.map(|ancestor| mount.join(ancestor)).collect()
     }
 
-    /// `None` if the cgroup has no such limit.
+    /// Returns the memory remaining under this limit, or `None` if the cgroup does not set it.
     fn remaining_bytes(&self, directory: &Path) -> Option<u64> {
         let number = |name: &str| text(&directory.join(name)).trim().parse::<u64>().ok();
         let (maximum, usage) = (number(self.maximum)?, number(self.usage)?);
@@ -122,7 +124,7 @@ impl Limit {
     }
 }
 
-/// The resident memory of this process, including huge pages.
+/// Returns the resident memory of this process, including huge pages.
 pub(crate) fn resident_bytes() -> u64 {
     let status = text(Path::new("/proc/self/status"));
     let kib = |name| field(&status, name).unwrap_or(0);
@@ -133,7 +135,7 @@ fn text(path: &Path) -> String {
     std::fs::read_to_string(path).unwrap_or_default()
 }
 
-/// The number that follows `name` at the start of a line.
+/// Parses the number that follows `name` at the start of a line.
 fn field(text: &str, name: &str) -> Option<u64> {
     text.lines().find_map(|line| {
         let mut words = line.split_whitespace();

@@ -21,15 +21,15 @@ use crate::protocol::{HashRequest, Report, RequestKind, SeedList};
 use crate::seeds::Seeds;
 use crate::{Algorithm, BLOB_BYTES_MAX, Hash, Mode, Seed, THREADS_MAX};
 
-/// The settings of a [`HasherPool`].
 #[derive(Debug, Clone, Copy)]
 pub struct Settings {
     /// Whether the hasher builds datasets.
     pub mode: Mode,
-    /// The number of hashing threads, clamped to 1 to [`THREADS_MAX`]. Use one per calling thread.
+    /// Number of hashing threads, clamped to between 1 and [`THREADS_MAX`]. Use one per calling
+    /// thread.
     pub threads: usize,
-    /// How long a request waits for its seed and a free thread, and then again for its hash.
-    /// A hasher that takes longer for a hash is restarted.
+    /// How long a request waits for its seed and a free thread, and then again for its hash. A
+    /// hasher that takes longer to compute a hash is restarted.
     pub timeout: Duration,
 }
 
@@ -39,7 +39,7 @@ impl Default for Settings {
     }
 }
 
-/// Why a hash was not computed. None of these means that a share is invalid.
+/// The reason a hash was not computed. None of these implies that a share is invalid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum HashError {
     /// The blob is empty or too long.
@@ -48,18 +48,17 @@ pub enum HashError {
     /// The seed is not the current, the next or the previous one.
     #[error("cannot compute the hash: unknown seed")]
     UnknownSeed,
-    /// The hasher was starting, building the seed's cache or busy until the timeout.
+    /// Timed out while the hasher was starting, building the seed's cache or busy.
     #[error("cannot compute the hash: the hasher is not ready")]
     NotReady,
-    /// The hasher exited or hung during the request. Repeating the request waits for its successor.
+    /// The hasher exited or hung during the request. A retry waits for the restarted hasher.
     #[error("cannot compute the hash: the hasher failed")]
     ChildFailed,
 }
 
-/// Why a [`HasherPool`] could not be created.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The registry already has the hasher's metrics.
+    /// The hasher's metrics are already registered.
     #[error("cannot register the hasher's metrics")]
     Metrics(#[source] prometheus::Error),
     /// The supervisor thread could not be created.
@@ -78,7 +77,7 @@ pub struct Status {
     pub is_fast: bool,
     /// Whether a dataset is being built.
     pub is_building_dataset: bool,
-    /// Why the most recent dataset could not be built.
+    /// The error from the most recent dataset build, if it failed.
     pub dataset_error: Option<String>,
     /// Whether the hasher uses the JIT compiler rather than the much slower interpreter.
     pub is_jit: bool,
@@ -90,11 +89,12 @@ pub struct Status {
     pub resident_bytes: u64,
     /// The number of restarts since the pool was created.
     pub restarts: u64,
-    /// Why the hasher most recently failed.
+    /// The reason for the most recent hasher failure.
     pub last_error: Option<String>,
 }
 
-/// Computes RandomX hashes in a hasher process, which it restarts when it exits or hangs.
+/// Computes RandomX hashes in a hasher process, restarting it when it exits or hangs.
+///
 /// Dropping the pool stops the hasher.
 pub struct HasherPool {
     shared: Arc<Shared>,
@@ -124,11 +124,8 @@ struct State {
 }
 
 impl HasherPool {
-    /// Starts the hasher in the background. If it fails, it is restarted indefinitely, and
-    /// [`Self::status`] has the reason.
-    ///
-    /// # Errors
-    /// If the metrics or the supervisor thread cannot be created.
+    /// Starts the hasher in the background. After a failure it is restarted indefinitely, and
+    /// [`Self::status`] reports the reason.
     pub fn start(
         launcher: Launcher,
         mut settings: Settings,
@@ -149,35 +146,34 @@ impl HasherPool {
         Ok(Self { shared, supervisor: Some(supervisor) })
     }
 
-    /// Sets the seed of new jobs. The seed that it replaces is kept for late shares.
-    /// This does not wait for the hasher, and repeating it has no effect.
+    /// Sets the seed for new jobs. The replaced seed is kept for late shares.
+    ///
+    /// Idempotent, and does not wait for the hasher.
     pub fn set_seed(&self, seed: Seed) {
         self.change_seeds(|seeds| seeds.set_current(seed));
     }
 
-    /// Builds the seed that will follow the current one in advance.
-    /// This does not wait for the hasher, and repeating it has no effect.
+    /// Initializes the next seed in advance.
+    ///
+    /// Idempotent, and does not wait for the hasher.
     pub fn prepare(&self, next_seed: Seed) {
         self.change_seeds(|seeds| seeds.set_next(next_seed));
     }
 
-    /// Whether `seed` can be hashed without waiting for a restart or a cache.
+    /// Returns whether hashes for `seed` can be computed without waiting for a restart or a cache
+    /// build.
     pub fn is_ready(&self, seed: &Seed) -> bool {
         self.shared.state.lock().is_ready(seed)
     }
 
-    /// Computes a hash, blocking for at most twice [`Settings::timeout`]. It never causes a seed
-    /// to be built: only [`Self::set_seed`] and [`Self::prepare`] do.
-    ///
-    /// # Errors
-    /// See [`HashError`].
+    /// Computes a hash, blocking for at most twice [`Settings::timeout`]. Never initializes a seed;
+    /// only [`Self::set_seed`] and [`Self::prepare`] do.
     pub fn hash(&self, algorithm: Algorithm, seed: &Seed, blob: &[u8]) -> Result<Hash, HashError> {
         let result = self.request(algorithm, seed, blob);
         self.shared.metrics.count(&result);
         result
     }
 
-    /// Returns the state of the hasher.
     pub fn status(&self) -> Status {
         self.shared.status(&self.shared.state.lock())
     }

@@ -13,8 +13,8 @@ use prost::{Message, Oneof};
 use crate::seeds::Seeds;
 use crate::{Algorithm, BLOB_BYTES_MAX, Mode, Seed};
 
-/// Raise this for incompatible changes. After a package upgrade, systemd can start a newer hasher
-/// for a node that is still running.
+/// Increment this for incompatible changes. After a package upgrade, systemd can start a newer
+/// hasher for a node that is still running.
 pub(crate) const VERSION: u32 = 1;
 
 pub(crate) const REPORT_INTERVAL: Duration = Duration::from_secs(1);
@@ -48,7 +48,8 @@ pub(crate) struct Start {
     pub(crate) mode: u32,
 }
 
-/// All seeds that the hasher should keep; an empty field means none. No other message creates one.
+/// All seeds that the hasher should keep; an empty field means none. No other message creates a
+/// seed.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct SeedList {
     #[prost(bytes = "vec", tag = "1")]
@@ -84,7 +85,7 @@ pub(crate) enum ResponseKind {
     Report(Report),
     #[prost(message, tag = "2")]
     Hash(HashResponse),
-    /// The reason why the hasher is about to exit.
+    /// The reason the hasher is about to exit.
     #[prost(string, tag = "3")]
     Failure(String),
 }
@@ -109,7 +110,7 @@ pub(crate) struct Report {
     pub(crate) has_huge_pages: bool,
     #[prost(uint64, tag = "8")]
     pub(crate) resident_bytes: u64,
-    /// Why the most recent dataset could not be built.
+    /// The error from the most recent dataset build, if it failed.
     #[prost(string, optional, tag = "9")]
     pub(crate) dataset_error: Option<String>,
 }
@@ -210,6 +211,8 @@ pub(crate) fn describe(error: &dyn std::error::Error) -> String {
     parts.join(": ")
 }
 
+/// Sends one frame in a single write.
+///
 /// Linux does not split a write of this size to a Unix socket, so threads send without a lock. A
 /// lock would stall all senders whenever its holder is preempted by the thread that it just woke.
 fn send(mut socket: &UnixStream, message: &impl Message) -> io::Result<()> {

@@ -2,7 +2,7 @@
 
 use crate::Seed;
 
-/// Why a seed is kept, in order of priority.
+/// The reason a seed is kept, in priority order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Role {
     Current,
@@ -39,7 +39,7 @@ impl Seeds {
         self.iter().any(|(_, kept)| kept == *seed)
     }
 
-    /// The seeds in order of priority.
+    /// Iterates over the seeds in priority order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (Role, Seed)> {
         [(Role::Current, self.current), (Role::Next, self.next), (Role::Previous, self.previous)]
             .into_iter()

@@ -1,4 +1,5 @@
-//! What is news to one account in one coin: the difference between how its workers are and its reports.
+//! Computes one account's findings for one coin by comparing the state of its workers with its
+//! existing reports.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -13,12 +14,13 @@ use super::series::{self, DAY_MS, Day};
 use super::{Counts, Look};
 use crate::judge::{History, SPAN_MS, Tally, USUAL_SPANS, Verdict};
 
-/// The kinds that are judged by series, for groups as for workers.
+/// The kinds that are evaluated from time series, for both groups and workers.
 const OF_SERIES: [NoticeKind; 2] = [NoticeKind::LowWork, NoticeKind::Refusals];
-/// A silence that has not been told by then is looked at only once in a span, and then never.
+/// A worker that has been offline for longer than this without a report is checked only once per
+/// span, and not at all after `OFFLINE_AGE_MAX_MS`.
 const SLOW_SILENCE_MS: u64 = 3_600_000;
 const OLD_SILENCE_MS: u64 = 7 * DAY_MS;
-/// How long anything but silence counts as told.
+/// How long a report suppresses repeats. Does not apply to offline reports.
 const TOLD_MS: u64 = 7 * DAY_MS;
 
 struct Account<'a> {
@@ -27,14 +29,15 @@ struct Account<'a> {
     settings: &'a NoticeSettings,
     look: Look,
     reports: HashMap<Vec<u8>, Report>,
-    /// The groups that are judged in this look, with the sum of their workers.
+    /// The groups evaluated in this poll, with the summed tallies of their workers.
     groups: BTreeMap<u64, (Fact, Box<Day>)>,
     findings: Vec<Finding>,
-    /// For further reports. What the ledger would drop would be proposed with every look.
+    /// Remaining capacity for reports. A report that the ledger drops would be proposed again on
+    /// every poll.
     room: u64,
 }
 
-/// The findings, and how many workers were looked at.
+/// Returns the account's findings and worker counts.
 pub(super) fn examine(
     view: &LedgerView<'_>,
     user: &User,
@@ -63,7 +66,7 @@ pub(super) fn examine(
     }
     let mut counts = Counts::default();
     for address in addresses_in(user, view.coin_id()) {
-        // And the one without a name.
+        // The limit includes one more for the unnamed worker.
         let all =
             view.user_workers(user, &address.miner, None, WORKERS_PER_MINER_MAX as usize + 1)?;
         for one in all.into_iter().filter(|one| !one.is_cleared) {
@@ -80,7 +83,7 @@ pub(super) fn examine(
             counts.offline += i64::from(presence != Presence::Online);
         }
     }
-    // A notice names its first few facts, and a group says more than its workers.
+    // A notification lists only its first few entries, so groups go first as the more informative.
     let of_workers = std::mem::take(&mut account.findings);
     for (subject, day) in std::mem::take(&mut account.groups).into_values() {
         account.judge(&subject, &day, &OF_SERIES, false);
@@ -90,7 +93,7 @@ pub(super) fn examine(
 }
 
 impl Account<'_> {
-    /// To operators, and to whoever has asked for it and may be affected.
+    /// Reports a pool-wide slump to operators, and to subscribed users who may be affected.
     fn slump(&mut self) {
         let is_operator = self.user.role() >= Role::Viewer;
         if !is_operator && !self.uses_coin() {
@@ -153,7 +156,8 @@ impl Account<'_> {
         Ok(())
     }
 
-    /// Ends a reported silence that is over, and says whether there was one.
+    /// Closes the worker's offline report if it has recovered. Returns whether such a report
+    /// existed.
     fn back(&mut self, subject: &Fact, worker: &Worker) -> bool {
         let silence = key(NoticeKind::WorkerSilent, subject);
         let Some(report) = self.reports.get(&silence) else {
@@ -163,7 +167,7 @@ impl Account<'_> {
         if worker.last_share_ms > since_ms {
             self.end(silence, Some(about(subject, NoticeKind::WorkerBack, since_ms)));
             if self.switch(NoticeKind::LowWork, subject).is_on {
-                // That it did little while it was silent is no news.
+                // Suppress the low-hashrate notification that the downtime would cause.
                 self.begin(key(NoticeKind::LowWork, subject), None, DAY_MS / 3);
             }
         }
@@ -189,15 +193,16 @@ impl Account<'_> {
         let patience_ms = match presence {
             Presence::Online => return Ok(false),
             Presence::Offline => view.stop_certain_after_ms(&subject.miner, worker, offline)?,
-            // A ban is not bad luck, however slow the worker is.
+            // A ban is certain, so slow workers get no allowance for chance.
             Presence::Banned(_) => offline.min_ms(),
         };
         let counted_ms = silent_ms.min(self.look.now_ms - calm_since_ms);
-        // What was switched off days before anybody asked is no news.
+        // Skip workers that went offline days before monitoring began.
         Ok(counted_ms >= patience_ms && silent_ms <= 2 * patience_ms + DAY_MS)
     }
 
-    /// `is_ok` if the subject is a worker whose state is online and not low.
+    /// Evaluates a subject's series. `is_ok` is true for a worker that is online and not shown as
+    /// low.
     fn judge(&mut self, subject: &Fact, day: &Day, kinds: &[NoticeKind], is_ok: bool) {
         let Look { now_ms, calm_since_ms, .. } = self.look;
         let running = now_ms / SPAN_MS;
@@ -212,7 +217,8 @@ impl Account<'_> {
                 _ => history.refusals(percent, fair as usize),
             };
             match verdict {
-                // Only a stricter threshold of the account reports a worker that is not shown as low.
+                // A worker that is not shown as low is reported only if the account set a stricter
+                // threshold.
                 Verdict::Bad { .. }
                     if kind == NoticeKind::LowWork && is_ok && percent <= LOW_PERCENT => {}
                 Verdict::Bad { spans, observed, of } => {
@@ -269,7 +275,8 @@ fn about(subject: &Fact, kind: NoticeKind, since_ms: u64) -> Fact {
     Fact { kind: kind.into(), since_ms, ..subject.clone() }
 }
 
-/// Of a report. It is stored: with another form, all that stands would be told again.
+/// Returns a report's key. Keys are persisted, so changing the format would repeat every active
+/// report.
 fn key(kind: NoticeKind, subject: &Fact) -> Vec<u8> {
     let key = match &subject.worker {
         Some(worker) => format!("{} {} {worker}", kind_name(kind), subject.miner),

@@ -1,24 +1,25 @@
-//! Whether the whole pool gets much less than usual. It follows from the pool's series alone, so
-//! every leader finds the same slump, also one in which no node ran.
+//! Detects pool-wide hashrate slumps. Detection uses only the pool's time series, so every leader
+//! finds the same slump, including one during which no node was running.
 
 use raftpool_ledger::view::{self, LedgerView, Span};
 
 use super::series;
 use crate::judge::{SPAN_MS, USUAL_SPANS, is_slump};
 
-/// With fewer addresses, the pool's slump is one miner's, who wants to hear of it.
+/// With fewer addresses, a slump is a single miner's problem, and that miner should be notified.
 const MINERS_MIN: u64 = 5;
-/// What is usual is the median of so many spans, so a loss that lasts is no slump after an hour.
+/// The baseline is the median of this many spans, so a lasting drop stops counting as a slump after
+/// an hour.
 const MEDIAN_SPANS: usize = 12;
-/// Good spans between two slumps; fewer make them one.
+/// Minimum number of normal spans between two distinct slumps.
 const BETWEEN_SPANS: usize = 3;
-/// How much of the running span must be over before it counts.
+/// Minimum elapsed time before the current span is evaluated.
 const RUNNING_MIN_MS: u64 = 60_000;
 
 #[derive(Default)]
 pub(super) struct Pool {
     pub(super) is_in_slump: bool,
-    /// When the newest one of about the last day began.
+    /// Start of the most recent slump within about the last day.
     pub(super) slump_ms: Option<u64>,
 }
 
@@ -38,7 +39,8 @@ pub(super) fn examine(view: &LedgerView<'_>, now_ms: u64) -> view::Result<Pool> 
             let mut before: Vec<_> = spans[place - MEDIAN_SPANS..place].iter().map(of).collect();
             *before.select_nth_unstable(MEDIAN_SPANS / 2).1 as f64 * part
         };
-        // Shares alone fall when difficulties rise, work alone when one large miner leaves.
+        // Require both: shares alone fall when difficulties rise, and work alone when one large
+        // miner leaves.
         is_slump(spans[place].shares as f64, median(|span| span.shares.into()))
             && is_slump(spans[place].work as f64, median(|span| span.work))
     };

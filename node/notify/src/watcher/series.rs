@@ -1,4 +1,4 @@
-//! From the ledger's series to what the rules judge.
+//! Converts the ledger's time series to tallies for the detector.
 
 use raftpool_ledger::command::RejectReason;
 use raftpool_ledger::series::Step;
@@ -8,10 +8,10 @@ use crate::judge::{SPAN_MS, Tally, USUAL_SPANS};
 
 pub(super) const DAY_MS: u64 = Step::Day.length_ms();
 
-/// The spans of a day that are over, the oldest first.
+/// The completed spans of the last day, oldest first.
 pub(super) type Day = [Tally; USUAL_SPANS];
 
-/// Asks for these and the running one.
+/// Returns the query for the last day's completed spans and the current one.
 pub(super) fn day(now_ms: u64) -> SeriesQuery {
     SeriesQuery {
         step: Step::TenMinutes,
@@ -24,7 +24,7 @@ pub(super) fn place(span: &Span, day: SeriesQuery) -> usize {
     (span.start_ms.saturating_sub(day.since_ms) / SPAN_MS) as usize
 }
 
-/// A worker's spans of the last day, including the running one.
+/// Returns a worker's spans for the last day, including the current one.
 pub(super) fn spans_of(
     view: &LedgerView<'_>,
     miner: &str,

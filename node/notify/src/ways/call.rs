@@ -1,4 +1,5 @@
-//! What the ways over HTTP share: a request with deadlines, and what an answer says.
+//! Shared code of the HTTP transports: requests with deadlines, and the conversion of responses to
+//! failures.
 
 use std::error::Error;
 use std::time::Duration;
@@ -18,7 +19,7 @@ use crate::{Failure, FailureKind};
 
 const CONNECT: Duration = Duration::from_secs(10);
 const ANSWER: Duration = Duration::from_secs(15);
-/// The pause after a 429 that names none.
+/// The pause after a 429 that specifies none.
 const THROTTLED_S: u64 = 60;
 
 pub(super) const JSON: &str = "application/json";
@@ -28,18 +29,18 @@ pub(super) type Request = hyper::Request<Full<Bytes>>;
 
 pub(super) struct Answer {
     pub(super) status: StatusCode,
-    /// Null when the body is none.
+    /// `Null` if the body is not JSON.
     pub(super) json: Value,
     body: Bytes,
     retry_after_s: Option<u64>,
 }
 
 impl Answer {
-    /// With the words at a JSON pointer, or else with the body.
+    /// Creates a failure whose detail is the string at `detail_pointer`, or else the whole body.
     pub(super) fn failure(&self, kind: FailureKind, words_at: &str) -> Failure {
         let words = self.json.pointer(words_at).and_then(Value::as_str);
         let words = words.map_or_else(|| String::from_utf8_lossy(&self.body), Into::into);
-        // Where Discord and Telegram say it.
+        // Discord and Telegram put the retry delay in the body.
         let in_body = ["/retry_after", "/parameters/retry_after"]
             .iter()
             .find_map(|at| Some(self.json.pointer(at)?.as_f64()?.ceil() as u64));
@@ -66,7 +67,7 @@ pub(super) async fn call(
     let head =
         head.map_err(|_| FailureKind::Unknown.saying("timed out waiting for a response"))??;
     let (head, body) = head.into_parts();
-    // The status stands, whatever becomes of the rest.
+    // The status is valid even if reading the body fails.
     let body = timeout_at(deadline, http::read(body)).await;
     let body = body.ok().and_then(Result::ok).unwrap_or_default();
     let retry_after = head.headers.get(RETRY_AFTER);

@@ -1,4 +1,4 @@
-//! Any gateway for SMS, by templates of its request.
+//! A generic SMS gateway whose requests are built from templates.
 
 use hyper::header::CONTENT_TYPE;
 use serde_json::Value;
@@ -57,12 +57,12 @@ pub(super) fn judge(answer: &Answer, success: Option<&(String, String)>) -> Resu
     Err(answer.failure(kind, ""))
 }
 
-/// Every form in which a value may have been sent.
+/// Returns every form in which `value` may have been sent.
 pub(super) fn spellings(value: &str) -> Vec<String> {
     vec![value.to_owned(), in_url(value), in_json(value), in_xml(value)]
 }
 
-/// In one pass, so that a value is never taken for a placeholder.
+/// Substitutes placeholders in one pass, so that a value is never mistaken for a placeholder.
 fn fill(template: &str, values: &[(&str, &str)], escape: Escape) -> String {
     let (mut filled, mut rest) = (String::new(), template);
     while let Some(character) = rest.chars().next() {
@@ -77,7 +77,7 @@ fn fill(template: &str, values: &[(&str, &str)], escape: Escape) -> String {
     filled
 }
 
-/// A plus is a blank only in a query; `%20` is one everywhere.
+/// Encodes spaces as `%20`, because `+` means a space only in a query.
 fn in_url(value: &str) -> String {
     let encoded: String = form_urlencoded::byte_serialize(value.as_bytes()).collect();
     encoded.replace('+', "%20")

@@ -1,4 +1,4 @@
-//! The ways whose URL an account names: signed webhooks, Discord and ntfy.
+//! Transports with a user-supplied URL: signed webhooks, Discord and ntfy.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use hyper::header::AUTHORIZATION;
@@ -10,10 +10,10 @@ use crate::message::cut;
 use crate::{Failure, FailureKind, Message, Way};
 
 const DISCORD_BYTES_MAX: usize = 2_000;
-/// No preview below the link.
+/// Disables the link preview.
 const DISCORD_SUPPRESS_EMBEDS: u32 = 1 << 2;
 
-/// The header `webhook-signature` of Standard Webhooks; none when the secret is not base64.
+/// Returns the Standard Webhooks `webhook-signature` header, or `None` if the secret is not base64.
 pub fn webhook_signature(secret: &str, id: &str, timestamp_s: u64, body: &str) -> Option<String> {
     let key = BASE64_STANDARD.decode(secret.trim_start_matches("whsec_")).ok()?;
     let key = hmac::Key::new(hmac::HMAC_SHA256, &key);
@@ -52,7 +52,7 @@ pub(super) fn webhook(
 
 pub(super) fn discord(url: &str, pool: &str, message: &Message) -> Result<Request, Failure> {
     let mut url = parse(url)?;
-    // Without it the answer does not say whether the message was stored.
+    // Without this, the response does not confirm that the message was stored.
     url.query_pairs_mut().append_pair("wait", "true");
     let mut text = String::new();
     for character in format!("{}\n{}", message.headline(pool), message.text).chars() {
@@ -70,7 +70,7 @@ pub(super) fn discord(url: &str, pool: &str, message: &Message) -> Result<Reques
     with_body(post(url.as_str(), JSON), body.to_string())
 }
 
-/// As JSON to the server's root, so that no text stands in a header.
+/// Builds a JSON request to the server's root, which keeps message text out of headers.
 pub(super) fn ntfy(
     url: &str,
     token: Option<&str>,
@@ -97,11 +97,12 @@ pub(super) fn ntfy(
 pub(super) fn judge(way: Way, answer: &Answer) -> Result<(), Failure> {
     let kind = match (way, answer.status.as_u16()) {
         (_, 200..300) => return Ok(()),
-        // Both services respond in JSON: this is from something in front of them, which blocks the pool.
+        // Both services respond with JSON, so this comes from an intermediary that is blocking the
+        // pool.
         (Way::Discord | Way::Ntfy, 400..500) if !answer.json.is_object() => FailureKind::Later,
         (_, 410) | (Way::Discord, 401 | 404) => FailureKind::Gone,
         (_, 500..) => FailureKind::Unknown,
-        // Somebody's own program answers anything while it is being set up anew.
+        // A user's own endpoint may return any status while it is being redeployed.
         (_, 408 | 429) | (Way::Webhook, _) => FailureKind::Later,
         _ => FailureKind::Refused,
     };

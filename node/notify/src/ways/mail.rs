@@ -1,7 +1,7 @@
-//! E-mail through the operator's relay, inside TLS unless that is on this machine.
+//! Email delivery through the operator's SMTP relay, over TLS unless the relay is local.
 //!
-//! The commands are given one by one, because a refusal means something else at each: only that of
-//! the receiver may count against a contact.
+//! SMTP commands are issued individually because a rejection means something different at each
+//! step. Only a rejected recipient may count against a contact.
 
 use std::error::Error as _;
 use std::net::IpAddr;
@@ -25,17 +25,18 @@ use crate::contact::is_made_of;
 use crate::{ConfigError, Failure, FailureKind, MailConfig, MailTls, Message};
 
 const CONNECT: Duration = Duration::from_secs(10);
-/// Shorter than a test's patience, so that the cause can be named.
+/// Shorter than the timeout for test messages, so that the specific cause can be reported.
 const GREETING: Duration = Duration::from_secs(18);
-/// The mail is taken by then, whatever the answer.
+/// The outcome is already decided at this point, whatever the response to QUIT.
 const QUIT: Duration = Duration::from_secs(1);
 
 pub(super) struct Relay {
     config: MailConfig,
     from: Mailbox,
     tls: TlsParameters,
-    /// Accepts any certificate, which then has to be one of these. A self-signed one usually says that it
-    /// is an authority's, and as such no verifier takes it for a server's.
+    /// TLS parameters that accept any certificate, and the pinned certificates that it must then
+    /// match. A self-signed certificate is usually marked as a CA, so verifiers reject it as a
+    /// server certificate.
     pinned: Option<(TlsParameters, Vec<CertificateDer<'static>>)>,
 }
 
@@ -95,7 +96,7 @@ impl Relay {
         sent
     }
 
-    /// A connection to a relay that has proved itself.
+    /// Connects to the relay and verifies its certificate.
     async fn open(&self) -> Result<AsyncSmtpConnection, Failure> {
         let advice = match self.config.tls {
             MailTls::Implicit => "if this port uses STARTTLS, set encryption = \"starttls\"",
@@ -141,7 +142,7 @@ impl Relay {
         Ok(relay)
     }
 
-    /// All that is between the pool and its relay alone.
+    /// Authenticates and sends `MAIL FROM`. These steps do not involve the recipient.
     async fn begin(&self, relay: &mut AsyncSmtpConnection) -> Result<(), Error> {
         if let Some((user, password)) = self.config.login.clone() {
             relay.auth(DEFAULT_MECHANISMS, &Credentials::new(user, password)).await?;
@@ -157,7 +158,7 @@ impl Relay {
         message: &Message,
         now_ms: u64,
     ) -> Result<Vec<u8>, Failure> {
-        // Not folded: that breaks the signatures of some relays.
+        // Headers are not folded, because folding breaks the signatures of some relays.
         let header = |name, value: &str| {
             let name = HeaderName::new_from_ascii_str(name);
             HeaderValue::dangerous_new_pre_encoded(name, value.to_owned(), value.to_owned())
@@ -167,10 +168,11 @@ impl Relay {
             .to(to.clone().into())
             .date(UNIX_EPOCH + Duration::from_millis(now_ms))
             .message_id(Some(format!("<{}@{}>", message.id, self.from.email.domain())))
-            // Readers would decode what looks like an encoded word, line breaks included.
+            // Mail clients would decode anything that looks like an encoded word, including line
+            // breaks.
             .subject(message.headline(pool).replace("=?", "= ?"))
             .raw_header(header("Auto-Submitted", "auto-generated"));
-        // Parsed, it is ASCII without blanks and line breaks.
+        // A parsed URL is ASCII without spaces or line breaks.
         let unsubscribe = message.unsubscribe_url.as_deref();
         let mut body = message.linked(&message.text);
         if let Some(url) = unsubscribe.and_then(|url| url::Url::parse(url).ok()) {
@@ -188,7 +190,7 @@ impl Relay {
     }
 }
 
-/// Names with punctuation need no quotes.
+/// Parses the sender address. Display names with punctuation need no quotes.
 fn sender(typed: &str) -> Option<Mailbox> {
     let typed = typed.trim();
     let named = typed.strip_suffix('>').and_then(|it| it.rsplit_once('<'));
@@ -213,8 +215,8 @@ async fn hand_over(
 ) -> Result<(), Failure> {
     relay.command(Rcpt::new(to, Vec::new())).await.map_err(|error| {
         match enhanced_status(&error) {
-            // A bad or disabled mailbox, domain or address. A bare 550 may as well say that the relay
-            // does not serve the pool, as Exim's does.
+            // An invalid or disabled mailbox, domain or address. A bare 550 could also mean that
+            // the relay does not serve the pool, as with Exim.
             Some((1, 1..=3 | 6 | 10) | (2, 1)) => failure(FailureKind::Refused, &error),
             _ => failure(FailureKind::Later, &error),
         }
@@ -222,7 +224,8 @@ async fn hand_over(
     relay.command(Data).await.map_err(|error| failure(FailureKind::Later, &error))?;
     match relay.message(mail).await {
         Ok(_) => Ok(()),
-        // Its content or size. Other permanent codes are the pool's affair, such as a daily limit.
+        // Rejected for content or size. Other permanent codes are the pool's problem, such as a
+        // daily limit.
         Err(error) if matches!(enhanced_status(&error), Some((6, _) | (3, 4))) => {
             Err(failure(FailureKind::Failed, &error))
         }
@@ -231,7 +234,8 @@ async fn hand_over(
     }
 }
 
-/// Subject and detail of the permanent enhanced status code (RFC 3463) that a reply begins with.
+/// Returns the subject and detail of the permanent enhanced status code (RFC 3463) at the start of
+/// a reply.
 fn enhanced_status(error: &Error) -> Option<(u16, u16)> {
     let reply = error.source().filter(|_| error.is_permanent())?.to_string();
     let code = reply.split_whitespace().next()?.strip_prefix("5.")?;

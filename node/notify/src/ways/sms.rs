@@ -1,5 +1,5 @@
-//! SMS of one segment. No provider can tell a second try from a second message, so only an answer
-//! that says "not taken" is [`FailureKind::Later`].
+//! Single-segment SMS. Providers cannot distinguish a retry from a new message, so only an explicit
+//! rejection is classified as [`FailureKind::Transient`].
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use hyper::header::AUTHORIZATION;
@@ -13,10 +13,10 @@ use crate::message::cut;
 use crate::{ConfigError, Failure, FailureKind, Message, SmsConfig, SmsProvider};
 
 const SEGMENT_CHARS: usize = 160;
-/// The length of Twilio's ids.
+/// Length of Twilio's SIDs.
 const SID_CHARS: usize = 34;
 
-/// With countries as numbers have them.
+/// Validates the configuration and normalizes the calling codes to the `+49` form.
 pub(super) fn checked(mut config: SmsConfig) -> Result<SmsConfig, ConfigError> {
     for country in &mut config.countries {
         *country = format!("+{}", country.replace(' ', "").trim_start_matches(['+', '0']));
@@ -70,7 +70,8 @@ pub(super) async fn send(
     }
 }
 
-/// One character that GSM-7 lacks would leave room for 70, and some that it has count twice.
+/// Renders the message as one GSM-7 segment. A single character outside GSM-7 would reduce the
+/// limit to 70, and some GSM-7 characters count twice.
 fn segment(pool: &str, message: &Message) -> String {
     let narrow = |character| match character {
         '\n' => ' ',
@@ -128,26 +129,26 @@ fn request(provider: &SmsProvider, to: &str, text: &str, id: &str) -> Result<Req
 fn judge_twilio(answer: &Answer) -> Result<(), Failure> {
     let kind = match (answer.status.as_u16(), answer.json["code"].as_u64()) {
         (200..300, _) => return Ok(()),
-        // The receiver wrote STOP.
+        // The recipient replied STOP.
         (400..500, Some(21610)) => FailureKind::Gone,
-        // No number, or no mobile one.
+        // Not a valid number, or not a mobile number.
         (400..500, Some(21211 | 21614)) => FailureKind::Refused,
-        // Credentials, the rate, the sender's number, the balance: the operator may repair it.
+        // Credentials, rate limit, sender number or balance, all of which the operator can fix.
         (400..500, _) => FailureKind::Later,
         _ => FailureKind::Unknown,
     };
     Err(answer.failure(kind, "/message"))
 }
 
-/// Its refusals come with HTTP 200.
+/// Vonage reports rejections with HTTP 200.
 fn judge_vonage(answer: &Answer) -> Result<(), Failure> {
     let kind = match answer.json["messages"][0]["status"].as_str() {
         Some("0") => return Ok(()),
-        // The number is barred, or no longer in use.
+        // The number is barred or no longer in use.
         Some("7" | "33") => FailureKind::Refused,
         None if answer.status.is_client_error() => FailureKind::Later,
         Some("5") | None => FailureKind::Unknown,
-        // The rate, credentials, the sender, no credit: the operator may repair it.
+        // Rate limit, credentials, sender or balance, all of which the operator can fix.
         Some(_) => FailureKind::Later,
     };
     Err(answer.failure(kind, "/messages/0/error-text"))

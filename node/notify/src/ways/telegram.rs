@@ -1,4 +1,4 @@
-//! The pool's bot: it sends messages and receives `/start` commands.
+//! The pool's Telegram bot, which sends messages and receives `/start` commands.
 
 use std::time::Duration;
 
@@ -10,9 +10,9 @@ use crate::contact::is_made_of;
 use crate::http::Client;
 use crate::{ConfigError, Failure, FailureKind, Service, TelegramConfig, chats};
 
-/// How long Telegram may keep a question for news open; less than a call may take.
+/// Long-polling timeout for updates. Must be shorter than the response timeout.
 const POLL_S: u64 = 10;
-/// With the pause, it leaves most of the bot's rate to notices.
+/// Together with the pause, this leaves most of the bot's rate limit for notifications.
 const UPDATES_MAX: u64 = 5;
 const PAUSE: Duration = Duration::from_secs(1);
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(60);
@@ -34,14 +34,15 @@ impl Bot {
         Ok(Self { config, client })
     }
 
-    /// Without `parse_mode`, nothing in the text is markup.
+    /// Sends plain text. Without `parse_mode`, Telegram does not interpret markup.
     pub(super) async fn send(&self, chat: &str, text: &str) -> Result<(), Failure> {
         let preview = json!({ "is_disabled": true });
         let body = json!({ "chat_id": chat, "text": text, "link_preview_options": preview });
         self.ask("sendMessage", body).await.map(drop)
     }
 
-    /// Never ends. Only one process may ask for a bot's news: the leader.
+    /// Polls for updates forever. Telegram allows only one poller per bot, so only the leader runs
+    /// this.
     pub(crate) async fn greet(&self, service: &Service) {
         let mut offset = 0;
         loop {
@@ -56,7 +57,8 @@ impl Bot {
         }
     }
 
-    /// Returns the offset that confirms what was read; 0 asks for whatever is not confirmed.
+    /// Handles one batch of updates and returns the offset that acknowledges it. Offset 0 requests
+    /// all unacknowledged updates.
     async fn greet_from(&self, service: &Service, offset: u64) -> Result<u64, Failure> {
         let question = json!({
             "offset": offset,
@@ -75,7 +77,7 @@ impl Bot {
             {
                 let (chat, argument) = (chat.to_string(), text.split_whitespace().nth(1));
                 let reply = chats::respond(service, &chat, argument).await;
-                // Whoever gets no answer writes again.
+                // A user who gets no reply can send the command again.
                 let _ = self.send(&chat, &reply).await;
             }
         }
@@ -87,7 +89,7 @@ impl Bot {
         let url = format!("{}/bot{token}/{method}", url.trim_end_matches('/'));
         let request = with_body(post(&url, JSON), body.to_string())?;
         let answer = call(&self.client, None, request).await?;
-        // A status without `ok` is that of something on the way, and says nothing of the chat.
+        // A response without `ok` comes from an intermediary and says nothing about the chat.
         let kind = match (answer.json["ok"].as_bool(), answer.status.as_u16()) {
             (Some(true), _) => return Ok(answer.json["result"].clone()),
             (Some(false), 403) => FailureKind::Gone,

@@ -1,4 +1,4 @@
-//! One account with addresses of two coins, whose decimals, share intervals and outages differ.
+//! Tests accounts with addresses in two coins that differ in decimals, share intervals and outages.
 
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::{NoticeKind, Share};
@@ -27,7 +27,7 @@ fn share_in(coin: CoinId, user: u64, worker: &str) -> Share {
     Share { miner: address_in(coin, user), ..share(user, worker) }
 }
 
-/// Adds Monero, and an address of it to each of the first accounts.
+/// Adds Monero, and a Monero address for each of the first `accounts` accounts.
 fn add_monero(pool: &Pool, accounts: u64) {
     pool.apply(testing::add_coin(testing::sample_coin(), testing::sample_coin_settings()));
     for user in 1..=accounts {
@@ -38,7 +38,8 @@ fn add_monero(pool: &Pool, accounts: u64) {
     }
 }
 
-/// Has the worker `rig` of these accounts mine, and returns each title behind its minute.
+/// Mines with the worker `rig` of the given accounts and returns each notification title, prefixed
+/// with its minute.
 async fn mine(
     pool: &Pool,
     watcher: &mut Watcher,
@@ -142,7 +143,7 @@ async fn the_same_alarm_begins_and_ends_separately_in_each_coin() {
     make_operator(&pool);
     let alarm = Alarm { key: "1/no_daemon".into(), text: "no response".into() };
     let mut watch = AlarmWatch::new(pool.service().into());
-    // For each coin: whether the alarm is active, or that is not known.
+    // The alarm's state per coin: active (`+`), inactive (`-`) or unknown (`?`).
     for (states, expected) in [
         (['+', '-'], Some("Alert: 1/no_daemon")),
         (['+', '+'], Some("[Monero] Alert: 1/no_daemon")),

@@ -1,4 +1,4 @@
-//! Contacts and settings as people type them. Nothing is sent here.
+//! Tests the validation of contacts and settings. Nothing is sent.
 
 use raftpool_notify::Way::{Discord, Mail, Ntfy, Sms, Telegram, Webhook};
 use raftpool_notify::{Config, ContactError, Way, Ways};

@@ -1,4 +1,5 @@
-//! URLs of accounts that lead inwards. The addresses here are never dialled: see `internet`.
+//! Tests user-supplied URLs that target internal networks. These addresses are never dialled; see
+//! `internet`.
 
 use raftpool_notify::{Config, ContactError, FailureKind, Way};
 

@@ -1,6 +1,6 @@
-//! A network in which every connection, whichever address was asked for, ends at one HTTPS server
-//! on loopback. Names are answered from memory and addresses only written down, so that not even a
-//! broken guard can send a packet elsewhere.
+//! A fake network that routes every connection to one HTTPS server on loopback, whatever the
+//! requested address. Names are resolved from memory and dialled addresses are only recorded, so
+//! even a broken guard cannot send a packet elsewhere.
 
 use std::collections::VecDeque;
 use std::io;
@@ -32,9 +32,9 @@ use tokio_rustls::rustls::{ServerConfig, crypto};
 
 use crate::services::{self, BOT_TOKEN, TWILIO_SID};
 
-/// What names stand for unless a test says otherwise.
+/// The address that names resolve to by default.
 pub const PUBLIC: &str = "203.0.114.7";
-/// 2024-03-30 12:00 UTC; in the night after it, Europe changes to summer time.
+/// 2024-03-30 12:00 UTC. Europe switches to summer time the following night.
 pub const START_MS: u64 = 1_711_800_000_000;
 pub const DEADLINE: Duration = Duration::from_secs(120);
 pub const WEBHOOK_SECRET: &str = "whsec_c2VjcmV0IG9mIHRoZSB0ZXN0cw==";
@@ -78,14 +78,14 @@ impl Seen {
 pub enum Reply {
     Json(u16, Value),
     Header(u16, &'static str, &'static str),
-    /// Takes the request and closes the connection.
+    /// Reads the request and closes the connection without responding.
     Drop,
 }
 
 pub struct Internet {
     pub server: SocketAddr,
     pub clock: Arc<TestClock>,
-    /// What the next look-ups give.
+    /// Results of the next DNS lookups.
     pub addresses: Mutex<VecDeque<Vec<IpAddr>>>,
     pub dialled: Mutex<Vec<SocketAddr>>,
     replies: Mutex<VecDeque<Reply>>,
@@ -111,12 +111,12 @@ impl Internet {
         Ways::on(self.clone(), config, self.clock.clone()).unwrap()
     }
 
-    /// In place of the next answer of success.
+    /// Queues a reply to send instead of the next success response.
     pub fn reply(&self, reply: Reply) {
         self.replies.lock().push_back(reply);
     }
 
-    /// What has arrived since the last call.
+    /// Returns the requests received since the last call.
     pub fn take(&self) -> Vec<Seen> {
         self.seen.send_replace(Vec::new())
     }
@@ -165,7 +165,7 @@ impl Internet {
             body: String::from_utf8(body.into()).unwrap(),
             headers: head.headers,
         };
-        // What is not as described does not arrive.
+        // A request that violates the service's specification is not recorded.
         let (status, success) = services::answer(&seen).unwrap();
         self.seen.send_modify(|all| all.push(seen.clone()));
         if seen.header("host") == "slow.test" {
@@ -197,7 +197,7 @@ impl Network for Internet {
     }
 }
 
-/// Every way but mail, with SMS by Vonage.
+/// Returns a configuration with every transport except email, using Vonage for SMS.
 pub fn config() -> Config {
     with_sms(SmsProvider::Vonage {
         url: "https://vonage.test".into(),

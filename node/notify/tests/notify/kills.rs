@@ -1,4 +1,5 @@
-//! Leaders die at every step of a notice, several in a row; what arrives is counted by id.
+//! Crashes leaders at every step of a delivery, several in a row, and counts the received messages
+//! by ID.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,7 +21,7 @@ use crate::pool::{DAY_MINUTES, Pool, send};
 use crate::relay::Relay;
 use crate::setting;
 
-/// For each way.
+/// Number of crashes per transport.
 const KILLS: usize = 150;
 const LEASE_MINUTES: u64 = 3;
 
@@ -32,7 +33,7 @@ enum Point {
     Noted,
 }
 
-/// The cluster as a node knows it that stands still at one point, until it is woken.
+/// A cluster handle that pauses its node at one point until it is woken.
 struct Mortal {
     cluster: Arc<MemoryCluster>,
     point: Point,
@@ -92,7 +93,7 @@ impl Cluster for Mortal {
     }
 }
 
-/// Says whether the leader came as far as the point.
+/// Runs a leader until it crashes at `point`. Returns whether it reached that point.
 async fn dies(pool: &Pool, point: Point) -> bool {
     let (node, service) = Mortal::of(pool, point);
     let has_died = tokio::select! {
@@ -104,7 +105,7 @@ async fn dies(pool: &Pool, point: Point) -> bool {
     has_died
 }
 
-/// `arrived` gives id and text of what has come since it was called last.
+/// `arrived` returns the ID and text of each message received since its last call.
 async fn kill_leaders(pool: &Pool, way: Way, mut arrived: impl AsyncFnMut() -> Vec<[String; 2]>) {
     let mut random = StdRng::seed_from_u64(setting("RAFTPOOL_TEST_SEED", 7));
     let points = [Point::BeforeClaim, Point::Claimed, Point::Sent, Point::Noted];

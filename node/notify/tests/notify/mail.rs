@@ -1,4 +1,4 @@
-//! E-mail, against a server and a reader that are not ours.
+//! Tests email against a third-party SMTP server and parser.
 
 use raftpool_notify::{Config, Failure, FailureKind, MailTls, Way};
 use serde_json::json;
@@ -39,7 +39,7 @@ async fn mail_arrives_over_starttls_and_over_tls() {
     }
 }
 
-/// As `openssl req -x509` makes it.
+/// Creates a certificate like that of `openssl req -x509`.
 fn self_signed() -> (String, String) {
     let mut parameters = rcgen::CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
     parameters.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);

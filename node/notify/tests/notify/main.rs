@@ -1,4 +1,4 @@
-//! Notices, from the books to the servers that take them. Nothing here leaves loopback.
+//! Tests notifications from the ledger to the receiving servers. All traffic stays on loopback.
 
 #![allow(clippy::unwrap_used)]
 
@@ -19,7 +19,7 @@ mod texts;
 mod watcher;
 mod ways;
 
-/// A number from the environment, printed so that a run can be repeated.
+/// Reads a number from the environment and prints it so that the run can be reproduced.
 fn setting(name: &str, default: u64) -> u64 {
     let value = std::env::var(name).map_or(default, |value| value.parse().unwrap());
     println!("{name}={value}");

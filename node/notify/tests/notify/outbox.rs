@@ -1,4 +1,5 @@
-//! The sender on the real ledger: when a notice goes, and what the books say afterwards.
+//! Tests the sender with the real ledger: when notifications are sent and which results are
+//! recorded.
 
 use std::time::Duration;
 
@@ -124,7 +125,7 @@ async fn sms_beyond_the_pools_budget_are_not_sent() {
 async fn quiet_hours_follow_the_zone_into_summer_time_and_let_a_log_in_through() {
     let pool = Pool::with_account(Way::Webhook).await;
     pool.change(1, Change::SetTimeZone("Europe/Berlin".into()));
-    // This night has no 02:30.
+    // Daylight saving time skips 02:30 on this night.
     let hours = QuietHours { from_minute: 22 * 60, until_minute: 150 };
     pool.change(1, Change::SetQuietHours(hours));
     pool.pass(9 * 60);
@@ -180,7 +181,7 @@ async fn a_line_full_of_one_way_hides_no_other() {
     let pool = Pool::new(config()).await;
     let last = 1_100;
     for user in 1..last {
-        // Only so many register in a day.
+        // Registrations per day are limited.
         pool.pass(2);
         pool.account(user, &contact_at(Way::Ntfy, "https://slow.test/rigs"));
         pool.raise(user, "rig");

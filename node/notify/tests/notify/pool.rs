@@ -1,4 +1,4 @@
-//! A pool in memory with the real ledger, accounts, and a clock that the test moves.
+//! An in-memory pool with the real ledger, accounts and a manually advanced clock.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ pub const DAY_MINUTES: u64 = 1_440;
 
 #[derive(Default)]
 pub struct Program {
-    /// The alarms of a coin without an entry are not known.
+    /// A coin without an entry has unknown alarms.
     pub alarms: Mutex<BTreeMap<CoinId, Vec<Alarm>>>,
     pub share_intervals_ms: Mutex<BTreeMap<CoinId, u64>>,
 }
@@ -72,7 +72,7 @@ impl Pool {
         pool
     }
 
-    /// A pool with account 1, which is reached in this way.
+    /// Creates a pool whose account 1 has a contact on `transport`.
     pub async fn with_account(way: Way) -> Self {
         let pool = Self::new(config()).await;
         pool.account(1, &contact(way));
@@ -99,7 +99,7 @@ impl Pool {
         self.internet.clock.0.fetch_add(minutes * MINUTE_MS, Ordering::SeqCst);
     }
 
-    /// This node is number 1.
+    /// Starts a new term with the given leader. This node has ID 1.
     pub fn elect(&self, leader: u64) {
         let term = self.cluster.leadership().term + 1;
         self.cluster.set_leadership(Leadership { node_id: 1, term, leader_id: Some(leader) });
@@ -130,7 +130,7 @@ impl Pool {
         testing::credit_shares(last.unwrap_or_default().1 + 1, shares)
     }
 
-    /// An account with an address of its own and one contact, which has the account's number.
+    /// Creates an account with its own address and one contact, whose ID is the account's.
     pub fn account(&self, user: u64, contact: &Contact) {
         let (name, miner) = (session(user), address(user));
         self.apply(self.batch(vec![share(user, "first")]));
@@ -161,7 +161,7 @@ impl Pool {
         self.apply(testing::switch_notices(&session(user), kind, true));
     }
 
-    /// Raises that a worker is silent from now on.
+    /// Raises a notification that `worker` has been offline since the current time.
     pub fn raise(&self, user_id: u64, worker: &str) {
         let fact = Fact {
             kind: NoticeKind::WorkerSilent.into(),
@@ -176,12 +176,12 @@ impl Pool {
         self.apply(Body::RaiseNotices(RaiseNotices { term, findings }));
     }
 
-    /// By a sender that has just started.
+    /// Sends all due notifications with a new sender.
     pub async fn send(&self) {
         send(self.service()).await;
     }
 
-    /// Title and text of what webhooks get now.
+    /// Sends all due notifications and returns the title and text of each webhook received.
     pub async fn told(&self) -> Vec<String> {
         self.send().await;
         let bodies = self.internet.take().into_iter().map(|seen| seen.fields());
@@ -191,7 +191,8 @@ impl Pool {
         told.collect()
     }
 
-    /// Requests that have arrived since the last look, and the state of an account's newest notice.
+    /// Returns the number of requests received since the last check, and the state of the account's
+    /// newest notification.
     pub fn fate(&self, user: u64) -> (usize, NoticeState) {
         (self.internet.take().len(), self.newest(user).state())
     }
@@ -217,7 +218,7 @@ pub fn keys(id: u8) -> Arc<Keyring> {
     Arc::new(Keyring::parse(&Keyring::line(id.into(), &[id; 32])).unwrap())
 }
 
-/// Also the account's name.
+/// Returns the session name, which is also the account name.
 pub fn session(user: u64) -> String {
     format!("user{user}")
 }

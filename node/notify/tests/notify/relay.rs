@@ -1,4 +1,4 @@
-//! aiosmtpd as the operator's relay.
+//! Runs aiosmtpd as the operator's SMTP relay.
 
 use std::process::Stdio;
 
@@ -21,7 +21,6 @@ impl Relay {
         Self::with_certificate(mode, &both).await
     }
 
-    /// `both` is a certificate and its key.
     pub async fn with_certificate(mode: &str, both: &str) -> Self {
         let pem = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(&pem, both).unwrap();
@@ -44,7 +43,7 @@ impl Relay {
         Config { mail, ..config() }
     }
 
-    /// What it has taken since the last call.
+    /// Returns the emails accepted since the last call.
     pub async fn take(&mut self) -> Vec<Value> {
         let input = self.process.stdin.as_mut().unwrap();
         input.write_all(b"\n").await.unwrap();

@@ -1,4 +1,5 @@
-//! What the services take, as their descriptions say; every request to a fake is held against it.
+//! Request schemas from the providers' specifications. Every request to a fake is validated against
+//! them.
 //!
 //! | service | description |
 //! |---|---|
@@ -17,7 +18,7 @@ pub const BOT_TOKEN: &str = "424242:bot-token";
 const FORM: &str = "application/x-www-form-urlencoded";
 const JSON: &str = "application/json";
 
-/// A name, whether it is required, and what it may be.
+/// A field's name, whether it is required, and its validator.
 type Field = (&'static str, bool, fn(&Value) -> bool);
 
 const TWILIO: &[Field] = &[
@@ -57,7 +58,7 @@ const NTFY: &[Field] = &[
     ("click", false, |url| url::Url::parse(text(url)).is_ok()),
 ];
 
-/// The service's answer of success, or what is wrong with the request.
+/// Returns the service's success response, or the validation error.
 pub fn answer(seen: &Seen) -> Result<(u16, Value), String> {
     let bot = |method| format!("/bot{BOT_TOKEN}/{method}");
     let success = match seen.header("host") {

@@ -1,5 +1,6 @@
-//! Workers of mixed speed for 30 days, share by share, under the real rules; then each stops,
-//! or falls to a quarter of its speed. `RAFTPOOL_TEST_WORKERS=10000` is the whole run.
+//! Simulates workers of mixed speed for 30 days, share by share, against the real detector. Each
+//! worker then stops or drops to a quarter of its speed. Set `RAFTPOOL_TEST_WORKERS=10000` for the
+//! full run.
 
 use raftpool_ledger::view::Span;
 use raftpool_ledger::worker_state::{SILENCE_MIN_MS, patience_ms};
@@ -7,19 +8,20 @@ use raftpool_notify::judge::{History, SPAN_MS, Tally, USUAL_SPANS, Verdict};
 
 use crate::setting;
 
-/// Seconds between shares, and the minutes within which a stop has to be told.
+/// Seconds between shares, and the minutes within which a stop must be reported.
 const SPEEDS: [(u64, u64); 6] = [(5, 6), (10, 6), (30, 16), (60, 32), (300, 200), (1_800, 3_600)];
 const DAYS: usize = 30;
 const MINUTE_MS: u64 = 60_000;
 const DIFFICULTY: f64 = 100_000.0;
-/// Of the shares of a healthy worker.
+/// Rejection rate of a healthy worker.
 const REFUSED_PERCENT: u64 = 2;
 
 #[derive(Clone, Default)]
 struct Rig {
     random: u64,
     interval_ms: f64,
-    /// Of the usual difficulty; it moves every two hours or so, as that of steady workers does.
+    /// Multiplier of the base difficulty. It changes about every two hours, as it does for steady
+    /// workers.
     factor: f64,
     now_ms: f64,
     last_share_ms: f64,
@@ -29,7 +31,7 @@ struct Rig {
 }
 
 impl Rig {
-    /// Knuth's generator of MMIX, which is quick without optimisation too.
+    /// Knuth's MMIX generator, which is fast even in unoptimized builds.
     fn draw(&mut self) -> u64 {
         self.random = self
             .random
@@ -83,7 +85,7 @@ impl Rig {
         alarms + self.silences
     }
 
-    /// From now to the first look, one a minute, that finds it silent.
+    /// Returns the minutes until a once-a-minute poll would find the worker offline.
     fn minutes_until_missed(&self) -> u64 {
         let silent_ms = (self.now_ms - self.last_share_ms) as u64;
         self.patience_ms().saturating_sub(silent_ms).div_ceil(MINUTE_MS)

@@ -1,4 +1,4 @@
-//! Start links: the bot verifies the first chat that sends the link's token.
+//! Tests start links: the bot verifies the first chat that sends the link's token.
 
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::{AddContact, Channel};

@@ -1,4 +1,4 @@
-//! What people read, and what a stranger's name for a worker cannot do to it.
+//! Tests message texts and the escaping of untrusted worker names.
 
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
@@ -61,7 +61,7 @@ async fn a_workers_name_stays_text_in_every_way() {
             Way::Ntfy => assert_eq!([text(&got["title"]), text(&got["message"])], [&title, &line]),
         }
     }
-    // What is sent at once has not been through the books.
+    // Messages sent directly do not pass through the ledger.
     let message = Message::new([0; 16], "test", HOSTILE, HOSTILE, None);
     pool.service().ways.send(&contact(Way::Mail), &message).await.unwrap();
     let mail = relay.one().await;

@@ -1,4 +1,5 @@
-//! Shares go into the real ledger minute by minute, and webhooks get what the watcher makes of them.
+//! Feeds shares into the real ledger minute by minute and checks the webhooks that the watcher
+//! triggers.
 
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
@@ -13,7 +14,7 @@ use raftpool_notify::{Alarm, AlarmWatch, Watcher, Way};
 use crate::internet::{config, contact};
 use crate::pool::{Pool, address, session, share};
 
-/// An account, its worker, and shares a minute.
+/// An account, its worker name and the shares per minute.
 type Rig<'a> = (u64, &'a str, usize);
 
 const NOTHING: [&str; 0] = [];
@@ -37,7 +38,7 @@ impl Farm {
         self.watcher = Watcher::new(self.pool.service().into());
     }
 
-    /// The state that the API shows for a worker of account 1.
+    /// Returns the state that the API shows for a worker of account 1.
     fn presence(&self, name: &str) -> Presence {
         let (now_ms, offline) = (self.pool.now_ms(), OfflineAfter::at_interval(0));
         self.pool.read(|view| {
@@ -46,7 +47,7 @@ impl Farm {
         })
     }
 
-    /// What is told meanwhile, each behind the minute it came in.
+    /// Runs for `minutes` and returns the notifications received, each prefixed with its minute.
     async fn run(&mut self, minutes: u64, rigs: &[Rig<'_>]) -> Vec<String> {
         let mut told = Vec::new();
         for minute in 1..=minutes {
@@ -207,7 +208,7 @@ async fn a_pool_that_was_down_for_ten_minutes_sends_one_notice() {
             farm.pool.pass(10);
             farm.change_leader();
         }
-        // One does not come back, and hears of it.
+        // One worker does not return, and its owner is notified.
         told.extend(farm.run(45, &rigs[..7]).await);
         farm.change_leader();
         told.extend(farm.run(2, &rigs[..7]).await);
@@ -223,7 +224,8 @@ async fn operators_hear_once_of_an_alarm_that_lasts_and_of_its_end() {
     make_operator(&pool);
     let alarm = Alarm { key: "DaemonDown/2".into(), text: "no\nanswer".into() };
     let mut told = Vec::new();
-    // For each leader: whether it stands at each look, or is not known.
+    // One string per leader, with the alarm's state at each poll: active (`+`), inactive (`-`) or
+    // unknown (`?`).
     for looks in ["+--+++", "-++??-+", "---"] {
         pool.elect(1);
         let mut watch = AlarmWatch::new(pool.service().into());

@@ -1,4 +1,4 @@
-//! What the ways over HTTP send, and what they make of answers.
+//! Tests the requests of the HTTP transports and their classification of responses.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use http_body_util::Full;
@@ -30,7 +30,8 @@ async fn sent(config: Config, way: Way, message: &Message) -> Seen {
     internet.one()
 }
 
-/// Each body says "No" where the service has its words.
+/// Asserts the failure kind of each response. Each body has "No" in the service's error message
+/// field.
 async fn assert_meanings(config: Config, way: Way, cases: &[(u16, Value, FailureKind)]) {
     let internet = Internet::start().await;
     let ways = internet.ways(config);
@@ -176,7 +177,7 @@ async fn a_servers_words_keep_its_pause_and_lose_contacts_and_credentials() {
         (Way::Telegram, telegram, "***:***", 7),
         (Way::Discord, json!({ "message": "a\nHOOK-TOKEN", "retry_after": 1.2 }), "a ***", 2),
         (Way::Sms, json!({ "message": format!("{TWILIO_SID} to 447700900123") }), "*** to ***", 60),
-        // Hiding it would tell the webhook's owner that a guess is right.
+        // Redacting the token would confirm a correct guess to the webhook's owner.
         (Way::Webhook, json!({ "message": "hook-key twilio-token" }), "*** twilio-token", 60),
     ] {
         internet.reply(Reply::Json(429, body));

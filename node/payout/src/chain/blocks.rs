@@ -1,5 +1,5 @@
-//! What has become of a block of the pool: what a daemon says of it, and a pure function that says what
-//! that means, so that every case has a test.
+//! Determines the outcome of a pool block from a daemon's view of it. The decision is a pure
+//! function, so that every case can be tested.
 
 mod opinions;
 
@@ -10,12 +10,12 @@ use super::Tip;
 use crate::context::Context;
 use crate::obstacle::Obstacle;
 
-/// Up to where the chain is final, and from where on it is known.
+/// The range of the chain that is final and not pruned.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Stable {
     height: u64,
     topoheight: u64,
-    /// Blocks below this position may be gone.
+    /// Blocks below this position may have been pruned.
     pruned_topoheight: u64,
 }
 
@@ -38,24 +38,24 @@ impl Stable {
     }
 }
 
-/// By what the fate of a block is told.
+/// The parameters for evaluating a block.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Rules<'a> {
-    /// How far the daemon's word is final.
+    /// The range in which the daemon's view is final.
     tip: Stable,
-    /// Whom a block of the pool pays.
+    /// The address that pool blocks pay.
     pool_address: &'a str,
     /// Earlier blocks pay a former wallet, which a coin may be unable to recognize.
     first_block_number: u64,
     /// Heights past stability before a missing block may be orphaned.
     margin_heights: u64,
-    /// Most that a block creates for its miner.
+    /// Maximum emission that a block pays its miner.
     reward_max_atomic: u64,
 }
 
 impl<'a> Rules<'a> {
-    /// By what a daemon said of itself before and after it was asked for the block: if the list of
-    /// daemons failed over in between, the less advanced one has the say.
+    /// Creates the rules from the daemon's tip before and after the block query. If the daemon set
+    /// failed over in between, the less advanced tip applies.
     pub(crate) fn between(ctx: &'a Context, before: &Tip, after: &Tip) -> Result<Self, Obstacle> {
         let (chain, wallet) = (&ctx.chain, ctx.read(|view| view.wallet_history())?);
         Ok(Self {
@@ -67,8 +67,8 @@ impl<'a> Rules<'a> {
         })
     }
 
-    /// The fate of a recorded block by what a synced daemon says of it; `seen` is `None` when the daemon
-    /// does not know it, as is also the case for a block it refused when it was submitted.
+    /// Evaluates a recorded block against a synced daemon's view of it. `seen` is `None` if the
+    /// daemon does not know the block, which includes blocks that it rejected on submission.
     pub(crate) fn fate_of(&self, block: &Block, seen: Option<&ChainBlock>) -> BlockFate {
         let stable = self.tip;
         if let Some(seen) = seen
@@ -77,8 +77,8 @@ impl<'a> Rules<'a> {
         {
             return BlockFate::ForeignMiner { miner: seen.miner.clone() };
         }
-        // A block lies at a topoheight of at least its height, so one that is as high as what is
-        // pruned cannot be among it.
+        // A block's topoheight is at least its height, so a block whose height reaches the pruning
+        // point cannot have been pruned.
         let may_be_pruned = seen.is_none() && block.height < stable.pruned_topoheight;
         let height = seen.map_or(block.height, |seen| seen.height.max(block.height));
         match seen.and_then(|seen| seen.ordered) {
@@ -99,31 +99,31 @@ impl<'a> Rules<'a> {
     }
 }
 
-/// What has become of a recorded block, or what keeps that from being known.
+/// The observed outcome of a recorded block, or the reason it cannot be determined.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum BlockFate {
-    /// Too early, or not clear.
+    /// Too early to decide, or inconclusive.
     Wait,
-    /// The chain paid this for good; the fees are part of the amount.
+    /// The chain has paid the block irreversibly. The amount includes the fees.
     Settle { amount_atomic: u64, fees_atomic: u64, topoheight: u64 },
-    /// Missing far past stability, as far as this one look goes.
+    /// Missing well past stability, according to this single observation.
     Orphan { reason: String },
-    /// The block exists, but pays somebody else.
+    /// The block exists but pays another address.
     ForeignMiner { miner: String },
-    /// Another daemon that can be trusted says something else.
+    /// Another trusted daemon disagrees.
     Disagreement { daemon: String, detail: String },
-    /// More than any block creates; whatever answered is not to be believed.
+    /// The reward exceeds the chain's maximum, so the response cannot be trusted.
     Implausible { reward_atomic: u64, max_atomic: u64 },
-    /// More fees than one daemon's word is enough for; the fees are part of the amount.
+    /// The fees are too high to accept from a single daemon. The amount includes the fees.
     ImplausibleFees { amount_atomic: u64, fees_atomic: u64, topoheight: u64 },
-    /// A daemon of the configuration cannot be asked whether it misses the block as well.
+    /// A configured daemon cannot be queried to confirm that the block is missing.
     Unasked { daemon: String, problem: String },
-    /// Missing, but the daemon does not know blocks that old any more.
+    /// Missing, but the daemon has pruned blocks of that age.
     Pruned { pruned_topoheight: u64 },
 }
 
 impl BlockFate {
-    /// The fate when no second daemon says the same.
+    /// Applies the fee limit for an observation that no second daemon confirms.
     fn of_one_daemon(self, fees_max_atomic: u64) -> Self {
         match self {
             Self::Settle { amount_atomic, fees_atomic, topoheight }

@@ -1,4 +1,4 @@
-//! The slot of a payout on a chain of outputs: its anchor.
+//! Tracks a payout's slot on an output-based chain, where the slot is its anchor.
 
 use std::collections::HashMap;
 
@@ -10,11 +10,11 @@ use super::slots::Nonces;
 use super::{Chain, Tip};
 use crate::obstacle::Obstacle;
 
-/// A daemon can keep a transaction in its mempool after another one has spent its anchor. So the anchor of
-/// a transaction that stays pending is still checked, at multiples of this height.
+/// A daemon can keep a transaction in its mempool after another has spent its anchor. The anchor of
+/// a long-pending transaction is therefore still checked, at heights that are multiples of this.
 const PENDING_CHECK_BLOCKS: u64 = 10;
 
-/// What is known about the anchors that no variant has spent.
+/// The state of anchors that no variant has spent.
 #[derive(Default)]
 pub(super) struct Anchors(Mutex<HashMap<Input, Anchor>>);
 
@@ -22,14 +22,14 @@ pub(super) struct Anchors(Mutex<HashMap<Input, Anchor>>);
 enum Anchor {
     /// A variant is pending, and the anchor counts as unspent below this topoheight.
     PendingUntil(u64),
-    /// It was first seen spent by another transaction at this topoheight. A daemon does not say where an
-    /// output was spent, so the spend counts as stable once that topoheight is.
+    /// First seen spent by another transaction at this topoheight. Daemons do not report where an
+    /// output was spent, so the spend counts as stable once this topoheight is.
     SpentSince(u64),
 }
 
 impl Anchors {
-    /// Whether to check an anchor although a variant is pending. All anchors are due at the same heights,
-    /// so that they can share a query.
+    /// Returns whether to check an anchor even though a variant is pending. All anchors are due at
+    /// the same heights, so that they can share a query.
     fn is_check_due(&self, anchor: Input, topoheight: u64) -> bool {
         let after = |blocks: u64| (topoheight + blocks).next_multiple_of(PENDING_CHECK_BLOCKS);
         let mut anchors = self.0.lock();
@@ -51,7 +51,7 @@ impl Anchors {
         }
     }
 
-    /// Returns the topoheight since which it is known as spent.
+    /// Marks the anchor as spent and returns the topoheight at which it was first seen spent.
     fn note_spent(&self, anchor: Input, topoheight: u64) -> u64 {
         let mut anchors = self.0.lock();
         if let Some(Anchor::SpentSince(since)) = anchors.get(&anchor) {
@@ -63,7 +63,7 @@ impl Anchors {
 }
 
 impl Chain {
-    /// The state of an anchor, expressed as an account whose only nonce is the payout's.
+    /// Returns the anchor's state, expressed as an account whose only nonce is the payout's.
     pub(super) async fn anchor_state(
         &self,
         outputs: &dyn OutputSource,
@@ -84,10 +84,12 @@ impl Chain {
         })
     }
 
-    /// Querying an output is expensive for a daemon, so the payout's variants are consulted first.
+    /// Returns the topoheight at which the anchor counts as spent, if any.
     ///
-    /// A pending variant can hide a foreign spend for some blocks. That only delays the alarm: all that
-    /// happens to a signed payout with a free anchor is sending and signing variants that spend it.
+    /// Querying an output is expensive for a daemon, so the payout's variants are checked first. A
+    /// pending variant can hide a foreign spend for some blocks. That only delays the alarm,
+    /// because the only actions on a signed payout with an unspent anchor are signing and sending
+    /// variants that spend it.
     async fn spent_at(
         &self,
         outputs: &dyn OutputSource,
@@ -112,7 +114,7 @@ impl Chain {
         if let Some(topoheight) = self.executed_at(payout, anchor).await? {
             return Ok(Some(topoheight));
         }
-        // Read after the anchor, so that it is not below the block that spent it.
+        // Read the tip after the anchor, so that it is not below the block that spent it.
         let now = self.believed_tip().await?.topoheight;
         Ok(Some(self.anchors.note_spent(anchor, now)))
     }

@@ -1,5 +1,7 @@
-//! The slots of payouts in terms of nonces: the chain executes at most one transaction with a nonce, and
-//! only after one with each nonce below it. `outputs.rs` expresses an anchor in the same terms.
+//! Payout slots expressed as nonces.
+//!
+//! The chain executes at most one transaction per nonce, and only after all lower nonces are used.
+//! `outputs.rs` maps anchors onto the same model.
 
 use std::cmp::Ordering;
 
@@ -14,34 +16,33 @@ use crate::obstacle::Obstacle;
 /// The account's next nonce.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Nonces {
-    /// At the top.
+    /// At the chain tip.
     pub(crate) top: u64,
-    /// Where the chain is stable.
+    /// At the stable topoheight.
     pub(crate) stable: u64,
 }
 
-/// What the chain says of the nonce of a signed payout, as this node saw it last while leading.
+/// The chain state of a signed payout's nonce, as last observed by this node while it was the
+/// leader.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NonceFacts {
-    /// The payout.
     pub payout_id: u64,
-    /// The nonce it is bound to.
+    /// The nonce that the payout is bound to.
     pub nonce: u64,
-    /// The account's next nonce where the chain is stable.
+    /// The account's next nonce at the stable topoheight.
     pub stable_nonce: u64,
-    /// The account's next nonce at the top.
+    /// The account's next nonce at the chain tip.
     pub top_nonce: u64,
-    /// Up to here the chain does not change.
     pub stable_topoheight: u64,
-    /// Whether the nonce is used up for good by none of the payout's transactions: seen again and
-    /// again, and no daemon knows one of them as executed.
+    /// Whether an unrelated transaction has irreversibly used the nonce. Requires repeated
+    /// observations, and that no daemon reports any of the payout's transactions as executed.
     pub is_used_by_another: bool,
-    /// When it was seen, in milliseconds since the Unix epoch.
+    /// Time of the observation, in milliseconds since the Unix epoch.
     pub at_ms: u64,
 }
 
 impl Chain {
-    /// What the daemons say now about a payout's slot; `tip` was read before.
+    /// Queries the current state of a payout's slot. `tip` must have been read beforehand.
     pub(crate) async fn slot_of(&self, payout: &Payout, tip: &Tip) -> Result<Nonces, Obstacle> {
         match self.coin.slots() {
             Slots::Nonces(account) => Nonces::read(account).await,
@@ -51,7 +52,7 @@ impl Chain {
 }
 
 impl Nonces {
-    /// The account's nonces, as the daemons say now.
+    /// Fetches the account's current nonces from the daemons.
     pub(crate) async fn read(account: &dyn NonceSource) -> Result<Self, Obstacle> {
         let stable = account.stable_nonce().await;
         let stable = stable.map_err(Obstacle::daemon("stable nonce"))?;
@@ -59,7 +60,7 @@ impl Nonces {
         Ok(Self { top, stable })
     }
 
-    /// What they say of a slot.
+    /// Returns the state of `slot` implied by these nonces.
     pub(crate) fn state_of(self, slot: u64) -> SlotState {
         let seen = |next: u64| match next.cmp(&slot) {
             Ordering::Less => Slot::NotReached,
@@ -73,10 +74,11 @@ impl Nonces {
         }
     }
 
-    /// The slot of the next transaction.
+    /// Returns the slot for the next transaction.
     ///
     /// # Errors
-    /// While an execution is not stable, because a reorder may give its slot back.
+    ///
+    /// Fails while an execution is unstable, because a reorganization may free its slot again.
     pub(crate) fn free_slot(self) -> Result<u64, Obstacle> {
         match self.top == self.stable {
             true => Ok(self.top),
@@ -84,13 +86,13 @@ impl Nonces {
         }
     }
 
-    /// Why nothing is done while a slot is used or free only at the top.
+    /// Returns the wait reason for a slot whose state differs between the tip and the stable chain.
     pub(crate) fn unsettled(self) -> Obstacle {
         let Self { top, stable } = self;
         Obstacle::SlotUnsettled { top, stable }
     }
 
-    /// The same for the slot of this payout.
+    /// Like [`Self::unsettled`], but also covers payouts that are bound to an anchor.
     pub(crate) fn unsettled_for(self, payout: &Payout) -> Obstacle {
         match payout.inputs.is_empty() {
             true => self.unsettled(),
@@ -98,12 +100,12 @@ impl Nonces {
         }
     }
 
-    /// Why nothing is done while the chain has not come to a slot.
+    /// Returns the wait reason for a slot that the chain has not reached.
     pub(crate) fn behind(self, slot: u64) -> Obstacle {
         Obstacle::SlotBehind { expected: slot, found: self.top }
     }
 
-    /// What others may know of an open payout's slot.
+    /// Returns the public description of an open payout's slot.
     pub(crate) fn shown(self, payout: &Payout, stable_topoheight: u64, at_ms: u64) -> NonceFacts {
         NonceFacts {
             payout_id: payout.id,
@@ -117,28 +119,29 @@ impl Nonces {
     }
 }
 
-/// The account's next nonce as far as the books explain it.
+/// The range of next nonces that is consistent with the ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct ExplainedNonces {
-    /// All below are used for good.
+    /// All lower nonces are irreversibly used.
     lowest: u64,
-    /// None below was used by what the books do not know, or an operator has accepted it.
+    /// Every use of a lower nonce is known to the ledger or was accepted by an operator.
     highest: u64,
 }
 
-/// How a free slot goes with the books.
+/// How the chain's free slot relates to the ledger.
 pub(crate) enum SlotHistory {
-    /// It follows the newest payout, or is that of an abandoned one, which is taken again.
+    /// The slot follows the newest payout, or belongs to an abandoned payout and is reused.
     Explained,
-    /// The books know it as used: the daemon is behind.
+    /// The ledger records the slot as used, so the daemon is behind.
     Behind(Obstacle),
-    /// The wallet paid something these books do not know, as after a restore from an old backup, and
-    /// paying on could pay twice.
+    /// The wallet made a payment that is missing from the ledger, for example after a restore from
+    /// an old backup. Continuing could pay miners twice.
     Unexplained(TakenSlot),
 }
 
 impl ExplainedNonces {
-    /// After a payout that has ended; none when it says nothing about its nonce.
+    /// Returns the range implied by a finished payout, or `None` if its status implies nothing
+    /// about its nonce.
     pub(crate) fn after(payout: &Payout) -> Option<Self> {
         let next = match &payout.status {
             PayoutStatus::Abandoned { keeps_nonce: true, .. } => payout.nonce,
@@ -152,22 +155,23 @@ impl ExplainedNonces {
         Some(Self { lowest: next, highest: next })
     }
 
-    /// Before the first payout, when the nonces below `start` are the wallet's own past.
+    /// Returns the range before the first payout. Nonces below `start` predate the pool.
     pub(crate) fn before_payouts(start: u64) -> Self {
         Self { lowest: start, highest: start }
     }
 
-    /// The same, when all below `floor` are known as used: an older payout may be confirmed last.
+    /// Marks all nonces below `floor` as used. Needed because an older payout may be confirmed
+    /// last.
     pub(crate) fn used_below(self, floor: u64) -> Self {
         Self { lowest: self.lowest.max(floor), highest: self.highest.max(floor) }
     }
 
-    /// The same, when an operator has accepted all below `accepted`.
+    /// Marks all nonces below `accepted` as accepted by an operator.
     pub(crate) fn accepted_below(self, accepted: u64) -> Self {
         Self { highest: self.highest.max(accepted), ..self }
     }
 
-    /// What it means that `slot` is free.
+    /// Classifies the chain's free `slot`.
     pub(crate) fn history_of(self, slot: u64) -> SlotHistory {
         let Self { lowest, highest } = self;
         if slot < lowest {
@@ -188,13 +192,14 @@ impl ExplainedNonces {
     }
 }
 
-/// A slot that is used up by nothing the ledger knows.
+/// A slot used by a transaction that is not in the ledger.
 pub(crate) struct TakenSlot {
     pub(crate) slot: u64,
-    /// The account's next nonce, when payouts stop for it only once; 0: whenever it is seen.
+    /// The account's next nonce if this should pause payouts only once, or 0 to pause on every
+    /// detection.
     pub(crate) unexplained_nonce: u64,
     pub(crate) kind: AlarmKind,
-    /// What an operator is told.
+    /// The message for the operator.
     pub(crate) detail: String,
 }
 
@@ -212,7 +217,8 @@ impl TakenSlot {
         }
     }
 
-    /// An outgoing transaction on a chain of outputs. Payouts stop once for everything up to its height.
+    /// Describes an unknown outgoing transaction on an output-based chain. Payouts pause once for
+    /// everything up to its height.
     pub(crate) fn of_unknown(tx_hash: [u8; 32], topoheight: u64) -> Self {
         Self {
             slot: topoheight,
@@ -226,7 +232,7 @@ impl TakenSlot {
         }
     }
 
-    /// That of a payout of which nothing was ever signed.
+    /// Describes the slot of a payout that was never signed.
     pub(crate) fn of_unsigned(payout: &Payout) -> Self {
         if !payout.inputs.is_empty() {
             return Self::of_anchor(payout);
@@ -234,7 +240,7 @@ impl TakenSlot {
         let (id, nonce) = (payout.id, payout.nonce);
         Self {
             slot: nonce,
-            // When it is released after that, the next payout goes on from here.
+            // If the payout is then released, the next one continues from here.
             unexplained_nonce: nonce.saturating_add(1),
             kind: AlarmKind::ForeignSpend,
             detail: format!(
@@ -244,7 +250,7 @@ impl TakenSlot {
         }
     }
 
-    /// That of a payout none of whose transactions was executed.
+    /// Describes the slot of a signed payout with no executed variant.
     pub(crate) fn of_signed(payout: &Payout) -> Self {
         if !payout.inputs.is_empty() {
             return Self::of_anchor(payout);
@@ -271,7 +277,7 @@ mod tests {
         let state = |top, stable| Nonces { top, stable }.state_of(5);
         assert!(state(5, 5).is_free());
         assert!(state(6, 6).is_used_for_good());
-        // An execution at the top may still be undone, and one that was undone may not be yet.
+        // A reorganization can make the tip and the stable state differ in either direction.
         for (top, stable, expected) in [
             (6, 5, (Slot::Used, Slot::Free)),
             (5, 4, (Slot::Free, Slot::NotReached)),

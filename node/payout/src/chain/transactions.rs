@@ -1,4 +1,4 @@
-//! Payouts' transactions on the chain: sent, waiting, executed, and who says so.
+//! Submits payout transactions and queries their mempool and execution status.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use raftpool_ledger::view::Payout;
 use super::Chain;
 use crate::obstacle::{Obstacle, with_causes};
 
-/// Most daemons that are asked before a payout is final.
+/// Maximum number of daemons queried before a payout is confirmed.
 const OPINIONS_MAX: usize = 4;
 
 /// Which of a payout's variants the daemons hold in their mempools.
@@ -20,12 +20,12 @@ pub(crate) struct Mempools {
 }
 
 impl Mempools {
-    /// No daemon has a variant of this payout.
+    /// Returns the state in which no daemon has a variant of `payout`.
     pub(crate) fn empty(payout: &Payout) -> Self {
         Self { pending: vec![false; payout.variants.len()], has_gap: false }
     }
 
-    /// The newest pending variant, if some daemon has none.
+    /// Returns the newest pending variant if some daemon has none.
     pub(crate) fn missing_variant(&self) -> Option<usize> {
         let newest = self.pending.iter().rposition(|is_pending| *is_pending);
         newest.filter(|_| self.has_gap)
@@ -33,14 +33,14 @@ impl Mempools {
 }
 
 impl Chain {
-    /// Where a transaction was executed, stable or not.
+    /// Returns where a transaction was executed, whether or not that block is stable.
     pub(crate) async fn execution(&self, tx: [u8; 32]) -> Result<Option<Execution>, Obstacle> {
         let execution = self.daemons.execution(tx).await;
         execution.map_err(Obstacle::daemon("execution"))
     }
 
-    /// Where each variant was executed. To be asked after the slot: one that was used by then is used
-    /// by a transaction that the daemon now knows as executed.
+    /// Returns the execution of each variant. Call this after reading the slot, so that the daemon
+    /// already knows the execution of any transaction that had used the slot by then.
     pub(crate) async fn executions(
         &self,
         payout: &Payout,
@@ -68,17 +68,17 @@ impl Chain {
         Ok(mempools)
     }
 
-    /// Hands a signed transaction to all daemons; what they say is also told in words.
+    /// Submits a signed transaction to all daemons. Returns the result and its description.
     pub(crate) async fn submit(&self, tx: &[u8]) -> (Answer, String) {
         match self.coin.submit(tx).await {
             Ok(answer) => answer,
-            // Whether it arrived is not known, and need not be: the chain will tell.
+            // The transaction may or may not have arrived. Later chain queries resolve that.
             Err(error) => (Answer::Unknown, format!("unknown: {}", with_causes(&error))),
         }
     }
 
-    /// Fails when any daemon knows one of the payout's transactions as executed: one without its old
-    /// blocks knows no old executions, and another one may.
+    /// Fails if any daemon reports one of the payout's transactions as executed. Each daemon is
+    /// queried because a pruned one does not know old executions.
     pub(crate) async fn check_unknown_everywhere(&self, payout: &Payout) -> Result<(), Obstacle> {
         for daemon in self.single_daemons() {
             for variant in &payout.variants {
@@ -93,11 +93,11 @@ impl Chain {
         Ok(())
     }
 
-    /// Fails when a daemon that can be trusted does not share that a transaction is executed for good.
+    /// Fails unless every trusted daemon agrees that a transaction is executed and stable.
     ///
-    /// A confirmation is for ever, so one daemon's word is enough only where no other one has an
-    /// opinion. One that does not answer, is on its way to the tip, or has pruned the execution has
-    /// none.
+    /// A confirmation is irreversible, so a single daemon suffices only if no other can be
+    /// consulted. Daemons that are unreachable, still syncing or have pruned the execution are
+    /// skipped.
     pub(crate) async fn check_shared(
         &self,
         tx: [u8; 32],
@@ -106,7 +106,7 @@ impl Chain {
     ) -> Result<(), Obstacle> {
         let (hash, tx) = (tx, hex::encode(tx));
         let daemons = self.coin.opinions();
-        // A list of one is the daemon that has spoken already.
+        // A sole daemon is the one that reported the execution.
         let others = if daemons.len() < 2 { &[] } else { &daemons[..] };
         for daemon in others.iter().take(OPINIONS_MAX) {
             let (found, info) = match (daemon.execution(hash).await, daemon.info().await) {
@@ -140,7 +140,7 @@ impl Chain {
         Ok(())
     }
 
-    /// Why a transaction that is executed above the stable topoheight is not final.
+    /// Returns the wait reason for a transaction executed above the stable topoheight.
     pub(crate) fn unstable(&self, tx: String, topoheight: u64, stable: u64) -> Obstacle {
         Obstacle::Unstable { tx, position: self.coin.position_name(), topoheight, stable }
     }

@@ -1,5 +1,5 @@
-//! The pool's wallet, as payouts see it: whether it can be used, what it holds, what a payout would
-//! cost, and signed bytes that are exactly what was asked for. It never sends.
+//! The payout service's interface to the pool's wallet: readiness, balance, fee estimates and
+//! signing. The wallet signs exactly the requested transaction and never broadcasts it.
 
 use std::sync::Arc;
 
@@ -13,21 +13,22 @@ use raftpool_ledger::view::Payout;
 use super::Chain;
 use crate::obstacle::Obstacle;
 
-/// What the wallet says it holds, and what of it no settled block brought.
+/// The wallet's reported balance, and the part of it that comes from unsettled blocks.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Holdings {
     pub(crate) balance_atomic: u64,
     pub(crate) unsettled_atomic: u64,
-    /// How far the wallet had followed the chain before and after it told its balance.
+    /// The wallet's topoheight before and after the balance was read.
     topoheights: (u64, u64),
 }
 
 impl Holdings {
-    /// Whether the balance includes what happened at this topoheight.
+    /// Returns whether the balance includes the effects of `topoheight`.
     ///
     /// # Errors
-    /// When the wallet passed it while it was asked. Other blocks in between do not matter, or a slow
-    /// path to a peer's wallet could stall payouts.
+    ///
+    /// Fails if the wallet passed `topoheight` during the query. Other blocks arriving in between
+    /// are tolerated, as a slow link to a peer's wallet could otherwise stall payouts.
     pub(crate) fn includes(&self, topoheight: u64) -> Result<bool, Obstacle> {
         let (before, after) = self.topoheights;
         match (topoheight <= before, topoheight <= after) {
@@ -37,13 +38,13 @@ impl Holdings {
     }
 }
 
-/// Why there is no transaction.
+/// The reason a transaction could not be built.
 pub(crate) enum NotBuilt {
-    /// The wallet was reached and failed.
+    /// The wallet returned an error.
     Failed(WalletError),
-    /// The network asks for more than was set aside.
+    /// The required network fee exceeds the budget.
     TooDear(String),
-    /// The wallet was not reached, or cannot be used now.
+    /// The wallet is unreachable or not ready.
     Unreachable(Obstacle),
 }
 
@@ -54,10 +55,7 @@ pub(crate) struct PoolWallet {
 }
 
 impl Chain {
-    /// The transfers of a payout.
-    ///
-    /// # Errors
-    /// When an address cannot be paid, in words.
+    /// Returns the transfers of a payout, or an error message if an address cannot be paid.
     pub(crate) fn transfers(&self, payees: &[Payee]) -> Result<Vec<(String, u64)>, String> {
         let transfer = |payee: &Payee| match self.coin.check_payee(&payee.address) {
             Ok(()) => Ok((payee.address.clone(), payee.transfer_atomic)),
@@ -66,7 +64,8 @@ impl Chain {
         payees.iter().map(transfer).collect()
     }
 
-    /// The fee of each open payout whose execution the wallet's balance includes already.
+    /// Returns each open payout whose execution is already reflected in the wallet's balance, with
+    /// its fee.
     pub(crate) async fn spent_on<'a>(
         &self,
         open: &'a [Payout],
@@ -91,7 +90,7 @@ impl PoolWallet {
         Self { chain, wallet }
     }
 
-    /// Fails when it is not the pool's wallet, is offline, or is far from `topoheight`.
+    /// Fails if the wallet is offline, is not the pool's, or is too far from `topoheight`.
     pub(crate) async fn check_ready(&self, topoheight: Option<u64>) -> Result<(), Obstacle> {
         if !self.ask("is online", self.wallet.is_online()).await? {
             return Err(Obstacle::WalletOffline);
@@ -106,7 +105,7 @@ impl PoolWallet {
         };
         let seen = self.ask("topoheight", self.wallet.topoheight()).await?;
         let lag_max = self.chain.config.wallet_lag_max;
-        // The caller's reading may be old, as after waiting for a peer that hangs.
+        // The caller's topoheight may be stale, for example after waiting for an unresponsive peer.
         if seen.saturating_sub(topoheight) > lag_max {
             topoheight = self.chain.believed_tip().await?.topoheight;
         }
@@ -120,8 +119,8 @@ impl PoolWallet {
         Ok(())
     }
 
-    /// Asks the wallet what it can say at once. Its own deadline is that of building for many, and
-    /// a wallet that hangs shall be known sooner.
+    /// Runs a quick wallet query with a short timeout. The wallet's own timeout is sized for
+    /// building large transactions and would detect a hung wallet too late.
     async fn ask<T>(
         &self,
         what: &'static str,
@@ -138,7 +137,7 @@ impl PoolWallet {
         answer.inspect_err(|_| self.demote())
     }
 
-    /// Has other wallets tried before this one.
+    /// Moves this wallet behind the others in the order of preference.
     pub(crate) fn demote(&self) {
         self.chain.wallet_failures.note(&*self.wallet);
     }
@@ -151,16 +150,19 @@ impl PoolWallet {
         }
     }
 
-    /// Makes it forget what it built and what never was sent: it would still subtract that.
+    /// Clears built but unsent transactions, which the wallet would otherwise subtract from its
+    /// balance.
     pub(crate) async fn forget_unsent(&self) -> Result<(), Obstacle> {
         let cleared = self.wallet.forget_unsent();
         self.ask("clear transaction cache", cleared).await
     }
 
-    /// What the wallet holds, and how much of it is from `maturing` blocks: a reorder may take that
-    /// away, and nobody has a balance for it yet. Such a block counts with what it paid if it is
-    /// ordered as far as the wallet has followed, and not with what it is expected to pay, so that a
-    /// wallet that holds just its blocks is neither too poor nor too rich.
+    /// Returns the wallet's balance and the part of it that comes from `maturing` blocks.
+    ///
+    /// A reorganization may remove that part, and no miner has been credited for it yet. A block
+    /// counts only once the wallet has synced past it, and with its actual rather than its expected
+    /// reward. A wallet that holds exactly its block rewards thus shows neither a deficit nor a
+    /// surplus.
     pub(crate) async fn holdings(&self, maturing: &[[u8; 32]]) -> Result<Holdings, Obstacle> {
         let topoheight = || self.ask("topoheight", self.wallet.topoheight());
         let before = topoheight().await?;
@@ -184,7 +186,7 @@ impl PoolWallet {
         Ok(held)
     }
 
-    /// What a payout of these amounts would cost now.
+    /// Estimates the current fee for paying these amounts.
     pub(crate) async fn estimate(
         &self,
         payees: &[(String, u64)],
@@ -223,7 +225,7 @@ impl PoolWallet {
         probed.map_err(|error| error.message)
     }
 
-    /// What exactly these transfers cost now.
+    /// Returns the current fee for exactly these transfers.
     pub(crate) async fn fee_atomic(
         &self,
         transfers: &[(String, u64)],
@@ -251,7 +253,7 @@ impl PoolWallet {
         self.ask("history", self.wallet.spends(from)).await
     }
 
-    /// Has a payout's transaction built and signed with its slot, without sending it.
+    /// Builds and signs a payout's transaction for its slot, without sending it.
     pub(crate) async fn build(
         &self,
         payout: &Payout,
@@ -265,7 +267,8 @@ impl PoolWallet {
     }
 }
 
-/// Only the anchor keeps two variants from both executing, and other outputs belong to other payouts.
+/// Checks the inputs of a built transaction. Only the anchor prevents two variants from both
+/// executing, and unreserved outputs may belong to other payouts.
 fn check_inputs(built: &SignedTransaction, payout: &Payout) -> Result<(), String> {
     if payout.inputs.first().is_some_and(|anchor| !built.inputs.contains(anchor)) {
         return Err("the built transaction does not spend the payout's first input".into());

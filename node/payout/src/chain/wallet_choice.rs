@@ -1,7 +1,8 @@
-//! Which wallet pays: this node's own, or that of another node while its own fails (promise P10).
+//! Selects the wallet for payouts: this node's own, or a peer's while the local one is failing
+//! (guarantee P10).
 //!
-//! All of them hold the same key and only sign. Leadership stays where it is, and each coin can use
-//! another node's wallet.
+//! All wallets hold the same key and only sign. Failover does not move the leadership, and each
+//! coin can use a different node's wallet.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -16,10 +17,10 @@ use crate::context::Context;
 use crate::obstacle::Obstacle;
 use crate::wallet_trust;
 
-/// How long a wallet that has failed is tried after the others.
+/// How long a failed wallet is tried only after the others.
 const DEMOTION: Duration = Duration::from_secs(120);
 
-/// When each wallet failed last, by its name.
+/// The time of each wallet's last failure, keyed by wallet name.
 #[derive(Default)]
 pub(crate) struct WalletFailures(Mutex<HashMap<String, Instant>>);
 
@@ -36,20 +37,16 @@ impl WalletFailures {
 }
 
 impl Context {
-    /// The first wallet that is ready at `topoheight` and agrees with the ledger.
-    ///
-    /// # Errors
-    /// As for [`Chain::ready_wallet`].
+    /// Returns the first wallet that is ready at `topoheight` and agrees with the ledger. Fails
+    /// like [`Chain::ready_wallet`].
     pub(crate) async fn trusted_wallet(&self, topoheight: u64) -> Result<PoolWallet, Obstacle> {
         self.chain.first_wallet(Some(topoheight), Some(self)).await
     }
 }
 
 impl Chain {
-    /// The first wallet that is the pool's, online and, if `topoheight` is given, in step with it.
-    ///
-    /// # Errors
-    /// When there is none, with the problem of this node's own wallet.
+    /// Returns the first wallet that is the pool's, is online and is synced to `topoheight`, if
+    /// given. If none qualifies, returns the error of this node's own wallet.
     pub(crate) async fn ready_wallet(
         self: &Arc<Self>,
         topoheight: Option<u64>,
@@ -57,7 +54,7 @@ impl Chain {
         self.first_wallet(topoheight, None).await
     }
 
-    /// With a context, the wallet must also agree with its ledger.
+    /// If `ctx` is given, the wallet must also agree with the ledger.
     async fn first_wallet(
         self: &Arc<Self>,
         topoheight: Option<u64>,
@@ -73,7 +70,8 @@ impl Chain {
             }
             let problem = match checked {
                 Ok(()) => return Ok(candidate),
-                // That takes seconds, and the other wallets have seen the same reorganization.
+                // A rescan takes only seconds, and the other wallets have seen the same
+                // reorganization.
                 Err(Obstacle::WalletRescanning) => return Err(Obstacle::WalletRescanning),
                 Err(problem) => problem,
             };
@@ -87,7 +85,8 @@ impl Chain {
         Err(own_problem)
     }
 
-    /// The transaction and topoheight of the oldest unspent output in any wallet that responds.
+    /// Returns the transaction and topoheight of the oldest unspent output in any wallet that
+    /// responds.
     pub(crate) async fn oldest_output(self: &Arc<Self>) -> Option<([u8; 32], u64)> {
         let mut outputs = Vec::new();
         for wallet in self.wallets() {
@@ -102,13 +101,14 @@ impl Chain {
         outputs.into_iter().min_by_key(|&(hash, at)| (at, hash))
     }
 
-    /// Whether a wallet is left that has not failed recently.
+    /// Returns whether any wallet has no recent failure.
     pub(crate) fn has_untried_wallet(&self) -> bool {
         let first = self.wallets().into_iter().next();
         first.is_some_and(|first| self.wallet_failures.recent(&*first).is_none())
     }
 
-    /// The own one first, and those that failed recently last, in the order of their failures.
+    /// Returns the wallets in order of preference: the local one first, and recently failed ones
+    /// last, oldest failure first.
     fn wallets(&self) -> Vec<Arc<dyn Wallet>> {
         let mut wallets = Vec::from_iter(self.wallet.clone());
         wallets.extend((self.peer_wallets)());

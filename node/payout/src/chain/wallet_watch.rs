@@ -1,9 +1,9 @@
-//! Asks the wallet from the start on whether it would pay for this node.
+//! Monitors this node's wallet from startup.
 //!
-//! A payout may only be due in days, and the node that leads then may be another one. A wallet that
-//! refuses the password, or is another one, is told at once and on every node that has one; one that
-//! does not answer gets some minutes, because it may be starting. One that is offline is reconnected.
-//! One that works is compared with the ledger.
+//! The next payout may be days away and led by another node, so every node checks its own wallet. A
+//! rejected password or a wrong address raises an alarm immediately. An unresponsive wallet gets a
+//! few minutes, because it may be starting. An offline wallet is reconnected, and a working one is
+//! compared with the ledger.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,21 +19,22 @@ use crate::context::Context;
 use crate::obstacle::Obstacle;
 use crate::wallet_trust;
 
-/// What metrics call it.
+/// The label used in metrics.
 const NAME: &str = "wallet";
-/// Between two questions.
+/// Interval between polls.
 const INTERVAL: Duration = Duration::from_secs(2);
-/// A daemon that restarts is back by then.
+/// Long enough for a daemon to restart.
 const OFFLINE_MAX: Duration = Duration::from_secs(30);
-/// A wallet that synchronises or is upgraded is back by then.
+/// Long enough for a wallet to sync or be upgraded.
 const SILENT_MAX: Duration = Duration::from_secs(300);
 
-/// Between two comparisons with the ledger.
+/// Interval between comparisons with the ledger.
 const COMPARISON_INTERVAL: Duration = Duration::from_secs(30);
-/// The scope of their alarm, which the wallet's other states do not clear.
+/// A separate alarm scope for comparisons, so that the other wallet checks do not clear their
+/// alarm.
 const COMPARISON_SCOPE: u64 = 1;
 
-/// The running question.
+/// Handle to the monitoring task.
 pub(crate) struct WalletWatch {
     alarms: Arc<Alarms>,
     task: JoinHandle<()>,
@@ -50,9 +51,9 @@ impl WalletWatch {
         self.alarms.list()
     }
 
-    /// Waits for the end, which was asked for.
+    /// Waits for the task to exit after a stop was requested.
     pub(crate) async fn ended(self) {
-        // It holds nothing that a panic could have left undone.
+        // A panic in the task leaves nothing to clean up.
         let _ = self.task.await;
     }
 }
@@ -94,7 +95,7 @@ async fn keep_comparing(ctx: &Context, wallet: &Arc<dyn Wallet>, alarms: Arc<Ala
     }
 }
 
-/// What the earlier questions have shown.
+/// State carried between polls.
 struct Seen {
     heard_at: Instant,
     offline_since: Option<Instant>,

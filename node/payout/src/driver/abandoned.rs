@@ -1,8 +1,9 @@
-//! Follows the transactions of abandoned payouts.
+//! Tracks the transactions of abandoned payouts.
 //!
-//! Such a payout went back into balances, but one of its transactions can execute for as long as its
-//! slot is free. Nothing else happens between that execution and its confirmation, which charges the
-//! payees: a payout in between would pay them twice (promise P3).
+//! The amounts of an abandoned payout are returned to the balances, but one of its transactions can
+//! still execute while its slot is free. Nothing else happens between that execution and its
+//! confirmation, which charges the payees, because a payout in between would pay them twice
+//! (guarantee P3).
 
 use raftpool_ledger::view::Payout;
 
@@ -17,7 +18,8 @@ impl PayoutDriver {
     /// Confirms an abandoned payout that was executed.
     ///
     /// # Errors
-    /// While an execution is not final, or it is not known whether there is one.
+    ///
+    /// Fails while an execution is not final or its existence cannot be determined.
     pub(super) async fn follow_abandoned(
         &mut self,
         snapshot: &LedgerSnapshot,

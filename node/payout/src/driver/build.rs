@@ -1,4 +1,4 @@
-//! Has the wallet build a payout's transaction, and stores the signed bytes. Nothing is sent here.
+//! Builds a payout's transaction with the wallet and stores the signed bytes. Nothing is sent here.
 
 use raftpool_coin::payout::WalletError;
 use raftpool_ledger::command::{SignPayout, command::Body};
@@ -32,7 +32,8 @@ impl Builds {
 }
 
 impl PayoutDriver {
-    /// The row has no variant, hence nothing can have been sent: build, with the same slot.
+    /// Advances a reserved payout. It has no variant, so nothing can have been sent and it is safe
+    /// to build with the same slot.
     pub(super) async fn continue_reserved(
         &mut self,
         snapshot: &LedgerSnapshot,
@@ -72,7 +73,8 @@ impl PayoutDriver {
         self.build_and_sign(payout, tip.topoheight, term).await
     }
 
-    /// A payee that is held since the reservation, as long as nothing is signed.
+    /// Returns a payee that was put on hold after the reservation. Applies only while nothing is
+    /// signed.
     fn held_payee(&self, payout: &Payout) -> Result<Option<String>, Obstacle> {
         self.ctx.read(|view| {
             for payee in &payout.payees {
@@ -84,7 +86,7 @@ impl PayoutDriver {
         })
     }
 
-    /// Builds a variant and has it committed. Sending is the next step's business, from the row.
+    /// Builds a variant and commits it. The next step sends it from the ledger record.
     pub(super) async fn build_and_sign(
         &mut self,
         payout: &Payout,
@@ -141,7 +143,7 @@ impl PayoutDriver {
         let wallet = ready.map_err(NotBuilt::Unreachable)?;
         let forgotten = wallet.forget_unsent().await;
         forgotten.map_err(NotBuilt::Unreachable)?;
-        // What blocks ask for now, and not what they asked for at the reservation.
+        // Use the current fee, which may have changed since the reservation.
         let required_atomic = wallet.fee_atomic(&transfers, &payout.inputs).await?;
         let budget_atomic = payout.fee_budget_atomic();
         // The budget of a signed payout is fixed, and a wallet that chooses the fee may stay within it.
@@ -172,7 +174,8 @@ impl PayoutDriver {
         ))
     }
 
-    /// A cancelled payout leaves its alarm to the main lane.
+    /// Clears the alarm in this lane and in the main lane, which inherits it from a cancelled
+    /// payout.
     pub(super) fn clear_build_alarm(&self) {
         self.alarms.clear(AlarmKind::BuildFailing);
         self.alarms.scoped(0).clear(AlarmKind::BuildFailing);
@@ -184,8 +187,9 @@ impl PayoutDriver {
         self.alarms.raise(AlarmKind::BuildFailing, detail, now_ms);
     }
 
-    /// The network fee has risen since it was set aside. Nobody is to blame for that: what is not
-    /// signed is planned anew with the fee as it is, and what is signed waits for emptier blocks.
+    /// Handles a network fee that has risen above the budget. No payee is at fault: an unsigned
+    /// payout is released and replanned with the current fee, and a signed one waits for the fee to
+    /// fall.
     async fn too_dear(
         &mut self,
         payout: &Payout,
@@ -193,7 +197,7 @@ impl PayoutDriver {
         reason: String,
     ) -> Result<PayoutStep, Obstacle> {
         self.note_failure(format!("payout {}: {reason}", payout.id));
-        // Not at once, or a wallet that never says the same twice would be planned with for ever.
+        // Without a delay, a wallet with unstable estimates would cause endless replanning.
         self.retry_later(reason.clone());
         if !payout.variants.is_empty() {
             return Err(Obstacle::NotBuilt(reason));
@@ -201,7 +205,8 @@ impl PayoutDriver {
         self.release(payout, term, reason).await
     }
 
-    /// The payout stays open, so that an operator may cancel it, until a search finds a cause in its payees.
+    /// Records a failed build. The payout stays open, so that an operator can cancel it, until a
+    /// search finds the cause among its payees.
     fn not_built(&mut self, payout: &Payout, error: WalletError) -> Obstacle {
         let search = &mut self.lane.builds.of(payout).search;
         let failed = search.note_failure(&error, self.ctx.config.builds_max);

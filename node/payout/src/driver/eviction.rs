@@ -1,9 +1,9 @@
-//! Has the daemons validate a transaction again when blocks keep leaving it out.
+//! Makes the daemons revalidate a transaction that blocks keep leaving out.
 //!
-//! Some daemons keep a transaction that a reorganization has invalidated, report it as pending, and reject
-//! any other with its slot. Once it is evicted and sent again, a valid one is pending as before, and an
-//! invalid one is rejected, which leads to a new variant. Both have the same slot, so it does not matter
-//! for promise P3 who else still has the old one.
+//! Some daemons keep a transaction that a reorganization has invalidated, report it as pending, and
+//! reject any other with its slot. After it is evicted and resent, a valid transaction is pending
+//! as before, and an invalid one is rejected, which leads to a new variant. Both use the same slot,
+//! so guarantee P3 holds even if other nodes still have the old one.
 
 use raftpool_ledger::view::Payout;
 
@@ -12,11 +12,11 @@ use crate::driver::snapshot::LedgerSnapshot;
 use crate::obstacle::Obstacle;
 use crate::status::PayoutStep;
 
-/// The blocks after which a pending transaction is evicted, and between two evictions.
+/// Number of blocks before a pending transaction is evicted, and between evictions.
 pub const PENDING_BLOCKS_MAX: u64 = 5;
 
-/// A transaction that was seen pending. It outlasts an execution, so that a transaction that returns to
-/// the mempool after a deep reorganization is evicted at once.
+/// A transaction that was observed in the mempool. The record outlives an execution, so that a
+/// transaction that returns to the mempool after a deep reorganization is evicted immediately.
 pub(super) struct Pending {
     tx: [u8; 32],
     /// The topoheight at which it was first seen, or last evicted.
@@ -39,7 +39,7 @@ impl PayoutDriver {
         let pending = known.unwrap_or_else(|| seen_now(None));
         let is_overdue = topoheight.saturating_sub(pending.since) >= PENDING_BLOCKS_MAX;
         let coin = self.ctx.chain.coin.clone();
-        // While payouts are paused, it could not be sent again.
+        // Do not evict while payouts are paused, as the transaction could not be resent.
         if is_overdue
             && snapshot.paused.is_none()
             && let Some(eviction) = coin.evict(tx)
@@ -53,7 +53,7 @@ impl PayoutDriver {
                 "payout step"
             );
             self.lane.pending = Some(seen_now(problem));
-            // Also after a failure, because other daemons may have evicted it.
+            // Resend even after a failure, because other daemons may have evicted it.
             return Ok(self.send(payout, variant).await);
         }
         let problem = pending.problem.clone();

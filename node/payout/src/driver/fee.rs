@@ -1,7 +1,8 @@
-//! Compares the fee of a signed payout with what blocks require now.
+//! Compares the fee of a signed payout with the currently required fee.
 //!
-//! A pending transaction cannot be replaced, so a dearer variant is built only while no daemon has one.
-//! The comparison needs the wallet; when that fails, the stored bytes are sent as they are.
+//! A pending transaction cannot be replaced, so a variant with a higher fee is built only while no
+//! daemon has one. The comparison needs the wallet; if it fails, the stored bytes are sent
+//! unchanged.
 
 use raftpool_ledger::view::Payout;
 use tokio::time::Instant;
@@ -10,7 +11,7 @@ use super::PayoutDriver;
 use crate::obstacle::Obstacle;
 
 impl PayoutDriver {
-    /// Whether blocks would leave this variant out, and would take one that the budget allows.
+    /// Returns whether this variant's fee is too low and the required fee is within the budget.
     pub(super) async fn needs_dearer_variant(&self, payout: &Payout, variant: usize) -> bool {
         let (fee_atomic, budget_atomic) =
             (payout.variants[variant].fee_atomic, payout.fee_budget_atomic());
@@ -22,7 +23,8 @@ impl PayoutDriver {
         required.is_some_and(|required| (fee_atomic + 1..=budget_atomic).contains(&required))
     }
 
-    /// Why a pending variant waits. The wallet is asked only once that has lasted.
+    /// Returns the reason a variant is still pending. The wallet is queried only once the payout
+    /// has stalled.
     pub(super) async fn why_pending(&mut self, payout: &Payout, variant: usize) -> Obstacle {
         let stored = &payout.variants[variant];
         let (tx, fee_atomic) = (hex::encode(stored.tx_hash), stored.fee_atomic);

@@ -1,19 +1,17 @@
-//! What the driver lets others see of its memory: what the chain says of the open payout's slot, and
-//! whom it leaves out.
+//! A read-only view of the driver's state: the slots of open payouts and the excluded payees.
 //!
-//! Taken after each step; none of it matters for what the driver does.
+//! It is updated after each step and does not affect the driver.
 
 use std::collections::BTreeSet;
 
 use crate::chain::slots::NonceFacts;
 use crate::plan::suspicion::Suspicion;
 
-/// The driver's memory as others see it.
 #[derive(Debug, Clone, Default)]
 pub struct Insight {
-    /// Whether the driver leads, as of its newest step.
+    /// Whether this node was the leader at the latest step.
     pub(crate) is_leading: bool,
-    /// Of the signed open payouts, oldest first.
+    /// The slots of the signed open payouts, oldest first.
     pub(crate) slots: Vec<NonceFacts>,
     /// Abandoned payouts that can no longer execute.
     pub(crate) defunct: BTreeSet<u64>,

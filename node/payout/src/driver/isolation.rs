@@ -1,4 +1,4 @@
-//! Keeps payees that cannot be paid from delaying the others, and names them (promise P9).
+//! Keeps unpayable payees from delaying the others, and reports them (guarantee P9).
 
 use raftpool_coin::payout::{WalletError, WalletErrorKind};
 use raftpool_ledger::view::Payout;
@@ -9,11 +9,11 @@ use crate::obstacle::Obstacle;
 use crate::plan::search::{Finding, Probe, TOKEN_ATOMIC};
 use crate::status::PayoutStep;
 
-/// Miners whose addresses one step validates.
+/// Number of miner addresses validated per step.
 const AUDIT_PAGE: usize = 256;
 
-/// A leader's single pass over all miners. The planner would not meet an address that an earlier version
-/// accepted while its balance is below the threshold.
+/// A single validation pass over all miners by each leader. Without it, an invalid address accepted
+/// by an earlier version would go unnoticed while its balance is below the threshold.
 #[derive(Default)]
 pub(super) struct AddressAudit {
     after: Option<String>,
@@ -31,8 +31,8 @@ impl PayoutDriver {
     ) -> Result<PayoutStep, Obstacle> {
         let wallet = self.ready_wallet(topoheight).await?;
         let builds = self.lane.builds.of(payout);
-        // A wallet that is short of funds fails on the largest amount, which is not its payee's fault.
-        // Only the time that a build takes is a reason to exclude a payee for its amount.
+        // A wallet that is short of funds fails on the largest amount, which is not the payee's
+        // fault. Probe with real amounts only if the build was too slow.
         let amount = |atomic| match failure.kind {
             WalletErrorKind::TooSlow => atomic,
             _ => TOKEN_ATOMIC,
@@ -62,14 +62,16 @@ impl PayoutDriver {
         }
     }
 
-    /// Whether a payout has a payee that is excluded, or must be: an earlier version may have reserved it.
+    /// Returns whether a payout has a payee that is or should be excluded. An earlier version may
+    /// have reserved it.
     pub(super) fn has_excluded_payee(&mut self, payout: &Payout) -> bool {
         let suspicion = &mut self.memory.suspicion;
         let mut addresses = payout.payees.iter().map(|payee| &payee.address);
         addresses.any(|address| !suspicion.admit(&self.ctx.chain, address))
     }
 
-    /// The wallet works for everybody else, so the next payout need not wait.
+    /// Releases a payout because of a faulty payee. The wallet works for the others, so the next
+    /// payout has no retry delay.
     pub(super) async fn release_for_payee(
         &mut self,
         payout: &Payout,
@@ -82,7 +84,7 @@ impl PayoutDriver {
         Ok(released)
     }
 
-    /// Names the excluded payees in an alarm, until an operator holds them or moves their balances.
+    /// Lists the excluded payees in an alarm until an operator holds them or moves their balances.
     pub(super) fn report_excluded(&mut self) {
         if let Err(error) = self.audit_addresses().and_then(|()| self.drop_resolved()) {
             tracing::debug!(%error, "cannot check the excluded payees");

@@ -1,8 +1,8 @@
-//! Several open payouts, driven in turn.
+//! Drives several open payouts in turn.
 //!
-//! Each has a lane with its own memory, retries and alarms, so that one that is stuck neither delays the
-//! others nor has its alarm cleared by them. The main lane follows abandoned payouts and opens new ones.
-//! Where only one payout may be open, the main lane drives that too.
+//! Each payout has a lane with its own state, retries and alarms, so that a stuck payout neither
+//! delays the others nor has its alarm cleared by them. The main lane tracks abandoned payouts and
+//! opens new ones. If only one payout may be open, the main lane drives that too.
 
 use std::mem::replace;
 
@@ -21,14 +21,14 @@ use crate::context::Context;
 use crate::sightings::Sightings;
 use crate::status::PayoutStep;
 
-/// What one turn attends to.
+/// The work done in one turn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Turn {
     /// Abandoned payouts, then the only open payout or a new one.
     Everything,
     /// Abandoned payouts, then a new one.
     Opening,
-    /// This open payout.
+    /// The open payout with this ID.
     Payout(u64),
 }
 
@@ -44,23 +44,21 @@ impl Turn {
 
 /// Derived state about one payout at a time.
 pub(super) struct Lane {
-    /// Failed builds.
     pub(super) builds: Builds,
-    /// What was sent, and what came back.
+    /// Broadcasts and their results.
     pub(super) sent: SentLog,
     /// The transaction that was last seen in a mempool.
     pub(super) pending: Option<Pending>,
-    /// Looks at which a slot was found used by somebody else.
+    /// Observations of a slot used by an unknown transaction.
     pub(super) taken: Sightings<u64>,
-    /// Nothing new before this moment, and why.
+    /// The earliest time for the next attempt, and the last error.
     pub(super) retry: Option<(Instant, String)>,
-    /// What the chain says of the payout's slot.
+    /// The chain state of the payout's slot.
     pub(super) slot: Option<NonceFacts>,
-    /// The newest estimate for a pending payout that does not move, and its time.
+    /// The time and result of the latest fee estimate for a stalled pending payout.
     pub(super) required_fee: Option<(Instant, Option<u64>)>,
-    /// The payout that was open at the newest look; 0: none.
+    /// The payout that was open at the latest step, or 0 if none.
     pub(super) open_id: u64,
-    /// For how long nothing has moved.
     pub(super) standstill: Standstill,
 }
 
@@ -88,7 +86,7 @@ impl PayoutDriver {
         step
     }
 
-    /// Gives each lane a turn until one acts, beginning after the one that acted last.
+    /// Gives each lane a turn until one acts, starting after the one that acted last.
     async fn rotate(&mut self, term: u64) -> PayoutStep {
         let chain = &self.ctx.chain;
         if !chain.has_outputs() || chain.coin.params().open_payouts_max == 1 {
@@ -103,7 +101,7 @@ impl PayoutDriver {
         turns.extend(open.iter().copied().map(Turn::Payout));
         let next = turns.iter().position(|turn| *turn > self.memory.acted);
         turns.rotate_left(next.unwrap_or(0));
-        // While nothing happens, the status shows what the oldest payout is waiting for.
+        // If no lane acts, the status shows the wait reason of the oldest payout.
         let shown = open.first().copied().map_or(Turn::Opening, Turn::Payout);
         let mut waiting = PayoutStep::Waiting(String::new());
         for turn in turns {
@@ -135,7 +133,8 @@ impl PayoutDriver {
         {
             // Otherwise the same payout would be reserved and cancelled again at once.
             self.lane.retry.clone_from(&lane.retry);
-            // The lane's alarms end with it, but the next payout may fail in the same way.
+            // The lane's alarms are cleared when it closes, but the next payout may fail in the
+            // same way.
             let detail = format!("payout {id} was cancelled: {reason}");
             self.alarms.raise(AlarmKind::BuildFailing, detail, self.ctx.now_ms());
         }

@@ -1,4 +1,4 @@
-//! Opens a payout: only when it is due, a slot is free, and the wallet covers it.
+//! Opens a payout once it is due, a slot is free and the wallet covers it.
 
 use raftpool_coin::payout::Slots;
 use raftpool_ledger::command::{Payee, ReservePayout, command::Body};
@@ -17,7 +17,8 @@ use crate::status::PayoutStep;
 use crate::wallet_start;
 
 impl PayoutDriver {
-    /// Whether a payout is due, from the ledger alone: no daemon or wallet is bothered before.
+    /// Checks whether a payout is due using only the ledger, before any daemon or wallet is
+    /// queried.
     pub(super) fn check_due(&mut self, snapshot: &LedgerSnapshot) -> Result<(), Obstacle> {
         let settings = snapshot.settings.as_ref().ok_or(Obstacle::NoSettings)?;
         if let Some(reason) = &snapshot.paused {
@@ -94,8 +95,8 @@ impl PayoutDriver {
         Ok(PayoutStep::Reserved { payout_id })
     }
 
-    /// The chain's free slot must follow the ledger's last one, or be that of a payout that was
-    /// abandoned by force, which is taken again.
+    /// Checks that the chain's free slot follows the ledger's last one, or belongs to a forcibly
+    /// abandoned payout and is being reused.
     async fn check_history(
         &mut self,
         snapshot: &LedgerSnapshot,
@@ -124,8 +125,9 @@ impl PayoutDriver {
         Ok(None)
     }
 
-    /// Without nonces, only the wallet's history shows a payment that the ledger lacks. Each reservation
-    /// checks the history since the previous one, and the first one since the start.
+    /// Checks the wallet's history for payments missing from the ledger, which is the only way to
+    /// detect them without nonces. Each reservation covers the history since the previous one, or
+    /// since the wallet's start for the first.
     async fn check_spends(
         &mut self,
         snapshot: &LedgerSnapshot,
@@ -155,7 +157,7 @@ impl PayoutDriver {
         Ok(None)
     }
 
-    /// A daemon may be behind for a moment; one that stays there needs somebody to look.
+    /// Tolerates a briefly lagging daemon, and raises an alarm if the lag persists.
     fn slot_behind(&mut self, slot: u64, obstacle: Obstacle) -> Obstacle {
         if self.memory.behind.add(&slot) >= self.ctx.config.foreign_sightings {
             let detail = format!("{obstacle}: check whether the daemon or the ledger is wrong");
@@ -164,7 +166,7 @@ impl PayoutDriver {
         obstacle
     }
 
-    /// Fails when nobody may be paid now.
+    /// Fails if no balance is currently payable.
     fn check_candidates(&mut self, rules: &Rules) -> Result<(), Obstacle> {
         let found = self.planner().candidates(rules).map(drop);
         if found.is_err() {
@@ -173,7 +175,7 @@ impl PayoutDriver {
         found
     }
 
-    /// Plans, and has an operator told when the pool cannot bear its part.
+    /// Plans a payout, and raises an alarm if the pool cannot cover the network fee.
     async fn plan_payout(
         &mut self,
         snapshot: &LedgerSnapshot,

@@ -1,4 +1,5 @@
-//! What this node sent, and what came back. It sets the pace; the chain alone decides.
+//! This node's broadcasts and the daemons' responses. They affect only timing; the outcome of a
+//! payout is determined by the chain.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -26,14 +27,14 @@ struct Entry {
 }
 
 impl SentLog {
-    /// Forgets another payout's transactions.
+    /// Resets the log if it belongs to another payout.
     pub(super) fn begin(&mut self, payout: &Payout) {
         if self.payout_id != payout.id {
             *self = Self { payout_id: payout.id, ..Self::default() };
         }
     }
 
-    /// The memory of each of the payout's variants, in their order.
+    /// Returns the send state of each of the payout's variants, in order.
     pub(super) fn of(&self, payout: &Payout, resend_interval: Duration) -> Vec<Sent> {
         let now = Instant::now();
         let remembered = |variant: &Variant| {
@@ -46,12 +47,12 @@ impl SentLog {
         payout.variants.iter().map(remembered).collect()
     }
 
-    /// What the daemons answered last.
+    /// Returns the daemons' latest response for `tx`.
     pub(super) fn answer(&self, tx: [u8; 32]) -> String {
         self.variants.get(&tx).map_or_else(|| "none yet".into(), |entry| entry.answer.clone())
     }
 
-    /// Notes an answer, and how it is told.
+    /// Records a response and its description.
     pub(super) fn note(&mut self, tx: [u8; 32], answer: Answer, text: &str) {
         self.sendings += 1;
         let refusals = self.variants.get(&tx).map_or(0, |entry| entry.refusals);
@@ -69,7 +70,8 @@ impl SentLog {
         self.variants.insert(tx, Entry { refusals, order, at, answer });
     }
 
-    /// Answers in a row saying that another transaction holds the slot.
+    /// Returns the number of consecutive responses reporting that another transaction holds the
+    /// slot.
     pub(super) fn conflicts(&self) -> u32 {
         self.conflicts
     }

@@ -1,4 +1,4 @@
-//! Follows a payout whose signed bytes are stored, by the decision table.
+//! Drives a payout with stored signed bytes according to the decision table.
 
 use raftpool_coin::payout::Answer;
 use raftpool_ledger::command::{ConfirmPayout, command::Body};
@@ -15,11 +15,11 @@ use crate::driver::snapshot::LedgerSnapshot;
 use crate::obstacle::Obstacle;
 use crate::status::PayoutStep;
 
-/// One look at the chain as it bears on a signed payout.
+/// One observation of the chain state relevant to a signed payout.
 struct Look {
     facts: Facts,
     nonces: Nonces,
-    /// Position of the newest block as of the end of asking.
+    /// The topoheight of the tip after the last query.
     topoheight: u64,
     /// A pending variant to send to the daemons that have none.
     missing_variant: Option<usize>,
@@ -132,7 +132,8 @@ impl PayoutDriver {
         let waiting = self.await_execution(snapshot, payout, variant, look.topoheight);
         let outcome = waiting.await;
         let sent = self.lane.sent.of(payout, self.ctx.config.resend_interval);
-        // An underpriced transaction has to expire everywhere before it can be replaced.
+        // An underpriced transaction is not resent: it must expire everywhere before it can be
+        // replaced.
         if let Err(Obstacle::Pending(_) | Obstacle::NotEvicted { .. }) = outcome
             && let Some(missing) = look.missing_variant
             && sent[missing].is_due
@@ -143,7 +144,8 @@ impl PayoutDriver {
         outcome
     }
 
-    /// Seen often enough, and unknown to every daemon: the payout can be abandoned.
+    /// Marks the slot as used by another transaction, which allows the payout to be abandoned.
+    /// Requires enough observations, and that no daemon reports a variant as executed.
     fn note_used_by_another(&mut self, slot: u64) {
         let seen = self.lane.taken.count(&slot);
         if let Some(facts) = &mut self.lane.slot {
@@ -161,7 +163,7 @@ impl PayoutDriver {
             false => chain.mempools(payout).await?,
         };
         let missing_variant = mempools.missing_variant();
-        // If the list of daemons failed over in between, the less advanced one has the say.
+        // If the daemon list failed over in between, use the lower stable topoheight.
         let after = self.ctx.synced_tip(&self.alarms).await?;
         let facts = Facts {
             slot: nonces.state_of(payout.nonce),
@@ -172,7 +174,8 @@ impl PayoutDriver {
         Ok(Look { facts, nonces, topoheight: after.topoheight, missing_variant })
     }
 
-    /// A confirmation is for ever: every daemon that can be trusted has to share it.
+    /// Checks that every trusted daemon agrees on an execution, because a confirmation is
+    /// irreversible.
     pub(super) async fn check_shared(
         &self,
         tx: [u8; 32],
@@ -194,12 +197,13 @@ impl PayoutDriver {
         shared
     }
 
-    /// A pause stops everything that could make money leave; what has left is still followed.
+    /// Fails while payouts are paused. A pause blocks anything that could move funds, but
+    /// transactions already sent are still tracked.
     fn check_not_paused(&self, snapshot: &LedgerSnapshot) -> Result<(), Obstacle> {
         snapshot.paused.as_ref().map_or(Ok(()), |reason| Err(Obstacle::Paused(reason.clone())))
     }
 
-    /// The row's bytes, as they were committed, to all daemons.
+    /// Sends the committed bytes of a variant to all daemons.
     pub(super) async fn send(&mut self, payout: &Payout, variant: usize) -> PayoutStep {
         let stored = &payout.variants[variant];
         self.ctx.at(PayoutPoint::BeforeSend);
@@ -258,7 +262,7 @@ impl PayoutDriver {
         Ok(PayoutStep::Confirmed { payout_id: payout.id, tx_hash })
     }
 
-    /// One of our transactions is on its way: the alarms about what stood in its way are over.
+    /// Clears the build and send alarms once one of the variants is pending or executed.
     fn clear_obstructions(&self) {
         for kind in
             [AlarmKind::NonceContested, AlarmKind::VariantsExhausted, AlarmKind::BuildFailing]

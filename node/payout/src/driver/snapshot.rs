@@ -1,4 +1,4 @@
-//! What the ledger says that matters for the next move of a payout, read at one moment.
+//! A consistent snapshot of the ledger state needed for the next payout step.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::Settings;
@@ -7,11 +7,10 @@ use raftpool_ledger::view::{Accounts, LedgerView, Payout, PayoutStatus};
 
 use crate::chain::slots::ExplainedNonces;
 
-/// Payouts read at a time while looking for the newest confirmed one, which nearly always is the
-/// newest or the one before it; a payout with its variants may be a few hundred kilobytes.
+/// Page size when searching for the newest confirmed payout. It is nearly always one of the last
+/// two, and a payout with its variants may take a few hundred kilobytes.
 const PAGE: usize = 2;
 
-/// The ledger at one moment, as far as payouts go by it.
 pub(crate) struct LedgerSnapshot {
     pub(crate) settings: Option<Settings>,
     pub(crate) paused: Option<String>,
@@ -21,21 +20,21 @@ pub(crate) struct LedgerSnapshot {
     pub(crate) open_max: usize,
     /// Abandoned payouts whose anchor may be unspent.
     pub(crate) executable_abandoned: Vec<Payout>,
-    /// The newest payout left payees out for lack of room: its interval does not count.
+    /// The newest payout had no room for some payees, so the payout interval does not apply.
     pub(crate) is_round_unfinished: bool,
     pub(crate) next_payout_id: u64,
     pub(crate) last_payout_ms: u64,
-    /// The newest payout was undone before anything was signed: its interval does not count.
+    /// The newest payout was released before signing, so the payout interval does not apply.
     pub(crate) newest_was_released: bool,
-    /// Which slot the chain must offer next, by the newest payout that was confirmed or abandoned.
+    /// The expected next slot, according to the newest confirmed or abandoned payout.
     pub(crate) next_slot: Option<ExplainedNonces>,
-    /// What today's payouts took from balances.
+    /// The amount debited from balances by today's payouts.
     pub(crate) taken_today_atomic: u64,
-    /// Found blocks that are not settled: the wallet may have their coins already.
+    /// Found blocks that are not settled. The wallet may already hold their rewards.
     pub(crate) maturing: Vec<[u8; 32]>,
-    /// The payouts that were abandoned although signed.
+    /// Payouts that were abandoned after signing.
     pub(crate) abandoned_ids: Vec<u64>,
-    /// Whether the ledger can confirm one of them.
+    /// Whether the ledger's finalized version allows confirming an abandoned payout.
     pub(crate) has_corrections: bool,
 }
 
@@ -77,7 +76,7 @@ impl LedgerSnapshot {
             last_payout_ms: view.last_payout_ms()?,
             newest_was_released,
             next_slot: next_slot.map(|next| next.used_below(floor).accepted_below(accepted)),
-            // A command carries the later one of both times.
+            // A command is stamped with the later of the two times.
             taken_today_atomic: view.payouts_taken_on_day_of(now_ms.max(view.time_ms()?))?,
             maturing: view.blocks_maturing()?.iter().map(|block| block.hash).collect(),
             abandoned_ids: view.abandoned_payout_ids()?,
@@ -85,8 +84,9 @@ impl LedgerSnapshot {
         })
     }
 
-    /// Time until the interval since the newest payout is over. It does not count for one that was
-    /// undone, nor while payees are searched through (`is_searching`).
+    /// Returns the time until the payout interval ends. The interval does not apply after a
+    /// released payout or an unfinished round, or while faulty payees are being isolated
+    /// (`is_searching`).
     pub(crate) fn due_in_ms(&self, settings: &Settings, is_searching: bool, now_ms: u64) -> u64 {
         let continues = self.newest_was_released || self.is_round_unfinished;
         if continues || is_searching || self.last_payout_ms == 0 {
@@ -96,12 +96,13 @@ impl LedgerSnapshot {
         self.last_payout_ms.saturating_add(interval_ms).saturating_sub(now_ms)
     }
 
-    /// Whether no further payout may be opened. One that is bound to a nonce is always the only one.
+    /// Returns whether no further payout may be opened. A payout bound to a nonce is always the
+    /// only open one.
     pub(crate) fn is_full(&self) -> bool {
         self.open.len() >= self.open_max || self.open.iter().any(|it| it.inputs.is_empty())
     }
 
-    /// Whether an open payout is in a state, by its name in the metrics.
+    /// Returns whether any open payout is in the state with this metric label.
     pub(crate) fn has_state(&self, state: &str) -> bool {
         let name = |payout: &Payout| match payout.status {
             PayoutStatus::Signed => "signed",
@@ -112,7 +113,7 @@ impl LedgerSnapshot {
             || (self.open.is_empty() && state == "none")
     }
 
-    /// All that the pool owes its miners.
+    /// Returns the total that the pool owes its miners.
     pub(crate) fn owed_atomic(&self) -> u128 {
         self.accounts.owed_atomic()
     }

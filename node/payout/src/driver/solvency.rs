@@ -1,4 +1,4 @@
-//! Checks that the wallet covers what the pool owes before a payout is opened (promise P4).
+//! Checks that the wallet covers the pool's liabilities before a payout is opened (guarantee P4).
 
 use super::PayoutDriver;
 use super::snapshot::LedgerSnapshot;
@@ -7,8 +7,8 @@ use crate::chain::{Holdings, PoolWallet};
 use crate::obstacle::Obstacle;
 
 impl PayoutDriver {
-    /// The wallet must hold all that the pool owes, not only what this payout takes.
-    /// Returns the holdings, and what they must cover.
+    /// Checks that the wallet covers all of the pool's liabilities, not just this payout. Returns
+    /// the wallet's balance and the liabilities.
     pub(super) async fn check_solvency(
         &mut self,
         snapshot: &LedgerSnapshot,
@@ -35,8 +35,10 @@ impl PayoutDriver {
         Ok((held, owed_atomic))
     }
 
-    /// A wallet that is too poor only without what is not settled pays nobody either; wallet and
-    /// daemon may differ about the newest blocks for a moment, so that the alarm comes later.
+    /// Fails if the settled balance does not cover `owed_atomic`.
+    ///
+    /// If only unsettled funds close the gap, payouts wait but the alarm is delayed, because the
+    /// wallet and the daemon may briefly disagree about the newest blocks.
     pub(super) fn check_covered(
         &mut self,
         snapshot: &LedgerSnapshot,
@@ -57,7 +59,7 @@ impl PayoutDriver {
             currency: self.ctx.chain.currency,
         };
         let seen = self.memory.short.add(&());
-        // The same goes for a transaction that is being executed or undone.
+        // The alarm is also delayed while a transaction may be executing or being reverted.
         let is_quiet = snapshot.open.is_empty() && snapshot.executable_abandoned.is_empty();
         if (is_quiet && u128::from(balance_atomic) < owed_atomic)
             || seen >= self.ctx.config.foreign_sightings

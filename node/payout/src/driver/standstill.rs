@@ -1,7 +1,7 @@
-//! Whether payouts move, and what for they do not.
+//! Detects stalled payouts and reports the cause.
 //!
-//! Many a wait passes by itself within seconds. One that does not is an alarm within a minute: what
-//! is wrong then is nearly always outside of this program, and nobody else looks at it.
+//! Most waits end within seconds. One that persists raises an alarm within a minute, because the
+//! cause is nearly always external and would otherwise go unnoticed.
 
 use std::mem::{Discriminant, discriminant};
 use std::time::Duration;
@@ -14,7 +14,7 @@ use crate::alarm::AlarmKind;
 use crate::obstacle::Obstacle;
 use crate::status::PayoutStep;
 
-/// How far a payout has come: a later one is further than an earlier one.
+/// The progress of a payout. Any later payout compares greater than an earlier one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 struct Place {
     payout_id: u64,
@@ -32,7 +32,7 @@ enum Step {
     Executed,
 }
 
-/// The furthest place, since when it is that, and what was told of it.
+/// Tracks the furthest progress, when it was reached, and the last reported wait reason.
 #[derive(Debug, Default)]
 pub(super) struct Standstill {
     furthest: Option<(Place, Instant)>,
@@ -40,12 +40,13 @@ pub(super) struct Standstill {
 }
 
 impl Standstill {
-    /// Whether nothing that should move has moved for so long.
+    /// Returns whether no expected progress has been made for `time`.
     pub(super) fn has_lasted(&self, time: Duration) -> bool {
         self.furthest.is_some_and(|(_, since)| since.elapsed() >= time)
     }
 
-    /// Notes what a look has led to; returns for how long nothing has moved that should.
+    /// Records the outcome of a step. Returns the time since the last progress, or `None` if no
+    /// progress is expected.
     fn note(
         &mut self,
         outcome: &Result<PayoutStep, Obstacle>,
@@ -54,14 +55,14 @@ impl Standstill {
     ) -> Option<Duration> {
         let place = |step, stable_topoheight| Place { payout_id: open_id, step, stable_topoheight };
         let place = match outcome {
-            // Without an open payout, there is no change that would unlock.
+            // Without an open payout, no change output is about to unlock.
             Err(Obstacle::FundsLocked) if !is_any_open => Some(Place::default()),
             Err(obstacle) if obstacle.is_rest() => None,
             Err(
                 Obstacle::Pending(_) | Obstacle::Underpriced { .. } | Obstacle::NotEvicted { .. },
             ) => Some(place(Step::Pending, 0)),
             Err(Obstacle::Unstable { stable, .. }) => Some(place(Step::Executed, *stable)),
-            // It says nothing of how far the payout is.
+            // Other errors carry no information about progress.
             Err(_) => Some(Place::default()),
             Ok(PayoutStep::Reserved { payout_id }) => {
                 Some(Place { payout_id: *payout_id, ..Place::default() })
@@ -85,10 +86,10 @@ impl Standstill {
 }
 
 impl PayoutDriver {
-    /// Raises the alarm when nothing has moved for too long, and ends it when something has.
+    /// Raises the stall alarm after too long without progress, and clears it when progress resumes.
     pub(super) fn watch_standstill(&mut self, outcome: &Result<PayoutStep, Obstacle>) {
         if let Err(Obstacle::Retrying(_)) = outcome {
-            // What has failed was noted when it did.
+            // The failure was recorded when it occurred.
             return;
         }
         let standstill = &mut self.lane.standstill;
@@ -101,7 +102,8 @@ impl PayoutDriver {
         let Err(obstacle) = outcome else {
             return;
         };
-        // Numbers in it change with every look, and each new text is an error in the log.
+        // Compare only the variant: its numbers change at every step, and each new text is logged
+        // as an error.
         let told = standstill.told.replace(discriminant(obstacle));
         if told != standstill.told {
             let detail = explain(obstacle, self.ctx.chain.coin.slots());

@@ -1,8 +1,8 @@
-//! Which payees share a transaction.
+//! Selects the payees that share a transaction.
 
 use raftpool_coin::payout::PayoutChain;
 
-/// The most candidates that are skipped for one payout. Each one costs a check of the whole batch.
+/// Maximum number of candidates skipped for one payout. Each skip costs a check of the whole batch.
 pub(super) const SKIPPED_MAX: usize = 32;
 
 /// Keeps the first `payees_max` candidates that can share a transaction, in their order. One that does not

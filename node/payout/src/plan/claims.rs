@@ -1,7 +1,8 @@
-//! The outputs and payees that other payouts have a claim on.
+//! Outputs and payees that are claimed by other payouts.
 //!
-//! An abandoned payout can execute while its anchor is unspent. The next payout takes over that anchor, so
-//! that at most one of the two executes; every other payout leaves its payees and inputs alone.
+//! An abandoned payout can execute while its anchor is unspent. The next payout takes over that
+//! anchor, so that at most one of the two executes. All other payouts must avoid its payees and
+//! inputs.
 
 use std::collections::BTreeSet;
 
@@ -19,7 +20,8 @@ pub(crate) struct Claims {
 }
 
 impl Claims {
-    /// One attempt for each anchor that can be taken over, and a last one with an anchor of its own.
+    /// Returns one attempt for each anchor that can be taken over, followed by one with a new
+    /// anchor.
     pub(crate) fn attempts(snapshot: &LedgerSnapshot, defunct: &BTreeSet<u64>) -> Vec<Self> {
         let abandoned = snapshot.executable_abandoned.iter();
         let abandoned: Vec<&Payout> = abandoned.filter(|it| !defunct.contains(&it.id)).collect();

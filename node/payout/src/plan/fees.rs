@@ -1,29 +1,28 @@
-//! What each payee bears of the network fee: pure integer arithmetic.
+//! Splits the network fee among payees, using integer arithmetic only.
 //!
-//! A payee's whole balance leaves his account. What is sent is the balance less an equal share of
-//! the fee budget, rounded up, so that the shares always cover the fee.
+//! A payee's whole balance is debited. The transfer is that balance minus an equal share of the fee
+//! budget, rounded up so that the shares always cover the fee.
 
 use raftpool_ledger::command::Payee;
 
-/// Limits on fees.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FeeLimits {
     pub(crate) headroom_percent: u32,
     pub(crate) share_max_percent: u32,
-    /// The budget grows up to this, as far as the payees' limit and `available_atomic` allow.
+    /// The target budget, subject to the payees' limit and `available_atomic`.
     pub(crate) budget_percent: u32,
     pub(crate) available_atomic: u128,
 }
 
 #[derive(Debug, PartialEq)]
 pub(crate) enum FeeShares {
-    /// These payees, each bearing the same share of the budget.
+    /// Pay these payees, each with an equal share of the budget.
     Pay(Vec<Payee>),
-    /// The fee is too much for the smallest balances: estimate anew for this many, the largest.
+    /// The smallest balances cannot afford the fee. Estimate again for this many of the largest.
     Fewer(usize),
 }
 
-/// Shares the fee that the wallet estimated for `candidates`, whose largest balance is first.
+/// Splits the estimated fee among `candidates`, which must be sorted by descending balance.
 pub(crate) fn share_fee(
     candidates: &[(String, u64)],
     fee_estimate_atomic: u64,
@@ -63,7 +62,7 @@ pub(crate) fn share_fee(
     FeeShares::Pay(candidates.iter().map(payee).collect())
 }
 
-/// What the payees of a payout bear together: the most its transaction may cost.
+/// Returns the sum of the payees' fee shares, which is the maximum fee of the transaction.
 pub(crate) fn fee_budget_atomic(payees: &[Payee]) -> u64 {
     let shares = payees.iter().map(|p| p.debit_atomic.saturating_sub(p.transfer_atomic));
     shares.fold(0, u64::saturating_add)

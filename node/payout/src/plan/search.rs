@@ -1,9 +1,9 @@
-//! Finds the payees on whom the wallet fails, whatever the failure looks like (promise P9).
+//! Finds the payees that cause wallet failures of any kind (guarantee P9).
 //!
-//! Each payee is probed alone. A failure counts only directly after a successful probe of the same wallet,
-//! and a payee is quarantined at its second one, so neither a broken wallet nor a single lost response
-//! excludes anybody. Probing one by one costs two failures for each faulty payee; halving would cost
-//! more, and a failure can take a whole timeout.
+//! Each payee is probed alone. A failure counts only directly after a successful probe of the same
+//! wallet, and a payee is quarantined on its second failure, so neither a broken wallet nor a
+//! single lost response excludes anyone. Probing one by one costs two failures per faulty payee.
+//! Bisection would cost more, and each failure can take a full timeout.
 
 use std::collections::BTreeSet;
 use std::mem::replace;
@@ -24,9 +24,9 @@ use crate::obstacle::Obstacle;
 pub(crate) const TOKEN_ATOMIC: u64 = 1;
 /// Time after which a search is continued in the next step.
 const STEP_TIME_MAX: Duration = Duration::from_secs(120);
-/// Miners that one step tries as controls.
+/// Maximum number of miners tried as controls per step.
 const CONTROLS_MAX: usize = 16;
-/// The newest payouts, among which a payee is sought as the first control.
+/// Number of recent payouts searched for a payee to use as the first control.
 const RECENT_PAYOUTS: usize = 4;
 
 /// The operation that fails.
@@ -34,7 +34,7 @@ const RECENT_PAYOUTS: usize = 4;
 pub(crate) struct Probe<'a> {
     pub(crate) ctx: &'a Context,
     pub(crate) wallet: &'a PoolWallet,
-    /// The payout that cannot be built; none if the fee estimate fails before a reservation.
+    /// The payout that cannot be built, or `None` if the fee estimate fails before a reservation.
     pub(crate) payout: Option<&'a Payout>,
 }
 
@@ -77,15 +77,13 @@ impl Search {
         self.failures
     }
 
-    /// The newest failure, while a search for its cause is due.
+    /// Returns the latest failure if a search for its cause is due.
     pub(crate) fn due(&self) -> Option<WalletError> {
         self.error.clone().filter(|_| self.is_due)
     }
 
-    /// Probes the transfers, and quarantines the payees that fail.
-    ///
-    /// # Errors
-    /// When the ledger cannot be read.
+    /// Probes the transfers and quarantines the payees that fail. Returns an error only if the
+    /// ledger cannot be read.
     pub(crate) async fn run(
         &mut self,
         probe: Probe<'_>,
@@ -132,7 +130,7 @@ impl Search {
         Ok(Finding::Nothing)
     }
 
-    /// Whether the wallet works for any address. Successive calls go through all miners.
+    /// Returns whether the wallet works for any address. Successive calls cycle through all miners.
     async fn find_control(
         &mut self,
         probe: Probe<'_>,
@@ -149,7 +147,7 @@ impl Search {
         }
         let (ctx, began) = (probe.ctx, Instant::now());
         let (paid, miners) = ctx.read(|view| controls(view, self.cursor.as_deref()))?;
-        // If the recent payee itself stops the wallet, the miners must still get their turn.
+        // The recent payee may itself crash the wallet, so try it only once before the miners.
         let was_tried = replace(&mut self.has_tried_paid, true);
         let paid = paid.filter(|_| !was_tried);
         let mut probed = 0;
@@ -183,13 +181,15 @@ impl Probe<'_> {
         self.wallet.probe(transfers, self.payout).await
     }
 
-    /// A payee may stop the wallet's process, which then fails for everybody until it is restarted.
+    /// Returns whether the wallet is down. A payee may crash its process, which then fails for all
+    /// payees until it is restarted.
     async fn has_crashed(self) -> bool {
         self.wallet.check_ready(None).await.is_err()
     }
 }
 
-/// The payee of a recently signed payout, and the miners after `cursor`, wrapping around at the end.
+/// Returns a payee of a recently signed payout, and the miners after `cursor`, wrapping around at
+/// the end.
 fn controls(
     view: &LedgerView<'_>,
     cursor: Option<&str>,

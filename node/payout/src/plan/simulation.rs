@@ -1,4 +1,4 @@
-//! What a payout run would do now: planned by the driver's own code, proposed by nobody.
+//! Dry run of the next payout, using the driver's planner without proposing anything.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,73 +17,71 @@ use crate::plan::search::Search;
 use crate::plan::suspicion::Suspicion;
 use crate::plan::{Planned, Planner, Rules};
 
-/// Miners read at a time.
+/// Number of miners read per page.
 const PAGE: usize = 1_000;
-/// Most miners a simulation looks at, so that it never holds up a node for long.
+/// Maximum number of miners examined, which bounds the run time.
 const MINERS_MAX: usize = 20_000;
-/// Most miners it names who would not be paid; the others are only counted.
+/// Maximum number of unpaid miners that are listed. The others are only counted.
 const LEFT_OUT_NAMED: usize = 100;
 
-/// What a payout run would do now.
+/// The result of a payout dry run.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Simulation {
-    /// What stands in the way at this moment; a payout would be reserved when there is nothing.
+    /// The current reasons to wait. A payout would be reserved if this is empty.
     pub obstacles: Vec<String>,
-    /// Who would be paid, and how much; nobody when no payout can be planned.
+    /// The payees and their amounts. Empty if no payout can be planned.
     pub payees: Vec<Payee>,
-    /// What would be taken from the pool's fees for the network fee.
+    /// The network fee budget that would be taken from the pool's fees.
     pub pool_fee_budget_atomic: u64,
     /// Whether the payout would wait for an operator's approval.
     pub needs_approval: bool,
-    /// Miners with a balance who would not be paid, largest balance first, up to a bound.
+    /// Miners with a balance who would not be paid, largest balance first. The list is capped.
     pub left_out: Vec<LeftOut>,
-    /// All of them, counted by the name of the reason.
+    /// The number of all such miners, keyed by reason.
     pub left_out_counts: BTreeMap<&'static str, u64>,
-    /// Whether every miner was looked at; there is a bound.
+    /// Whether every miner was examined before the limit was reached.
     pub is_complete: bool,
-    /// Whether this node leads, hence knows whom the wallet has refused of late.
+    /// Whether this node is the leader, and therefore knows which payees recently caused wallet
+    /// failures.
     pub is_leading: bool,
 }
 
 /// A miner with a balance who would not be paid.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LeftOut {
-    /// Who.
     pub address: String,
-    /// The balance.
     pub balance_atomic: u64,
-    /// Why not.
     pub reason: LeftOutReason,
 }
 
-/// Why somebody with a balance would not be paid.
+/// The reason a miner with a balance would not be paid.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum LeftOutReason {
-    /// The balance does not reach the threshold: the pool's, or a higher one of the miner's own.
+    /// The balance is below the pool's threshold or the miner's own higher one.
     BelowThreshold {
-        /// Which it is.
+        /// The threshold that applies.
         threshold_atomic: u64,
     },
-    /// An operator holds the address, and why.
+    /// An operator has put the address on hold for this reason.
     Held(String),
-    /// The address is paid through a gateway, and the state of its next sale.
+    /// The address is paid through a gateway. Contains the state of its next sale.
     Gateway(String),
-    /// The day's payouts may not take that much more.
+    /// The payment would exceed the daily limit.
     DailyLimit,
-    /// The wallet fails on it or no wallet can pay it, and why.
+    /// The address causes wallet failures or is unpayable, for this reason.
     Quarantined(String),
-    /// The network fee is too much for the balance.
+    /// The network fee is too high for the balance.
     FeeTooHigh,
-    /// It is the pool's own address: the wallet cannot pay itself.
+    /// The address is the pool's own, and the wallet cannot pay itself.
     PoolItself,
-    /// One transaction has no room for more payees; it comes later.
+    /// The transaction is full. A later payout includes the miner.
     NoRoom,
-    /// No payout can be planned at all; see the obstacles.
+    /// No payout can be planned. See [`Simulation::blockers`].
     NotPlanned,
 }
 
 impl LeftOutReason {
-    /// The name in the API.
+    /// Returns the name used in the API.
     pub fn as_str(&self) -> &'static str {
         match self {
             Self::BelowThreshold { .. } => "below_threshold",
@@ -99,10 +97,10 @@ impl LeftOutReason {
     }
 }
 
-/// Plans the next payout and says who is not in it.
+/// Plans the next payout and lists the miners that it leaves out.
 pub(crate) async fn simulate(ctx: &Context, insight: Insight) -> Result<Simulation, Obstacle> {
     let Insight { is_leading, mut suspicion, defunct, .. } = insight;
-    // The driver's search can take minutes.
+    // Do not resume the driver's payee search, which can take minutes.
     suspicion.estimates = Search::default();
     let now_ms = ctx.now_ms();
     let snapshot = ctx.read(|view| LedgerSnapshot::read(view, now_ms))?;
@@ -136,7 +134,7 @@ pub(crate) async fn simulate(ctx: &Context, insight: Insight) -> Result<Simulati
     })
 }
 
-/// What the driver would wait for before it planned anything.
+/// Returns the reasons the driver would wait before planning.
 fn waits(
     snapshot: &LedgerSnapshot,
     settings: &Settings,
@@ -157,7 +155,7 @@ fn waits(
     waits
 }
 
-/// Finds out why a miner is not among the payees.
+/// Determines why a miner is not among the payees.
 struct Reasons<'a> {
     coin: &'a dyn PayoutChain,
     rules: &'a Rules,
@@ -166,9 +164,9 @@ struct Reasons<'a> {
     suspicion: &'a Suspicion,
     disabled_gateways: &'a [Provider],
     now_ms: u64,
-    /// Whether the fee is what keeps a candidate from being a payee.
+    /// Whether a candidate that is not a payee was dropped because of the fee.
     fee_decides: bool,
-    /// Whether the day has no room for one more payee.
+    /// Whether the daily limit leaves no room for another payee.
     is_day_full: bool,
 }
 
@@ -255,7 +253,8 @@ impl<'a> Reasons<'a> {
         if miner.balance_atomic < threshold_atomic {
             return Ok(Some(LeftOutReason::BelowThreshold { threshold_atomic }));
         }
-        // Only now, because recognizing the other forms is too slow for every miner.
+        // Checked late, because recognizing other forms of the pool's address is too slow for every
+        // miner.
         if self.coin.is_pool(address) {
             return Ok(Some(LeftOutReason::PoolItself));
         }

@@ -1,6 +1,6 @@
-//! The payees that are excluded from payouts, and those that are paid apart from the others.
+//! Tracks payees that are excluded from payouts, and suspects that are paid separately.
 //!
-//! This is derived state: a new leader begins without it and finds the same payees again.
+//! This is derived state: a new leader starts without it and finds the same payees again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,15 +11,15 @@ use tokio::time::Instant;
 use super::search::Search;
 use crate::chain::Chain;
 
-/// Most payees that the alarm names.
+/// Maximum number of payees listed in the alarm.
 const NAMED_MAX: usize = 10;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Suspicion {
     suspects: BTreeSet<String>,
     quarantined: BTreeMap<String, Quarantine>,
-    /// The payees of a cancelled payout wait for the next one. The ledger shows that only for its newest
-    /// payout, and a later one may be open.
+    /// Whether the payees of a cancelled payout are waiting for the next one. The ledger shows this
+    /// only for its newest payout, and a later one may be open.
     pub(crate) has_cancelled_payees: bool,
     /// Failed fee estimates of the next payout.
     pub(crate) estimates: Search,
@@ -27,13 +27,14 @@ pub(crate) struct Suspicion {
 
 #[derive(Debug, Clone)]
 struct Quarantine {
-    /// None for an address that no wallet can pay.
+    /// `None` for an address that no wallet can pay.
     until: Option<Instant>,
     reason: String,
 }
 
 impl Suspicion {
-    /// Whether an address may be a payee. One that the coin rejects is excluded from now on.
+    /// Returns whether an address may be a payee. An address that the coin rejects is excluded from
+    /// then on.
     pub(crate) fn admit(&mut self, chain: &Chain, address: &str) -> bool {
         if self.is_left_out(address) {
             return false;
@@ -43,23 +44,23 @@ impl Suspicion {
             self.quarantined.insert(address.to_owned(), Quarantine { until, reason });
             return false;
         }
-        // What the pool earned itself stays in its balance, and needs no operator.
+        // The pool's own earnings stay in its balance and need no operator action.
         !chain.coin.is_pool(address)
     }
 
-    /// Excludes a payee on whom the wallet fails, for at least `duration`.
+    /// Excludes a payee that causes wallet failures for at least `duration`.
     pub(crate) fn quarantine(&mut self, address: &str, reason: String, duration: Duration) {
         let until = Some(Instant::now() + duration);
         self.suspects.remove(address);
         self.quarantined.insert(address.to_owned(), Quarantine { until, reason });
     }
 
-    /// These payees fail together but not alone, so they are paid in smaller payouts.
+    /// Marks payees that fail together but not alone as suspects, to be paid in smaller payouts.
     pub(crate) fn split(&mut self, payees: impl Iterator<Item = String>) {
         self.suspects = payees.collect();
     }
 
-    /// Payees of a payout that was built.
+    /// Records that a payout to `payees` was built successfully.
     pub(crate) fn built(&mut self, payees: &[Payee]) {
         let was_ordinary = self.suspects.is_empty();
         for payee in payees {
@@ -70,8 +71,8 @@ impl Suspicion {
         }
     }
 
-    /// Turns expired quarantines into suspects. This happens only after an ordinary payout or when none is
-    /// possible, so that retries never come before the other payees.
+    /// Turns expired quarantines into suspects. This happens only after a regular payout or when
+    /// none is possible, so that retries never come before the other payees.
     fn end_quarantines(&mut self) {
         let now = Instant::now();
         let is_over = |_: &String, it: &mut Quarantine| it.until.is_some_and(|until| until <= now);
@@ -79,30 +80,30 @@ impl Suspicion {
         self.suspects.extend(released.map(|(address, _)| address));
     }
 
-    /// Suspects that are not in quarantine; the next payout takes half of these.
+    /// Returns the suspects that are not quarantined. The next payout takes half of them.
     pub(crate) fn suspects(&self) -> Vec<String> {
         let free = |address: &&String| !self.is_left_out(address);
         self.suspects.iter().filter(free).cloned().collect()
     }
 
-    /// Whether the next payout is due whatever the interval.
+    /// Returns whether the next payout is due regardless of the interval.
     pub(crate) fn is_urgent(&self) -> bool {
         self.has_cancelled_payees || !self.suspects().is_empty()
     }
 
-    /// No payout is possible. Suspects that cannot have one of their own must not block the ordinary one.
+    /// Records that no payout is possible. Suspects that cannot get their own payout must not block
+    /// the regular one.
     pub(crate) fn note_nothing_planned(&mut self) {
         self.has_cancelled_payees &= !self.suspects.is_empty();
         self.drop_suspects();
         self.end_quarantines();
     }
 
-    /// No suspect can be paid at the moment: back to the usual order.
+    /// Returns to the regular payee order when no suspect can be paid.
     pub(crate) fn drop_suspects(&mut self) {
         self.suspects.clear();
     }
 
-    /// Why an address is excluded.
     pub(crate) fn why_left_out(&self, address: &str) -> Option<&str> {
         let quarantine = self.quarantined.get(address)?;
         Some(&quarantine.reason)
@@ -120,7 +121,7 @@ impl Suspicion {
         self.quarantined.remove(address);
     }
 
-    /// The text of the alarm, while any payee is excluded.
+    /// Returns the alarm text if any payee is excluded.
     pub(crate) fn describe(&self) -> Option<String> {
         let count = self.quarantined.len();
         let named = self.quarantined.iter().take(NAMED_MAX);

@@ -1,7 +1,9 @@
-//! Reconciliation on a chain of outputs, where the wallet's history lists transactions without payees.
+//! Reconciliation on an output-based chain, where the wallet's history lists transactions without
+//! payees.
 //!
-//! A payout record explains a transaction that spends its anchor and sends exactly its total. Any other
-//! transaction is reported without payees: the operator must name them, or write it off.
+//! A transaction matches a payout record if it spends the payout's anchor and sends exactly its
+//! total. Any other transaction is reported without payees, and the operator must name them or
+//! write it off.
 
 use raftpool_coin::payout::{Input, WalletSpend};
 use raftpool_ledger::command::ExecutedSpend;
@@ -12,7 +14,7 @@ use super::payees::{owner, payees_of};
 use crate::context::Context;
 use crate::obstacle::Obstacle;
 
-/// The newest payouts that are searched for an explanation, in addition to the open ones.
+/// Number of recent payouts searched for a match, in addition to the open ones.
 const SEARCHED: usize = 256;
 
 impl Reconciliation {
@@ -38,7 +40,8 @@ impl Reconciliation {
             );
         }
         history.retain(|spend| spend.topoheight >= from);
-        // Explained ones first: recording them frees the amounts that their payouts hold in flight.
+        // Matched transactions come first, because recording them frees the amounts that their
+        // payouts hold in flight.
         history.sort_by_key(|spend| (explanation(&records, spend).is_none(), spend.topoheight));
         for spend in history {
             let owner = ctx.read(|view| owner(view, &spend.hash))?;

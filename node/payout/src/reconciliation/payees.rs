@@ -1,8 +1,9 @@
-//! The payees of a transaction that no payout record explains.
+//! Determines the payees of a transaction that matches no payout record.
 //!
 //! A wallet's history may show the same data for several addresses, or no payees at all. A guess is
-//! always reported, and the operator's statement overrides it. Without a single likely payee, nothing can
-//! be recorded until the operator names one: a wrong one would pay for another's payout (promise P3).
+//! always reported, and the operator's statement overrides it. Without a single likely payee,
+//! nothing can be recorded until the operator names one, because a wrong guess would charge one
+//! miner for another's payout (guarantee P3).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +14,7 @@ use raftpool_ledger::view::{LedgerView, Payout};
 
 use super::Reconciliation;
 
-/// What the operator states about the transactions that the ledger lacks.
+/// The operator's statements about the transactions missing from the ledger.
 #[derive(Debug, Clone, Default)]
 pub struct Statements {
     /// Transfers, each with the hash of its transaction in hexadecimal.
@@ -25,13 +26,13 @@ pub struct Statements {
 /// A transfer whose payee the wallet's history does not identify, and the operator has not named.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UncertainTransfer {
-    /// Its transaction.
     pub tx_hash: Vec<u8>,
-    /// The transfer as the history shows it.
+    /// The transfer as it appears in the wallet's history.
     pub shown: SpentTo,
-    /// The address that is charged unless the operator names another; none if one must be named.
+    /// The address that is charged unless the operator names another, or `None` if one must be
+    /// named.
     pub guess: Option<String>,
-    /// Without a guess, some addresses that it may have paid.
+    /// Possible payees, if there is no guess.
     pub candidates: Vec<String>,
 }
 
@@ -49,7 +50,7 @@ impl<'a> Transfer<'a> {
     }
 }
 
-/// The payout of which this transaction is a variant.
+/// Returns the payout that has this transaction as a variant.
 pub(super) fn owner(view: &LedgerView<'_>, hash: &[u8; 32]) -> Result<Option<Payout>, StateError> {
     view.payout_id_of(hash)?.map_or(Ok(None), |id| view.stored_payout(id))
 }
@@ -99,8 +100,9 @@ impl Reconciliation {
         Ok(())
     }
 
-    /// A mistyped hash must not leave a guess in force. One that the ledger has is accepted, so that an
-    /// interrupted reconciliation can be repeated as it was.
+    /// Validates the hashes in the statements, so that a typo cannot leave a guess in effect.
+    /// Hashes already in the ledger are accepted, so that an interrupted reconciliation can be
+    /// repeated unchanged.
     fn check_hashes(
         &mut self,
         view: &LedgerView<'_>,
@@ -162,7 +164,7 @@ fn is_hash(text: &str, tx_hash: &[u8]) -> bool {
     hex::decode(text.trim()).is_ok_and(|bytes| bytes == tx_hash)
 }
 
-/// Completes a transaction of which the wallet knows only the total.
+/// Applies the statements to a transaction for which the wallet knows only the total.
 fn state_all(spend: &mut ExecutedSpend, statements: &Statements) -> Result<(), String> {
     let mut payees = Vec::new();
     let mut total = 0_u128;
@@ -189,7 +191,8 @@ fn state_all(spend: &mut ExecutedSpend, statements: &Statements) -> Result<(), S
     Ok(())
 }
 
-/// Each statement names one transfer of the same amount that the address can have received.
+/// Matches each statement to one transfer of the same amount that the stated address could have
+/// received.
 fn name_transfers(
     tx_hash: &[u8],
     transfers: &mut [Transfer<'_>],
@@ -220,8 +223,10 @@ fn name_transfers(
     Ok(())
 }
 
-/// A payout pays an address once, so transfers that look alike within one transaction reveal a second
-/// address. So does a statement that contradicts a guess. No transfer that looks like these is guessed.
+/// Withdraws the guesses for transfers whose history entry is known to be ambiguous.
+///
+/// A payout pays each address once, so identical entries within one transaction imply a second
+/// address. So does a statement that contradicts a guess.
 fn withdraw_doubtful_guesses(transfers: &mut [Transfer<'_>]) {
     let (mut seen, mut doubtful) = (BTreeSet::new(), BTreeSet::new());
     for transfer in transfers.iter() {
@@ -242,7 +247,7 @@ fn withdraw_doubtful_guesses(transfers: &mut [Transfer<'_>]) {
     }
 }
 
-/// Several transfers to one address are one payee.
+/// Adds a transfer, merging it with earlier ones to the same address.
 fn add_payee(payees: &mut Vec<PaidTo>, address: String, amount_atomic: u64) {
     match payees.iter_mut().find(|known| known.address == address) {
         Some(known) => known.amount_atomic = known.amount_atomic.saturating_add(amount_atomic),

@@ -1,16 +1,16 @@
-//! Reading a stretch of the chain's order.
+//! Reads ranges of blocks in chain order.
 
 use raftpool_coin::payout::{ChainBlock, Daemon, DaemonError};
 
 use crate::chain::{Chain, Tip};
 use crate::obstacle::Obstacle;
 
-/// Blocks that follow each other in the chain's order.
+/// An inclusive range of topoheights.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Stretch {
     pub(super) first: u64,
     pub(super) last: u64,
-    /// Blocks before it that no daemon can show; the first stretch of all has nothing before it.
+    /// Number of preceding blocks that no daemon can provide. Always 0 for the very first range.
     pub(super) unreadable: u64,
     is_first: bool,
 }
@@ -25,7 +25,7 @@ impl Stretch {
         }
     }
 
-    /// The stretch that begins at `first` in place of this one, which cannot be read.
+    /// Returns the range starting at `first` that replaces this unreadable one.
     pub(super) fn from(self, first: u64, blocks: u64) -> Self {
         let skipped = first.saturating_sub(self.first);
         Self {
@@ -39,15 +39,15 @@ impl Stretch {
     }
 }
 
-/// Why a stretch was not read.
+/// The reason a range could not be read.
 pub(super) enum Unreadable {
-    /// The daemon has nothing below this topoheight, and nobody else answered.
+    /// The daemon has pruned everything below this topoheight, and no other daemon responded.
     Pruned(u64),
-    /// Something went wrong that may be over soon.
+    /// A failure that may be transient.
     Failed(Obstacle),
 }
 
-/// Every block of a stretch; `tip` is what the daemon said of itself before.
+/// Reads all blocks of a range. `tip` must have been read from the daemon beforehand.
 pub(super) async fn read(
     daemon: &dyn Daemon,
     stretch: Stretch,
@@ -56,7 +56,8 @@ pub(super) async fn read(
     let pruned = tip.pruned_topoheight;
     match daemon.ordered_blocks(stretch.first, stretch.last).await {
         Ok(blocks) => Ok(blocks),
-        // A daemon that has pruned blocks refuses to show them, and what comes first is its word.
+        // A daemon rejects requests for pruned blocks. Its tip gives the first block that it still
+        // has.
         Err(error) if error.is_rejection => {
             Err(match pruned.filter(|pruned| *pruned > stretch.first) {
                 Some(pruned) => Unreadable::Pruned(pruned),
@@ -67,7 +68,7 @@ pub(super) async fn read(
     }
 }
 
-/// What another daemon says of a stretch; none when it does not answer.
+/// Reads a range from another daemon. Returns `None` if the request fails.
 pub(super) async fn opinion(daemon: &dyn Daemon, stretch: Stretch) -> Option<Vec<ChainBlock>> {
     match daemon.ordered_blocks(stretch.first, stretch.last).await {
         Ok(blocks) => Some(blocks),
@@ -79,7 +80,7 @@ pub(super) async fn opinion(daemon: &dyn Daemon, stretch: Stretch) -> Option<Vec
     }
 }
 
-/// The first difference between what two daemons say of a stretch, in words.
+/// Describes the first difference between two daemons' versions of a range.
 pub(super) fn difference(
     ours: &[ChainBlock],
     others: &[ChainBlock],

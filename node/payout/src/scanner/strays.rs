@@ -1,5 +1,5 @@
-//! Blocks that pay the pool and that its books do not have, or orphaned: looked up, and followed
-//! again, or reported when the books do not tell whose they are.
+//! Handles blocks that pay the pool but are missing from the ledger or marked as orphaned. They are
+//! reopened, or reported as stray if the ledger cannot attribute them to miners.
 
 use raftpool_coin::payout::ChainBlock;
 use raftpool_ledger::command::{ReopenBlock, ReportBlock, command::Body};
@@ -14,9 +14,9 @@ use crate::context::Proposal;
 use crate::obstacle::Obstacle;
 use crate::status::ScanStep;
 
-/// Newest blocks among which those that were orphaned are looked at again.
+/// Number of recent blocks searched for orphans to recheck.
 const ORPHANED_AMONG: usize = 200;
-/// Most of them that are asked for after one sample.
+/// Maximum number of orphans rechecked after one sample.
 const ORPHANED_MAX: usize = 20;
 
 /// A stable block that pays the pool.
@@ -35,7 +35,7 @@ impl Scanner {
         ours.filter_map(Paid::of).collect()
     }
 
-    /// Blocks that were orphaned although the chain pays them after all, once after every sample.
+    /// Checks once per sample whether the chain has paid any orphaned block.
     pub(super) async fn look_at_orphaned(
         &mut self,
         tip: &Tip,
@@ -63,7 +63,7 @@ impl Scanner {
         Ok(None)
     }
 
-    /// Does what is to be done about a stable block that pays the pool; none when that is nothing.
+    /// Reopens or reports a stable block that pays the pool. Returns `None` if no action is needed.
     pub(super) async fn take_up(&self, paid: &Paid) -> Result<Option<ScanStep>, Obstacle> {
         let known = self.ctx.read(|view| known(view, paid.hash))?;
         match known {
@@ -80,16 +80,17 @@ impl Scanner {
         }
     }
 
-    /// Such a block belongs to whoever used the wallet before, typically the previous pool. A creation
-    /// time in the future came from a wrong clock, and must not hide blocks.
+    /// Returns whether a block was mined before the pool was created, and so belongs to the
+    /// wallet's previous user, typically another pool. A creation time in the future comes from a
+    /// wrong clock and is ignored, so that it cannot hide blocks.
     fn predates_pool(&self, paid: &Paid) -> Result<bool, Obstacle> {
         let created_at_ms = self.ctx.read(|view| view.created_at_ms())?;
         let created_at_ms = created_at_ms.filter(|at_ms| *at_ms <= self.ctx.now_ms());
         Ok(created_at_ms.is_some_and(|at_ms| paid.mined_at_ms < at_ms))
     }
 
-    /// Has an orphaned block followed again. Whether it is settled is the block settler's to
-    /// decide, who asks every daemon.
+    /// Reopens an orphaned block. The block settler then decides whether to settle it, after
+    /// querying every daemon.
     async fn reopen(&self, paid: &Paid) -> Result<Option<ScanStep>, Obstacle> {
         let (hash, topoheight) = (hex::encode(paid.hash), paid.topoheight);
         let position = self.ctx.chain.coin.position_name();
@@ -108,7 +109,7 @@ impl Scanner {
         Ok(Some(ScanStep::Reopened { hash }))
     }
 
-    /// Reports a block that the books cannot share.
+    /// Reports a block that the ledger cannot distribute.
     async fn report(&self, paid: &Paid) -> Result<Option<ScanStep>, Obstacle> {
         let hash = hex::encode(paid.hash);
         let body = Body::ReportBlock(ReportBlock {
@@ -121,7 +122,7 @@ impl Scanner {
         let proposed = self.propose(Proposal { step: "report_block", before, after, body });
         match proposed.await {
             Err(Obstacle::Rejected { rejection: Rejection::StrayBlocksFull { .. }, .. }) => {
-                // The samples must go on; the alarm stands already.
+                // Sampling must continue, and the alarm is already active.
                 tracing::error!(
                     block = hash,
                     "cannot report a stray block: the stray block limit has been reached"
@@ -156,7 +157,7 @@ impl Scanner {
 }
 
 impl Paid {
-    /// What an ordered block pays; none when no chain can pay that much.
+    /// Returns `None` if the block is not ordered or its total payment overflows.
     fn of(block: &ChainBlock) -> Option<Self> {
         let ordered = block.ordered?;
         let amount = ordered.miner_reward_atomic.checked_add(ordered.total_fees_atomic);
@@ -170,7 +171,7 @@ impl Paid {
     }
 }
 
-/// What the books say of a block.
+/// The ledger's knowledge of a block.
 enum Known {
     Unknown,
     InTheBooks,
@@ -189,7 +190,7 @@ fn known(view: &LedgerView<'_>, hash: [u8; 32]) -> Result<Known, StateError> {
     })
 }
 
-/// The newest blocks that were orphaned and are not reported.
+/// Returns the newest orphaned blocks that have not been reported as stray.
 fn orphaned(view: &LedgerView<'_>) -> Result<Vec<[u8; 32]>, StateError> {
     let mut hashes = Vec::new();
     for block in view.blocks(None, ORPHANED_AMONG)? {

@@ -1,11 +1,10 @@
-//! What the blocks of a stretch pay together.
+//! Reward and fee totals for a block range.
 
 use raftpool_coin::payout::ChainBlock;
 use raftpool_ledger::coin::Currency;
 
 use crate::obstacle::Obstacle;
 
-/// Sums over the blocks of a stretch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(super) struct Sums {
     pub(super) fees_atomic: u64,
@@ -14,8 +13,8 @@ pub(super) struct Sums {
 }
 
 impl Sums {
-    /// Adds up ordered blocks; refuses one that pays more than a block can create, and sums that
-    /// no chain can pay.
+    /// Sums ordered blocks. Fails if a reward exceeds the maximum block reward or a total
+    /// overflows.
     pub(super) fn of(
         blocks: &[ChainBlock],
         reward_max_atomic: u64,

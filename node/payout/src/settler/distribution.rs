@@ -1,7 +1,7 @@
-//! Distributing what settled blocks owe to miners who have not got their part yet.
+//! Distributes the remainder of settled blocks to their miners.
 //!
-//! The settlement itself distributes to as many as one command may; what is left is proposed step by
-//! step, and whoever leads goes on from the ledger's row.
+//! The settlement credits as many miners as one command allows. The remainder is proposed step by
+//! step, and any leader can continue from the ledger's record.
 
 use raftpool_ledger::command::{DistributeBlock, command::Body};
 use raftpool_ledger::view::Block;
@@ -13,7 +13,7 @@ use crate::obstacle::Obstacle;
 use crate::status::BlockStep;
 
 impl BlockSettler {
-    /// The next step of the oldest block that is not distributed; nothing when all are.
+    /// Proposes the next step for the oldest undistributed block. Returns `None` if there is none.
     pub(super) async fn distribute(&mut self) -> Result<Option<BlockStep>, Obstacle> {
         let waiting = self.ctx.read(|view| view.blocks_undistributed())?;
         let Some(Block { hash, .. }) = waiting.first() else {

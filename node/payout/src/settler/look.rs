@@ -1,4 +1,4 @@
-//! What one look at all maturing blocks has shown that an operator must know.
+//! Collects the alarms from one pass over the maturing blocks.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::blocks::BlockFate;
 use crate::obstacle::Obstacle;
 
-/// Alarms that the fate of a block can be the reason for.
+/// The alarms that a block's outcome can raise.
 const KINDS: [AlarmKind; 5] = [
     AlarmKind::ForeignMiner,
     AlarmKind::DaemonsDisagree,
@@ -18,16 +18,16 @@ const KINDS: [AlarmKind; 5] = [
     AlarmKind::DaemonMissing,
 ];
 
-/// The alarms and the obstacle of one look.
+/// The alarms and the error from one pass.
 #[derive(Default)]
 pub(super) struct Look {
     alarms: BTreeMap<AlarmKind, String>,
-    /// What kept a block from being looked at at all.
+    /// The error that prevented a block from being inspected.
     pub(super) problem: Option<Obstacle>,
 }
 
 impl Look {
-    /// Notes a fate that leaves the block as it is.
+    /// Records an outcome that leaves the block unchanged.
     pub(super) fn note(&mut self, block: &Block, fate: &BlockFate, currency: Currency) {
         self.alarms.extend(alarm_of(block, fate, currency));
     }
@@ -36,7 +36,7 @@ impl Look {
         self.problem = Some(obstacle);
     }
 
-    /// Raises what was seen. What was not seen is over only when every block was looked at.
+    /// Raises the collected alarms. The others are cleared only if every block was inspected.
     pub(super) fn show(&self, alarms: &Alarms, now_ms: u64) {
         for kind in KINDS {
             match self.alarms.get(&kind) {
@@ -48,7 +48,7 @@ impl Look {
     }
 }
 
-/// What an operator must know of a fate that leaves a block as it is.
+/// Returns the alarm, if any, for an outcome that leaves a block unchanged.
 pub(super) fn alarm_of(
     block: &Block,
     fate: &BlockFate,

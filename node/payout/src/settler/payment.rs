@@ -1,7 +1,8 @@
-//! What the chain pays for a block that waits, for an operator who confirms it.
+//! Looks up the on-chain payment of a maturing block, for an operator who confirms it manually.
 //!
-//! The same look as the block settler's, but for one thing: more fees than one daemon's word is enough for
-//! are told, because somebody has looked elsewhere. Daemons that disagree still decide nothing.
+//! The checks are the block settler's, except that fees too high to accept from a single daemon are
+//! returned, because the operator has verified them elsewhere. Disagreement between daemons is
+//! still an error.
 
 use raftpool_ledger::view::BlockStatus;
 
@@ -10,14 +11,13 @@ use crate::chain::blocks::{BlockFate, Rules};
 use crate::context::Context;
 use crate::obstacle::Obstacle;
 
-/// What the chain pays for a block.
+/// The chain's payment for a block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Payment {
     /// Reward and fees, in atomic units.
     pub amount_atomic: u64,
-    /// The fees of it.
+    /// The part of the amount that is transaction fees.
     pub fees_atomic: u64,
-    /// Where the block lies in the chain's order.
     pub topoheight: u64,
 }
 

@@ -1,4 +1,4 @@
-//! When the daemon is asked about an anchor, and who shares a transaction.
+//! Anchor queries, and the grouping of payees into transactions.
 
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::testing::change_settings;

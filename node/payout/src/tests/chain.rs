@@ -1,4 +1,5 @@
-//! A small chain of outputs with its daemon and wallet. An unbound wallet picks other inputs every time.
+//! A minimal output-based chain with a fake daemon and wallet. With `ignores_binding`, the wallet
+//! picks different inputs each time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -39,7 +40,7 @@ pub(super) struct Tx {
 pub(super) struct State {
     pub(super) height: u64,
     serial: u64,
-    /// Outputs from blocks, which are unlocked.
+    /// Unlocked outputs received from blocks.
     received: Vec<(Input, u64)>,
     received_at: BTreeMap<Input, u64>,
     /// The height at which the ledger was created. Blocks are two minutes apart.
@@ -54,9 +55,9 @@ pub(super) struct State {
     /// Blocks leave out the transactions that pay this address.
     pub(super) censored: Option<String>,
     pub(super) ignores_binding: bool,
-    /// Payees on whom the wallet fails.
+    /// Payees that cause wallet failures.
     pub(super) faults: BTreeMap<String, Fault>,
-    /// How often the daemon was asked whether an output is spent.
+    /// Number of queries for whether an output is spent.
     pub(super) anchor_queries: u64,
     /// The wallet reports a fee that exceeds its estimate by this amount.
     pub(super) surcharge: u64,
@@ -75,20 +76,21 @@ impl State {
         self.received_at.remove(&input);
     }
 
-    /// Where an output was created, or a transaction executed.
+    /// Returns the height at which an output was created or a transaction was executed.
     fn height_of(&self, hash: &[u8; 32]) -> Option<u64> {
         let executed = self.executed.iter().find(|(tx, _)| tx.hash == *hash);
         let received_at = self.received_at.get(hash).copied();
         received_at.or(executed.map(|(_, at)| *at))
     }
 
-    /// Whether a wallet with this restore height recognizes a transaction as its own.
+    /// Returns whether a wallet with this restore height recognizes a transaction as its own.
     fn is_seen_spending(&self, tx: &Tx, restore_height: u64) -> bool {
         let mut inputs = tx.inputs.iter();
         inputs.any(|input| self.height_of(input) >= Some(restore_height))
     }
 
-    /// The unspent outputs that a wallet with this restore height has, with their heights.
+    /// Returns the unspent outputs visible to a wallet with this restore height, with their amounts
+    /// and heights.
     fn outputs_since(&self, restore_height: u64) -> Vec<(Input, u64, u64)> {
         let placed = |(input, amount)| Some((input, amount, self.height_of(&input)?));
         let all = self.outputs(0).into_iter().filter_map(placed);
@@ -114,7 +116,8 @@ impl State {
         self.executed.iter().any(|(tx, _)| tx.inputs.contains(input))
     }
 
-    /// The unspent outputs that are at least so many blocks old. Change is named by its transaction.
+    /// Returns the unspent outputs that are at least `age` blocks old. A change output is
+    /// identified by its transaction's hash.
     fn outputs(&self, age: u64) -> Vec<(Input, u64)> {
         let old = self.executed.iter().filter(|(_, at)| at + age <= self.height);
         let all = self.received.iter().copied().chain(old.map(|(tx, _)| (tx.hash, tx.change)));

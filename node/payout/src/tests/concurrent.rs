@@ -1,4 +1,5 @@
-//! Several open payouts: each executes once, whatever happens to the leader, the chain or the others.
+//! Concurrent payouts each execute exactly once, despite failures of the leader, the chain or other
+//! payouts.
 
 use std::panic::{AssertUnwindSafe, resume_unwind};
 use std::sync::Arc;
@@ -123,7 +124,7 @@ async fn the_alarm_about_a_failed_build_outlasts_the_cancelled_payout() {
 #[tokio::test]
 async fn locked_change_delays_payouts_without_an_alarm() {
     let world = World::owing(6);
-    // One output holds everything.
+    // Merge all funds into one output.
     let outputs = Vec::from_iter((1..=6).map(id).chain([world.chain().receive(REWARD)]));
     let merged = world.chain().build(outputs, Vec::new()).unwrap();
     world.chain().submit(merged.hash);

@@ -1,11 +1,12 @@
-//! Transactions that daemons report as pending, and that no block includes.
+//! Eviction of transactions that daemons report as pending but no block includes.
 
 use super::chain::STABILITY;
 use super::world::{Leader, World};
 use crate::testing::PENDING_BLOCKS_MAX;
 use crate::{AlarmKind, PayoutConfig};
 
-/// The only payout was almost stable when a reorganization returned it to the mempool, invalid.
+/// Sets up a single payout that was almost stable when a reorganization invalidated it and returned
+/// it to the mempool.
 async fn reorganized() -> (World, Leader) {
     let world = World::owing(1);
     let mut leader = world.leader(None);

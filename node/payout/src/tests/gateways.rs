@@ -1,4 +1,4 @@
-//! Miners whose provider the leader must not use are paid on chain.
+//! Miners whose provider is disabled on the leader are paid on chain.
 
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;

@@ -11,17 +11,17 @@ use super::chain::{Fake, STABILITY};
 use super::world::{REWARD, World};
 use crate::AlarmKind;
 
-/// How the wallet fails on a payee.
+/// A wallet failure caused by a payee.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Fault {
     strikes_estimate: bool,
     kind: WalletErrorKind,
     delay: Duration,
-    /// It fails only in a transaction with other payees.
+    /// Fails only in a transaction that has other payees.
     needs_company: bool,
 }
 
-/// Fails as the wallet does for the first of these payees that has a fault.
+/// Simulates the wallet failure of the first of these payees that has a fault.
 pub(super) async fn strike(
     fake: &Fake,
     is_estimate: bool,
@@ -37,7 +37,7 @@ pub(super) async fn strike(
     Err(WalletError { kind: fault.kind, message: "no".into() })
 }
 
-/// A number below `bound`, from a linear congruential generator.
+/// Returns a number below `bound` from a linear congruential generator.
 fn draw(state: &mut u64, bound: u64) -> u64 {
     *state = state.wrapping_mul(6_364_136_223_846_793_005);
     *state = state.wrapping_add(1_442_695_040_888_963_407);

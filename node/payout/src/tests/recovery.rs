@@ -1,4 +1,4 @@
-//! Foreign spends, abandoned payouts and restored ledgers on a chain of outputs.
+//! Foreign spends, abandoned payouts and restored ledgers on an output-based chain.
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ fn reconcile(spend: ExecutedSpend) -> Body {
     })
 }
 
-/// Signs one payout, has the daemons drop it, and abandons it by force.
+/// Signs one payout, drops it from the mempool and forcibly abandons it.
 async fn abandon_first(world: &World) -> Payout {
     world.leader(None).work().await;
     let payout = world.open().remove(0);

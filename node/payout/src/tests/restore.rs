@@ -1,4 +1,4 @@
-//! The restore property on a chain of outputs, such as Monero's.
+//! Runs the shared restore property test on an output-based chain like Monero.
 
 #[path = "../../../../tests/shared/restore.rs"]
 mod property;

@@ -13,7 +13,8 @@ use super::world::{Leader, REWARD, World};
 use crate::testing::{ControlLoop, Scanner, alarms_of, queries, surplus_atomic};
 use crate::{AlarmKind, Reconciliation};
 
-/// A pool without a block, whose wallet paid someone else shortly before the pool was created.
+/// Sets up a pool without blocks, whose wallet made an unrelated payment shortly before the pool
+/// was created.
 fn migrated() -> World {
     let world = World::owing(0);
     let funds = world.chain().receive(10 * REWARD);
@@ -109,7 +110,7 @@ async fn a_spend_between_the_start_and_the_first_payout_stops_payouts() {
 async fn a_late_wallet_blocks_the_reconciliation_of_a_ledger_without_payouts_or_blocks() {
     let mut world = migrated();
     let mut leader = world.leader(None);
-    // The check of the import is all that has run when the backup is created.
+    // Only the import's surplus check has run when the backup is created.
     surplus_atomic(&leader.driver.context()).await.unwrap();
     import(&world, "alice");
     let (backup, height) = (world.ledger.state(), world.chain().height);
@@ -151,7 +152,7 @@ async fn a_wallet_that_sees_only_the_change_of_a_confirmed_payout_is_not_trusted
     import(&world, "alice");
     let height = world.chain().height;
     world.run(&mut world.leader(None), 3 * STABILITY).await;
-    // As in a pool that paid before the funding was recorded.
+    // Simulate a pool that paid out before the funding was recorded.
     let mut state = world.ledger.state();
     let is_record = |key: &&Vec<u8>| key[4] == 0x4c;
     let record = state.pairs().keys().find(is_record).unwrap().clone();

@@ -1,4 +1,4 @@
-//! A pool with a second coin on the chain of outputs.
+//! Test fixture: a pool with a second coin on the fake output-based chain.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,7 +23,7 @@ use crate::{AlarmKind, PayoutConfig, PayoutParts, StepHook};
 
 pub(super) const REWARD: u64 = 1_000_000;
 
-/// Time stands still, so only the first round of payouts is ever due.
+/// A fixed clock, so that only the first round of payouts is ever due.
 struct Stopped;
 
 impl Clock for Stopped {
@@ -35,9 +35,9 @@ impl Clock for Stopped {
 pub(super) struct World {
     pub(super) ledger: Arc<MemoryCluster>,
     fake: Fake,
-    /// The restore height of the leader's wallet, and then of each peer's.
+    /// The restore height of the leader's wallet, followed by those of the peers' wallets.
     pub(super) restore_heights: Vec<u64>,
-    /// The providers that the next leader does not use.
+    /// The providers that are disabled on the next leader.
     pub(super) disabled_gateways: Vec<Provider>,
 }
 
@@ -55,7 +55,7 @@ impl Leader {
         Vec::from_iter(self.alarms.list().into_iter().map(|alarm| alarm.detail))
     }
 
-    /// Does all that can be done without a new block.
+    /// Runs steps until no more can be taken without a new block.
     pub(super) async fn work(&mut self) {
         for _ in 0..30 {
             if !self.driver.step().await.acted() {
@@ -66,7 +66,7 @@ impl Leader {
 }
 
 impl World {
-    /// Each of so many miners has found a block.
+    /// Creates a pool in which each of `miners` miners has found one block.
     pub(super) fn owing(miners: u64) -> Self {
         let world = Self {
             ledger: Arc::default(),
@@ -184,7 +184,8 @@ impl World {
         }
     }
 
-    /// The oracle: the chain has paid each miner what the ledger says, and nobody more than was earned.
+    /// Asserts that the chain paid each miner the amount recorded in the ledger, and never more
+    /// than was earned.
     pub(super) fn check_paid_once(&self) {
         assert_eq!(self.open(), []);
         assert!(self.view(|view| view.verify()).is_empty());

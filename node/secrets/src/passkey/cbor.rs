@@ -1,28 +1,27 @@
-//! As much of CBOR (RFC 8949) as authenticators write: definite lengths and no tags (CTAP 2, "canonical
-//! CBOR encoding form").
+//! The subset of CBOR (RFC 8949) that authenticators produce: definite lengths and no tags (CTAP 2,
+//! "canonical CBOR encoding form").
 
-/// CTAP allows four levels; some room is left.
+/// CTAP allows four levels; this leaves some headroom.
 const DEPTH_MAX: usize = 8;
 
-/// One value.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Item<'a> {
     Integer(i128),
     Bytes(&'a [u8]),
     Text(&'a [u8]),
     Map(Vec<(Item<'a>, Item<'a>)>),
-    /// An array, a float or a simple value, which nothing here looks into.
+    /// An array, a float or a simple value. Its content is skipped.
     Other,
 }
 
-/// The first value of these bytes, and what follows it.
+/// Parses the first value and returns it with the remaining bytes.
 pub(super) fn read(mut bytes: &[u8]) -> Option<(Item<'_>, &[u8])> {
     let item = next(&mut bytes, DEPTH_MAX)?;
     Some((item, bytes))
 }
 
 impl<'a> Item<'a> {
-    /// The bytes that a map has under a key.
+    /// Returns the byte string stored under `key` in a map.
     pub(super) fn bytes_at(&self, key: &Item<'_>) -> Option<&'a [u8]> {
         match self.at(key)? {
             Item::Bytes(bytes) => Some(bytes),
@@ -30,7 +29,7 @@ impl<'a> Item<'a> {
         }
     }
 
-    /// The number that a map has under a key.
+    /// Returns the integer stored under `key` in a map.
     pub(super) fn integer_at(&self, key: &Item<'_>) -> Option<i128> {
         match self.at(key)? {
             Item::Integer(number) => Some(*number),
@@ -38,7 +37,7 @@ impl<'a> Item<'a> {
         }
     }
 
-    /// A key that is there twice has no value.
+    /// Returns `None` if the key is missing or duplicated.
     fn at(&self, key: &Item<'_>) -> Option<&Self> {
         let Item::Map(entries) = self else {
             return None;
@@ -49,7 +48,8 @@ impl<'a> Item<'a> {
     }
 }
 
-/// Every value takes a byte at least, so no length that the input claims makes more work than it has bytes.
+/// Every value consumes at least one byte, so the work is bounded by the input size regardless of
+/// any claimed length.
 fn next<'a>(bytes: &mut &'a [u8], depth: usize) -> Option<Item<'a>> {
     let depth = depth.checked_sub(1)?;
     let head = *bytes.split_off_first()?;

@@ -1,10 +1,10 @@
-//! Public keys as authenticators write them (COSE: RFC 9053, and RFC 8230 for RSA), and their signatures.
+//! COSE public keys (RFC 9053, and RFC 8230 for RSA) and signature verification.
 
 use ring::signature::{self, RsaPublicKeyComponents, UnparsedPublicKey};
 
 use super::cbor::{self, Item};
 
-/// The algorithms that are taken, by their COSE numbers, the preferred one first.
+/// The COSE identifiers of the supported algorithms, in order of preference.
 pub const ALGORITHMS: [i32; 3] = [EDDSA, ES256, RS256];
 
 const EDDSA: i32 = -8;
@@ -25,7 +25,7 @@ const TYPE_RSA: i128 = 3;
 const CURVE_P256: i128 = 1;
 const CURVE_ED25519: i128 = 6;
 
-/// Most bytes of a key: one of RSA with 4,096 bits fits.
+/// Maximum size of an encoded key. Large enough for 4,096-bit RSA.
 const KEY_BYTES_MAX: usize = 600;
 
 pub(super) enum PublicKey<'a> {
@@ -34,7 +34,8 @@ pub(super) enum PublicKey<'a> {
 }
 
 impl<'a> PublicKey<'a> {
-    /// Which of [`ALGORITHMS`] it is for, and the key; none without the type, curve and lengths of one.
+    /// Parses a key and returns it with its algorithm. Returns `None` unless the type, curve and
+    /// lengths match one of [`ALGORITHMS`].
     pub(super) fn read(bytes: &'a [u8]) -> Option<(i32, Self)> {
         let (key, _) = cbor::read(bytes).filter(|_| bytes.len() <= KEY_BYTES_MAX)?;
         let coordinate = |name| key.bytes_at(&name).filter(|bytes| bytes.len() == 32);

@@ -1,5 +1,5 @@
-//! Keys, passwords and codes against the RFC's vectors and against values that OpenSSL computed
-//! (through Python's `cryptography`). Those also hold the stored forms, which must stay readable.
+//! Tests keys, passwords and codes against RFC vectors and values computed by OpenSSL (through
+//! Python's `cryptography`). These also pin the stored formats, which must stay readable.
 
 mod passkeys;
 

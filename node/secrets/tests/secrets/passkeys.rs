@@ -1,4 +1,5 @@
-//! What Chromium's virtual authenticator answered (`testdata/record-passkeys.mjs`), whole and damaged.
+//! Tests with intact and corrupted responses recorded from Chromium's virtual authenticator
+//! (`testdata/record-passkeys.mjs`).
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -101,7 +102,7 @@ fn a_damaged_attestation_object_is_refused_or_gives_a_key_within_bounds() {
         let read = |object: &[u8]| passkey::register(&site, &client, object);
         for place in 0..whole.len() {
             assert!(read(&whole[..place]).is_err(), "{place}");
-            // Heads with the longest lengths, without one, and of a tag.
+            // CBOR initial bytes, including 64-bit lengths, an indefinite length and a tag.
             for head in [0x00, 0x3b, 0x5b, 0x7b, 0x9b, 0xbb, 0xbf, 0xc0, 0xff] {
                 let mut changed = whole.clone();
                 changed[place] = head;

@@ -83,7 +83,7 @@ impl MoneroChain {
 
     async fn mining_server(&self, parts: MiningParts) -> anyhow::Result<StratumServer> {
         let recommended = raftpool_monero_mining::default_config(Vec::new());
-        // The configuration has no keys for these limits.
+        // These limits are not configurable.
         let config = StratumConfig {
             verification_queue_max: recommended.verification_queue_max,
             shares_in_flight_per_connection: recommended.shares_in_flight_per_connection,
@@ -224,7 +224,8 @@ impl Chain for MoneroChain {
     }
 }
 
-/// Only a hint: miners stay during a restart, and `jobs` fails if the hasher does not return.
+/// Only a hint, because miners stay connected during a hasher restart, and the `jobs` condition
+/// fails if it does not come back.
 fn hasher_condition(status: &Status) -> Condition {
     let detail = match (status.is_up, &status.last_error) {
         (true, _) => format!(

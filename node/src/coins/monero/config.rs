@@ -1,4 +1,4 @@
-//! `[coins.monero]`: its defaults, options and checks, and the clients that it describes.
+//! Defaults, options and validation of `[coins.monero]`, and construction of its clients.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -13,8 +13,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::config::{CoinConfig, ConfigError, read_secret, word};
 
-/// A share costs several times as much to verify as a XELIS share, so workers send fewer. A block on an
-/// old tip earns nothing, so there is no grace.
+/// A share costs several times as much to verify as a XELIS share, so workers send fewer. A block
+/// on an old tip earns nothing, so there is no grace period.
 pub(super) const DEFAULTS: &str = r#"
 [daemon]
 timeout_ms = 10000
@@ -97,7 +97,7 @@ impl From<FeePriority> for Priority {
     }
 }
 
-/// Accepts the operator's and the ledger's names.
+/// Parses either the operator's or the ledger's name for a network.
 pub(super) fn parse_network(name: &str) -> Result<Network, String> {
     match name {
         REGTEST_IN_LEDGER => Ok(Network::Regtest),
@@ -168,7 +168,7 @@ pub(super) fn check(config: &CoinConfig) -> Result<(), ConfigError> {
     wallet(config, None).map(drop)
 }
 
-/// The node's own daemons. This reads their password.
+/// Creates clients for the node's own daemons, reading their password file.
 pub(super) fn daemons(config: &CoinConfig) -> Result<Vec<Daemon>, ConfigError> {
     let options = config.options::<Options>()?;
     let file = options.daemon_password_file.as_deref();
@@ -176,7 +176,7 @@ pub(super) fn daemons(config: &CoinConfig) -> Result<Vec<Daemon>, ConfigError> {
     daemons_with(config, login(options.daemon_username, password.transpose()?))
 }
 
-/// The node's own wallet, if it has one.
+/// Creates a client for the node's own wallet, if it has one.
 pub(super) fn wallet(
     config: &CoinConfig,
     password: Option<String>,

@@ -10,7 +10,7 @@ use super::config;
 use crate::config::{CoinConfig, ConfigError};
 use crate::doctor::{Finding, chain_of};
 
-/// Blocks that the wallet may be behind the daemons.
+/// Maximum number of blocks by which the wallet may lag the daemons.
 const BEHIND_MAX: u64 = 10;
 
 pub(super) async fn examine(config: &CoinConfig) -> Vec<Finding> {
@@ -132,7 +132,7 @@ async fn wallet(client: &Wallet, pool: &Address, tip: Option<u64>) -> Result<Fin
     })
 }
 
-/// A wallet's first call to a restarted daemon fails.
+/// Retries once, because a wallet's first call to a restarted daemon fails.
 async fn refresh(client: &Wallet) -> Result<(), ChainError> {
     match client.refresh().await {
         Err(error) if error.code().is_some() => client.refresh().await,

@@ -1,8 +1,8 @@
 //! Lends this node's daemons to the other nodes, and borrows their daemons and wallets.
 //!
-//! Each borrowed daemon is a member of its own in the node's `DaemonSet`, so its health is checked like
-//! that of a local daemon, and the facts of one query come from one daemon. A node lends only its own
-//! daemons, so no request travels twice.
+//! Each borrowed daemon is a separate member of the node's `DaemonSet`, so its health is checked
+//! like that of a local daemon, and all data for one query comes from a single daemon. A node lends
+//! only its own daemons, so no request is forwarded twice.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -37,7 +37,7 @@ const LIST_TIMEOUT: Duration = Duration::from_secs(2);
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 /// Every borrowed daemon is polled, so a large cluster must not borrow them all.
 const BORROWED_MAX: usize = 4;
-/// Concurrent calls for other nodes.
+/// Maximum number of concurrent calls on behalf of other nodes.
 const CALLS_MAX: usize = 32;
 
 /// Serves other nodes from this node's own daemons.
@@ -54,7 +54,7 @@ impl DaemonServer {
         Self { own, set, permits }
     }
 
-    /// An error means that nothing was executed.
+    /// Handles a peer's request. An error means that nothing was executed.
     pub(super) async fn respond(&self, request: &[u8]) -> Result<Vec<u8>, String> {
         match request {
             [LIST_DAEMONS] => Ok(self.usable()),
@@ -90,7 +90,7 @@ impl DaemonServer {
     }
 }
 
-/// Keeps the members of `set` at `own`, followed by the usable daemons of the other nodes.
+/// Keeps `set` populated with `own`, followed by the usable daemons of the other nodes.
 pub(super) async fn borrow_daemons(set: DaemonSet, own: Vec<Daemon>, peers: Arc<CoinPeers>) {
     loop {
         let nodes = peers.other_members().into_iter();
@@ -106,7 +106,7 @@ pub(super) async fn borrow_daemons(set: DaemonSet, own: Vec<Daemon>, peers: Arc<
     }
 }
 
-/// A node that is down, or does not have the coin, has none.
+/// Returns a node's usable daemons, or none if it is down or does not have the coin.
 async fn daemons_of(peers: Arc<CoinPeers>, node_id: u64) -> Vec<Daemon> {
     let listed = peers.ask_opaque(node_id, vec![LIST_DAEMONS], LIST_TIMEOUT);
     let positions = listed.await.unwrap_or_default();

@@ -35,7 +35,7 @@ pub(super) struct XelisChain {
     peers: Arc<CoinPeers>,
     /// This node's own daemons.
     local: Arc<DaemonSet>,
-    /// The same, followed by those of all other nodes.
+    /// This node's own daemons, followed by those of all other nodes.
     daemons: Arc<ClusterDaemons>,
     wallet: Option<Arc<dyn Wallet>>,
     templates: watch::Receiver<Option<Arc<Template>>>,
@@ -178,7 +178,7 @@ impl Chain for XelisChain {
     }
 }
 
-/// The pool's wallet, if this node has one.
+/// Creates a client for the pool's wallet, if this node has one.
 pub(super) fn wallet_client(
     config: &CoinConfig,
     network: Network,

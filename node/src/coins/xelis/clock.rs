@@ -1,4 +1,4 @@
-//! The XELIS chain as a witness of the time.
+//! Uses the XELIS chain as a time source.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,12 +13,12 @@ use crate::config::CoinConfig;
 pub(crate) struct ChainClock(Vec<Arc<dyn Daemon>>);
 
 impl ChainClock {
-    /// `config` is that of the default coin.
+    /// `config` must be the default coin's.
     pub(crate) fn new(config: &CoinConfig) -> anyhow::Result<Self> {
         daemon_clients(config).map(Self)
     }
 
-    /// The time according to the first daemon that responds within `timeout`.
+    /// Returns the time according to the first daemon that responds within `timeout`.
     pub(crate) async fn time(&self, timeout: Duration) -> Option<ChainTime> {
         for daemon in &self.0 {
             let reading = async {

@@ -1,13 +1,14 @@
-//! The daemons of every node, for every node.
+//! Gives every node access to the daemons of all nodes.
 //!
-//! [`ClusterDaemons`] acts as a single daemon. It reads from this node's own daemons, and from another
-//! node's when none of its own answers. Blocks and transactions go to the daemons of all nodes at the
-//! same time. [`DaemonServer`] is the other end: it answers other nodes, from this node's own daemons
-//! only, so that no question travels twice.
+//! [`ClusterDaemons`] acts as a single daemon. It reads from this node's own daemons, and from
+//! another node's if none of them responds. Blocks and transactions are sent to the daemons of all
+//! nodes concurrently. [`DaemonServer`] is the serving side. It uses only this node's own daemons,
+//! so that no request is forwarded twice.
 //!
-//! "Not known" from another node may mean that its daemon is behind, so all nodes are asked before it
-//! is believed. Payouts need it to go on without a local daemon (promise P10), and it never moves money:
-//! it leads to a resend, or to a decision that every trusted daemon must share.
+//! A "not found" from another node may only mean that its daemon is behind, so all nodes are
+//! queried before it is accepted. Payouts need this result to continue without a local daemon
+//! (guarantee P10). It never moves funds: it leads either to a resend or to a decision that every
+//! trusted daemon must confirm.
 
 mod cluster;
 mod codec;

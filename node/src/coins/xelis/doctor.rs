@@ -1,4 +1,5 @@
-//! What `raftpool doctor` checks: that daemons and wallet respond, on the right network, and are synced.
+//! The `raftpool doctor` checks for XELIS: the daemons and the wallet must respond, be on the right
+//! network and be synced.
 
 use std::time::Duration;
 
@@ -13,11 +14,11 @@ use crate::doctor::{Finding, chain_of};
 use crate::system::now_ms;
 use crate::words::duration;
 
-/// Blocks a daemon may be behind its peers, and a wallet behind the daemons.
+/// Maximum number of blocks by which a daemon may lag its peers, or the wallet the daemons.
 const BEHIND_MAX: u64 = 10;
-/// XELIS refuses blocks from the future, and templates carry this host's idea of the time.
+/// XELIS rejects blocks from the future, and templates are stamped with this host's time.
 const CLOCK_AHEAD_MAX_MS: u64 = 2_000;
-/// Blocks come every few seconds, so the newest one tells the time.
+/// Blocks arrive every few seconds, so the newest one approximates the current time.
 const BLOCK_AGE_MAX_MS: u64 = 120_000;
 
 pub(super) async fn examine(config: &CoinConfig) -> Vec<Finding> {
@@ -78,12 +79,12 @@ fn pool(config: &CoinConfig) -> anyhow::Result<(Network, Address)> {
 /// The newest block of a daemon.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Tip {
-    /// When it was made, by its own word.
+    /// The block's own timestamp.
     block_ms: u64,
     topoheight: u64,
 }
 
-/// One daemon, and its newest block.
+/// Checks one daemon, and returns the findings with its newest block.
 async fn daemon(
     config: &CoinConfig,
     network: Network,
@@ -123,7 +124,7 @@ async fn daemon(
     Ok((findings, tip))
 }
 
-/// The host's clock, by the newest block.
+/// Checks the host's clock against the newest block.
 fn clock(block_ms: u64, now_ms: u64) -> Finding {
     let advice = "synchronize the system clock (systemd-timesyncd or chrony)";
     let (ahead_ms, age_ms) = (block_ms.saturating_sub(now_ms), now_ms.saturating_sub(block_ms));

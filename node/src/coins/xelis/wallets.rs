@@ -1,9 +1,9 @@
-//! The wallets of every node, for the leader.
+//! Gives the leader access to the wallets of all nodes.
 //!
 //! [`peer_wallets`] presents each other member's wallet as a [`raftpool_chain::Wallet`].
-//! [`WalletServer`] is the other end. It signs only the open payout of its own ledger, and only for the
-//! leader, so a node gains no power over a wallet that it does not have through the ledger already.
-//! The leader may also probe any address, but does not receive that transaction.
+//! [`WalletServer`] is the serving side. It signs only the open payout in its own ledger, and only
+//! for the leader, so a node gains no control over a wallet beyond that which the ledger already
+//! gives it. The leader may also probe any address, but does not receive that transaction.
 
 mod failure;
 mod peer;

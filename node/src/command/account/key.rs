@@ -84,7 +84,7 @@ pub(super) fn execute(args: &KeyArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Writes a file with one new key, which only this user may read.
+/// Creates a key file with one new key, readable only by its owner.
 pub(in crate::command) fn make_key_file(file: &Path) -> anyhow::Result<()> {
     let written = WholeFile::new(file, PRIVATE).and_then(|mut opened| {
         writeln!(opened, "{HEAD}\n{}", new_line())?;
@@ -100,7 +100,7 @@ fn add(file: &Path) -> anyhow::Result<()> {
     Ok(files::write(file, text.as_bytes())?)
 }
 
-/// Its number is random, so that files that were made on two nodes are told apart by it.
+/// Generates a key. Its ID is random, so that keys created on different nodes can be distinguished.
 fn new_line() -> String {
     Keyring::line(rand::random_range(1..=u32::MAX), &rand::random())
 }

@@ -10,7 +10,6 @@ use crate::arguments::{LookArgs, OutputFormat};
 use crate::system::now_ms;
 use crate::words::ago;
 
-/// Most accounts to ask for at once.
 const PAGE: u8 = 100;
 
 /// Which accounts.

@@ -1,4 +1,4 @@
-//! Finding the backup that a command names, and downloading it if it is remote.
+//! Locates the backup named on the command line, and downloads it if it is remote.
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
@@ -16,7 +16,7 @@ use crate::system::now_ms;
 /// A backup's directory on this host.
 pub(super) struct Source {
     pub(super) path: PathBuf,
-    /// Remote files that were not downloaded because the node has verified them recently.
+    /// Number of remote files that were not downloaded because the node verified them recently.
     pub(super) skipped: usize,
     /// One error for each attached file that is missing or damaged remotely.
     pub(super) damage: Vec<anyhow::Error>,
@@ -25,7 +25,8 @@ pub(super) struct Source {
 }
 
 impl Source {
-    /// A name is looked up in the backup directory, then remotely; anything else is a path.
+    /// Resolves the backup argument. A bare name is looked up in the backup directory and then in
+    /// the remote location; anything else is treated as a path.
     pub(super) async fn find(args: &OneBackupArgs, is_full: bool) -> anyhow::Result<Self> {
         if args.backup.components().count() > 1 {
             ensure!(!args.remote, "invalid backup for --remote: expected a name, not a path");
@@ -58,7 +59,7 @@ impl Source {
         let none = Checks::default();
         let checks = if is_full { &none } else { &recorded };
         let downloaded = download(&storage, backup, &path, (directory, checks)).await;
-        // Only a file that fails verification causes this type of error.
+        // A `StoreError` occurs only when a file fails verification.
         let is_damage = |error: &anyhow::Error| error.is::<StoreError>();
         let has_damage = match &downloaded {
             Ok(downloaded) => downloaded.damage.iter().any(is_damage),
@@ -77,8 +78,9 @@ impl Source {
     }
 }
 
-/// A private directory on the backup volume, which has room for a backup, or else in the system's
-/// temporary directory. The backup directory is not created, because the node must own it.
+/// Creates a private temporary directory on the backup volume, which has room for a backup, falling
+/// back to the system's temporary directory. Does not create the backup directory, because the node
+/// must own it.
 fn scratch_near(directory: &Path) -> anyhow::Result<TempDir> {
     let create = |parent: &Path| {
         tempfile::Builder::new()

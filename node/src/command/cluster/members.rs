@@ -1,4 +1,4 @@
-//! The commands of `raftpool cluster` that change who its nodes are.
+//! The `raftpool cluster` subcommands that change the membership or other cluster-wide state.
 
 use std::path::{Path, PathBuf};
 
@@ -154,7 +154,7 @@ pub(super) async fn finalize(args: &FinalizeArgs) -> anyhow::Result<()> {
     change(&args.config, finalize).await
 }
 
-/// Asks for a change until it is made.
+/// Requests a change, retrying until it has been applied.
 async fn change(config_file: &Path, change: MemberChange) -> anyhow::Result<()> {
     let client = AdminClient::of(config_file)?;
     let tell = |text: &str| println!("{text}");

@@ -32,10 +32,11 @@ const COLUMNS: [&str; 13] = [
     "SHARES/S",
 ];
 
-/// Entries a node may lack when another one is stopped: they arrive within a moment.
+/// Maximum lag, in log entries, at which a voter counts as up to date when another node is stopped.
+/// That many entries replicate almost immediately.
 const LAG_MAX: u64 = 100;
 
-/// The nodes as each coin but the default one sees them, by the coin's name.
+/// Node statuses for each non-default coin, keyed by coin name.
 type OtherCoins = BTreeMap<String, Vec<ClusterNode>>;
 
 /// The JSON output of `raftpool cluster status`.
@@ -60,7 +61,8 @@ pub(super) async fn status(args: &LookArgs) -> anyhow::Result<ExitCode> {
 }
 
 async fn other_coins(client: &AdminClient) -> anyhow::Result<OtherCoins> {
-    // The status of the nodes is needed most when the ledger, which lists the coins, is unreadable.
+    // Ignore errors: the node status matters most when the ledger, which lists the coins, is
+    // unreadable.
     let coins = client.coins().await.unwrap_or_default();
     let mut others = OtherCoins::new();
     for coin in coins.into_iter().filter(|coin| !coin.is_default) {
@@ -70,7 +72,8 @@ async fn other_coins(client: &AdminClient) -> anyhow::Result<OtherCoins> {
     Ok(others)
 }
 
-/// The columns of the node table that depend on the coin; nothing for a pool with one coin.
+/// Formats the coin-specific columns of the node table. Returns an empty string for a pool with one
+/// coin.
 fn coin_table(coins: &OtherCoins) -> String {
     if coins.is_empty() {
         return String::new();
@@ -125,7 +128,7 @@ fn exit_code(health: Health) -> ExitCode {
     })
 }
 
-/// The answer of `/admin/v1/cluster`, for people.
+/// Formats the response of `/admin/v1/cluster` for display.
 fn node_table(status: &ClusterStatus) -> String {
     let mut rows = vec![COLUMNS.map(str::to_owned)];
     rows.extend(status.nodes.iter().map(row));
@@ -170,8 +173,8 @@ fn node_table(status: &ClusterStatus) -> String {
     text
 }
 
-/// Which commands may be used, and what keeps newer ones from it; nothing when that is all as it should
-/// be or nobody says.
+/// Describes the command version in use and the step needed to finalize a newer one. Returns `None`
+/// if no upgrade is pending or the versions are unknown.
 fn versions(status: &ClusterStatus) -> Option<String> {
     let finalized = status.finalized_version?;
     let known = status.nodes.iter().filter_map(|node| node.command_version);
@@ -225,14 +228,15 @@ fn mebibytes(bytes: u64) -> String {
     format!("{}.{} MiB", tenths / 10, tenths % 10)
 }
 
-/// For each node what speaks against stopping it now, and whether nothing does for any of them.
+/// Returns, for each node, the reason why it must not be stopped now, if any, and whether every
+/// node is safe to stop.
 fn restart_table(status: &ClusterStatus) -> (Vec<(u64, Option<String>)>, bool) {
     let voters = status.nodes.iter().filter(|node| node.is_voter).count();
     let obstacle = |node: &ClusterNode| {
         if !node.is_voter || !node.reachable {
             return None;
         }
-        // Open connections outlive a certificate, but no new one can be made with it.
+        // Existing connections survive a certificate's expiry, but new ones cannot be established.
         let mut findings = status.findings.iter();
         if let Some(expired) = findings.find(|it| it.fault.as_deref() == Some(EXPIRED_FAULT)) {
             return Some(format!("it could not rejoin; {}", expired.line()));

@@ -1,6 +1,6 @@
-//! The sample account, which is set up through the public API as a miner would do it.
+//! The sample account, which is set up through the public API like a real miner's account.
 //!
-//! Every step first checks what exists, so that an interrupted setup can be repeated.
+//! Every step checks the existing state first, so that an interrupted setup can be repeated.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -26,7 +26,8 @@ const GROUPS: [(&str, &[&str]); 2] =
 
 /// Includes the wait for every miner's first share on a busy machine.
 const SETUP_TIMEOUT: Duration = Duration::from_secs(600);
-/// For a request, which may hash a password or send an email, and for that email.
+/// Timeout for one request, which may hash a password or send an email, and for the arrival of that
+/// email.
 const STEP_TIMEOUT: Duration = Duration::from_secs(40);
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
@@ -35,7 +36,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 pub(super) struct SampleAccount {
     pub(super) name: String,
     pub(super) password: String,
-    /// Later runs leave the account alone, so that a visitor's changes persist.
+    /// Once set, later runs skip the setup, so that a visitor's changes persist.
     is_set_up: bool,
 }
 
@@ -56,7 +57,8 @@ struct Client {
 }
 
 impl SampleAccount {
-    /// The login of an earlier run, or a new one. It is stored before the account is registered.
+    /// Loads the login from an earlier run, or generates one. A new login is stored before the
+    /// account is registered.
     pub(super) fn load_or_generate(file: &Path) -> anyhow::Result<Self> {
         if let Ok(text) = std::fs::read(file) {
             return serde_json::from_slice(&text)
@@ -67,8 +69,8 @@ impl SampleAccount {
         Ok(account)
     }
 
-    /// Sets the account up, unless an earlier run did, and returns a line for the screen. Without
-    /// the demo's own `mailbox`, the account gets no email address.
+    /// Sets up the account, unless an earlier run did, and returns a line for the screen. If
+    /// `mailbox` is `None`, the account gets no email address.
     pub(super) async fn set_up(
         mut self,
         file: PathBuf,
@@ -232,7 +234,7 @@ impl Client {
     }
 }
 
-/// The item of a list response whose `field` is `value`.
+/// Returns the item of a list response whose `field` equals `value`.
 fn find<'a>(list: &'a Value, field: &str, value: &str) -> Option<&'a Value> {
     let items = list["items"].as_array()?;
     items.iter().find(|item| item[field] == value)
@@ -260,7 +262,7 @@ fn status_of(error: &anyhow::Error) -> Option<StatusCode> {
     Some(rejected.status)
 }
 
-/// Whether a node was killed, is busy, or is waiting for an election.
+/// Returns whether the error can be caused by a killed or busy node, or by a pending election.
 fn is_transient(error: &anyhow::Error) -> bool {
     match status_of(error) {
         Some(status) => status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS,

@@ -33,7 +33,7 @@ impl<'a> Api<'a> {
         response.with_context(|| format!("the node returned 404 for {path}"))
     }
 
-    /// `None` if the resource does not exist yet.
+    /// Like `get`, but returns `None` if the resource does not exist yet.
     pub(super) async fn find<T: DeserializeOwned>(
         &self,
         request: Get<T>,

@@ -1,7 +1,7 @@
-//! One port in front of all nodes, as a production pool has with a load balancer.
+//! A TCP load balancer that exposes all nodes on one port, as in a production pool.
 //!
-//! Bytes are forwarded unchanged, so a node sees the browser's own `Host` and `Origin`, and event
-//! streams and keep-alive connections work as they do without a balancer.
+//! Bytes are forwarded unchanged, so a node sees the browser's own `Host` and `Origin` headers, and
+//! event streams and keep-alive connections work as they do without a balancer.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -15,11 +15,11 @@ use tokio::sync::Semaphore;
 /// Further connections wait in the listener's backlog.
 const CONNECTIONS_MAX: usize = 256;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
-/// Accepting fails while the process is out of file descriptors.
+/// Delay after a failed accept, which happens while the process is out of file descriptors.
 pub(super) const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
-/// Forwards connections to `nodes` until the demo exits, and returns the port. That is
-/// `preferred_port` if it is free, so that a restart keeps open pages and bookmarks working.
+/// Forwards connections to `nodes` until the demo exits, and returns the listening port. Uses
+/// `preferred_port` if it is free, so that open pages and bookmarks keep working after a restart.
 pub(super) async fn start(preferred_port: u16, nodes: Vec<SocketAddr>) -> io::Result<u16> {
     let listener = match TcpListener::bind((Ipv4Addr::LOCALHOST, preferred_port)).await {
         Ok(listener) => listener,
@@ -47,7 +47,7 @@ async fn serve(listener: TcpListener, backends: Arc<Backends>) {
         };
         let backends = Arc::clone(&backends);
         tokio::spawn(async move {
-            // Closing the connection tells the client about the failure, and it reconnects.
+            // On failure the connection is closed, and the client reconnects.
             let _ = backends.forward(client).await;
             drop(slot);
         });

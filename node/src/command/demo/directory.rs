@@ -1,4 +1,4 @@
-//! What the demo makes in its directory, which may hold other people's files as well.
+//! Tracks the files that the demo creates in its directory, which may also contain unrelated files.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -9,14 +9,15 @@ use anyhow::{Context, ensure};
 use super::miners::SAMPLE_WORKERS;
 use super::network::NODES;
 
-/// Says that the names below are the demo's here.
+/// Marker file whose presence means that the paths listed below belong to the demo.
 const MARK: &str = ".raftpool-demo";
 const MARK_TEXT: &str =
     "`raftpool demo --fresh` removes only the files that the demo created here.\n";
-/// How the configurations begin that the demo writes: directories from before have no mark.
+/// First line of the generated configuration files. It identifies directories from earlier
+/// releases, which have no marker file.
 pub(super) const CONFIGURATION_HEAD: &str = "# Written by `raftpool demo`.";
 
-/// Files and folders in the directory itself; the logs come on top.
+/// Top-level files and directories, excluding the logs.
 const NAMES: [&str; 15] = [
     "accounts.key",
     "authority",
@@ -34,13 +35,12 @@ const NAMES: [&str; 15] = [
     "sample-account.json",
     "wallet-password",
 ];
-/// Files and folders of each node.
+/// Files and directories in each node's directory.
 const NODE_NAMES: [&str; 4] = ["addresses.json", "certificates", "data", "raftpool.toml"];
 
-/// Makes the directory the demo's, unless it is already.
+/// Marks the directory as the demo's, unless it is already marked.
 ///
-/// # Errors
-/// When there is something in it that the demo would take for its own, or write over.
+/// Fails if it contains an unrelated file that the demo would use or overwrite.
 pub(super) fn claim(directory: &Path) -> anyhow::Result<()> {
     if is_ours(directory) {
         return Ok(());
@@ -58,15 +58,12 @@ pub(super) fn claim(directory: &Path) -> anyhow::Result<()> {
         .with_context(|| format!("cannot write {}", mark.display()))
 }
 
-/// Whether an earlier run has created this file or folder.
+/// Returns whether an earlier run created this file or directory.
 pub(super) fn has(directory: &Path, name: &str) -> bool {
     is_ours(directory) && directory.join(name).exists()
 }
 
-/// Removes what earlier runs have made, and the directory when nothing else is in it.
-///
-/// # Errors
-/// When something cannot be removed.
+/// Removes the files of earlier runs, and the directory itself if it is then empty.
 pub(super) fn clear(directory: &Path) -> anyhow::Result<()> {
     if !is_ours(directory) {
         return Ok(());
@@ -94,8 +91,8 @@ pub(super) fn clear(directory: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Whether a directory stays for a good reason: somebody's files are in it, it is the present one
-/// (`.`), or it was never there.
+/// Returns whether a failure to remove a directory can be ignored: it contains unrelated files, is
+/// the current directory (`.`), or does not exist.
 fn is_left(reason: ErrorKind) -> bool {
     matches!(reason, ErrorKind::DirectoryNotEmpty | ErrorKind::InvalidInput | ErrorKind::NotFound)
 }
@@ -109,11 +106,11 @@ fn is_ours(directory: &Path) -> bool {
     directory.join(MARK).exists() || is_from_before()
 }
 
-/// Everything that the demo makes, whether it is there or not.
+/// Returns every path that the demo may create, whether or not it exists.
 fn made(directory: &Path) -> Vec<PathBuf> {
     let nodes = NODES.map(|node| format!("node-{node}"));
     let logs = nodes.iter().map(String::as_str);
-    // They include the workers of a pool without history.
+    // The sample workers include those of a pool without history.
     let logs = logs.chain(SAMPLE_WORKERS.iter().map(|worker| worker.name));
     let logs = logs.map(|name| directory.join(format!("{name}.log")));
     let of_nodes = nodes.iter().flat_map(|node| {

@@ -2,7 +2,7 @@
 
 use crate::words::plain;
 
-/// More events would only bury the rest on a tall terminal.
+/// Limits the events on a tall terminal, where they would otherwise dominate the screen.
 pub(super) const EVENT_ROWS_MAX: usize = 12;
 
 /// The size of a terminal, in characters.
@@ -15,7 +15,7 @@ pub(super) struct Size {
 impl Size {
     pub(super) const STANDARD: Self = Self { columns: 80, rows: 24 };
 
-    /// The current size of standard output, or the standard one if it reports none.
+    /// Returns the size of the terminal on standard output, or 80x24 if it reports none.
     pub(super) fn of_terminal() -> Self {
         match rustix::termios::tcgetwinsize(std::io::stdout()) {
             Ok(size) if size.ws_col > 1 && size.ws_row > 1 => {
@@ -25,13 +25,14 @@ impl Size {
         }
     }
 
-    /// The rows that a line takes at most. The terminal wraps it, so that a long link stays one link.
+    /// Returns an upper bound on the rows that a line occupies. Wrapping is left to the terminal,
+    /// so that long links stay intact.
     fn rows_of(self, line: &str) -> usize {
         let visible = without_styles(line);
         if visible.is_ascii() {
             return visible.len().div_ceil(self.columns).max(1);
         }
-        // Any other character may be two columns wide, and then leave the last column empty.
+        // A non-ASCII character may be two columns wide, which can leave the last column empty.
         let widths = visible.chars().map(|it| if it.is_ascii() { 1 } else { 2 });
         widths.sum::<usize>().div_ceil(self.columns - 1)
     }
@@ -54,7 +55,7 @@ impl Style {
     }
 }
 
-/// Removes what [`Style::apply`] added.
+/// Removes the escape sequences added by [`Style::apply`].
 pub(super) fn without_styles(text: &str) -> String {
     let mut parts = text.split('\x1b');
     let first = parts.next().unwrap_or_default();
@@ -62,13 +63,13 @@ pub(super) fn without_styles(text: &str) -> String {
     std::iter::once(first).chain(rest).collect()
 }
 
-/// As much of `header` as fits, and then the newest `events` that fit. The last row stays empty for the
-/// cursor, so the terminal never scrolls.
+/// Renders as much of `header` as fits, followed by the newest `events` that fit. The last row
+/// stays empty for the cursor, so the terminal never scrolls.
 pub(super) fn fit(header: Vec<String>, events: &[String], size: Size) -> String {
     let mut free_rows = size.rows - 1;
     let mut lines = take_rows(header.into_iter(), &mut free_rows, size);
     free_rows = free_rows.min(EVENT_ROWS_MAX);
-    // An event that needs more than all rows is cut, or it would hide the earlier ones as well.
+    // Truncate an event that exceeds the available rows, or it would hide the earlier events too.
     let rows_max = free_rows;
     let newest_first = events.iter().rev().map(|event| {
         let mut event = plain(event);

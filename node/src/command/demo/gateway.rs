@@ -1,4 +1,4 @@
-//! The demo's imitation of PayPal, and the terms on which the demo buys coins.
+//! The demo's simulated PayPal, and the terms on which the demo pool buys coins.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -18,7 +18,8 @@ const REASON: &str = "demo setup";
 const TIMEOUT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// With `--gateway`, serves the fake until the demo exits. Returns the nodes' configuration for it.
+/// With `--gateway`, runs the simulated PayPal until the demo exits. Returns its section of the
+/// node configuration.
 pub(super) async fn start(args: &DemoRunArgs) -> anyhow::Result<String> {
     if !args.gateway {
         return Ok(String::new());
@@ -26,7 +27,7 @@ pub(super) async fn start(args: &DemoRunArgs) -> anyhow::Result<String> {
     write(&args.directory.join("paypal-secret"), SECRET)?;
     let fake = Fake::paypal(Arc::new(SystemClock)).await;
     let fake = fake.context("cannot start the simulated PayPal")?;
-    // A resumed pool reconciles its earlier sales with it.
+    // Persist the payments, because a resumed pool reconciles its earlier sales against them.
     let file = args.directory.join("paypal.json");
     let text = std::fs::read(&file).unwrap_or_default();
     fake.edit_payments(|payments| *payments = serde_json::from_slice(&text).unwrap_or_default());
@@ -47,7 +48,7 @@ pub(super) async fn start(args: &DemoRunArgs) -> anyhow::Result<String> {
     ))
 }
 
-/// Offers PayPal, unless the pool has a gateway, and returns a line for the screen.
+/// Enables PayPal, unless the pool already has a gateway, and returns a line for the screen.
 pub(super) async fn enable(client: AdminClient) -> anyhow::Result<Option<String>> {
     let deadline = Instant::now() + TIMEOUT;
     loop {

@@ -1,8 +1,9 @@
 //! A week of sample history for a new pool.
 //!
-//! Before any process starts, the demo runs the simulated network and node 1's log itself, on a clock
-//! that begins a week ago. Shares are generated. Blocks and payouts happen on the chain and reach the
-//! ledger as ordinary commands, so the nodes resume a pool that agrees with its chain and wallet.
+//! Before starting any child process, the demo runs the simulated network and node 1's Raft log
+//! in-process, on a clock that starts a week ago. Shares are synthetic. Blocks and payouts happen
+//! on the chain and reach the ledger as ordinary commands, so the nodes resume a pool that is
+//! consistent with its chain and wallet.
 
 mod recorder;
 mod schedule;
@@ -29,12 +30,13 @@ pub(super) const FILE: &str = "history";
 const STARTED: &str = "started\n";
 const COMPLETE: &str = "complete\n";
 
-/// Whether the pool in this directory has a sample history.
+/// Returns whether the pool in this directory has a complete sample history.
 pub(super) fn exists(directory: &Path) -> bool {
     has_state(directory, COMPLETE)
 }
 
-/// Whether an earlier run ended while it created the history. Its chain may lag behind its ledger.
+/// Returns whether an earlier run exited while creating the history. Its chain may then lag behind
+/// its ledger.
 pub(super) fn was_interrupted(directory: &Path) -> bool {
     has_state(directory, STARTED)
 }

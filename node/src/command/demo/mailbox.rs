@@ -13,7 +13,8 @@ use tokio::sync::broadcast;
 
 use super::balancer::ACCEPT_PAUSE;
 
-/// Sessions are served one at a time, so this must be shorter than a node's wait for the greeting.
+/// Sessions are served one at a time, so this must be shorter than a node's timeout for the
+/// greeting.
 const SESSION_TIMEOUT: Duration = Duration::from_secs(10);
 const SESSION_BYTES_MAX: u64 = 64 * 1_024;
 /// A reader that falls further behind misses the oldest emails.
@@ -36,7 +37,7 @@ pub(super) struct Email {
     pub(super) text: String,
 }
 
-/// Whether one of these environment variables configures the nodes' email.
+/// Returns whether any of these environment variables configures email for the nodes.
 pub(super) fn is_overridden(environment: &[(String, String)]) -> bool {
     let sections = ["RAFTPOOL__NOTIFICATIONS__MAIL", "RAFTPOOL__NOTICES__MAIL"];
     environment.iter().any(|(variable, _)| {
@@ -57,7 +58,7 @@ impl Mailbox {
         Ok(mailbox)
     }
 
-    /// The emails that arrive from now on.
+    /// Subscribes to the emails that arrive from now on.
     pub(super) fn subscribe(&self) -> broadcast::Receiver<Email> {
         self.received.subscribe()
     }
@@ -66,7 +67,7 @@ impl Mailbox {
         loop {
             match listener.accept().await {
                 Ok((stream, _)) => {
-                    // A node retries the email of a session that failed.
+                    // If the session fails, the node retries the email.
                     let _ = tokio::time::timeout(SESSION_TIMEOUT, self.receive(stream)).await;
                 }
                 Err(_) => tokio::time::sleep(ACCEPT_PAUSE).await,
@@ -106,8 +107,8 @@ impl Mailbox {
 }
 
 impl Email {
-    /// The recipient and subject, the first line of the text, which has any verification code, and
-    /// the link. They contain no control characters.
+    /// Returns the lines to display: the recipient and subject, the first line of the body, which
+    /// contains any verification code, and the link. They contain no control characters.
     pub(super) fn lines(&self) -> Vec<String> {
         let is_link = |word: &&str| {
             (word.starts_with("http://") || word.starts_with("https://"))
@@ -155,7 +156,7 @@ fn decode_quoted_printable(body: &str) -> Vec<u8> {
     bytes
 }
 
-/// Decodes the encoded words of RFC 2047, between two of which a space does not count.
+/// Decodes RFC 2047 encoded words. Whitespace between two encoded words is dropped.
 fn decode_header(value: &str) -> String {
     let mut bytes = Vec::new();
     let mut was_encoded = false;

@@ -40,11 +40,11 @@ pub(super) const SAMPLE_WORKERS: [Worker; 12] = [
 ];
 
 const BENCHMARK_TIME: Duration = Duration::from_millis(400);
-/// A throttled miner is slower than the benchmark: its caches go cold while it rests, and some of its
-/// shares are stale.
+/// A throttled miner is slower than the benchmark: its caches go cold while it sleeps, and some of
+/// its shares are stale.
 const EFFICIENCY: f64 = 0.8;
 
-/// A mining process. Worker names are unique, because they name the logs.
+/// A mining process. Worker names must be unique, because they are used as log file names.
 pub(super) struct Worker {
     pub(super) address: &'static str,
     pub(super) name: &'static str,
@@ -59,7 +59,7 @@ pub(super) struct Worker {
 /// The speed at which this machine mines.
 #[derive(Clone, Copy)]
 pub(super) struct Speed {
-    /// Of one core.
+    /// Hashrate of one core.
     pub(super) hashes_per_second: f64,
     /// The value of `--load`.
     pub(super) load: u8,
@@ -74,7 +74,7 @@ impl Worker {
         self.offline_hours == 0
     }
 
-    /// CPU usage in percent of one core.
+    /// Returns the CPU usage in percent of one core.
     pub(super) fn load_percent(&self, load: u8) -> u16 {
         (u16::from(load) * self.size_percent).div_ceil(100)
     }
@@ -96,7 +96,7 @@ impl Speed {
         }
     }
 
-    /// A worker's hashes per second while it is online.
+    /// Returns a worker's hashes per second while it is online.
     pub(super) fn of(self, worker: &Worker) -> f64 {
         self.hashes_per_second * f64::from(worker.load_percent(self.load)) / 100.0
     }

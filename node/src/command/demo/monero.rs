@@ -1,7 +1,8 @@
-//! The demo's Monero: the real daemon and wallet on a private chain, and a miner.
+//! Monero in the demo: the real daemon and wallet on a private chain, and a miner.
 //!
-//! One task alternates between other people's blocks and the miner's shares. Blocks come a hundred times
-//! as often as on mainnet, so an independent miner would lose many of its blocks in races.
+//! One task alternates between third-party blocks and the miner's shares. Blocks arrive a hundred
+//! times as often as on mainnet, so an independently running miner would lose many of its blocks in
+//! races.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -19,20 +20,22 @@ use tokio::time::{sleep, timeout};
 use super::network::{NODES, reserve_port, write};
 use crate::admin_client::AdminClient;
 
-/// The coin's name, and the name of its directory in the demo's.
+/// The coin's name, which is also the name of its subdirectory in the demo directory.
 pub(super) const NAME: &str = "monero";
-/// The name of the miner's owner.
+/// Display name of the miner.
 pub(super) const MINER_NAME: &str = "carol";
 
 const PROGRAMS: [&str; 3] = ["monerod", "monero-wallet-rpc", "setpriv"];
-/// Shares have difficulty 1, so one in eight is a block. Generating a block costs as many hashes.
+/// Shares have difficulty 1, so one in eight is a block. Generating a block takes about eight
+/// hashes.
 const NETWORK_DIFFICULTY: u64 = 8;
 const BLOCKS_PER_TURN: u32 = 3;
 /// Enough for more than 1 H/s. The API rounds hashrates down, and estimates earnings from them.
 const SHARES_PER_TURN: u32 = 8;
-/// Lets a share that is a block reach the daemon before anything else is mined at its height.
+/// Gives a block-finding share time to reach the daemon before anything else is mined at its
+/// height.
 const SHARE_PAUSE: Duration = Duration::from_millis(200);
-/// Between two attempts on a daemon or a node that fails.
+/// Delay before retrying after a daemon or node failure.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const SHARE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Consecutive failures of the daemon after which the demo stops.
@@ -43,7 +46,7 @@ const STORE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The running chain. Dropping it kills the programs.
 pub(super) struct DemoMonero {
     programs: Arc<Programs>,
-    /// Each node's port for miners.
+    /// Each node's stratum address.
     pub(super) stratum: Vec<SocketAddr>,
     driver: JoinSet<anyhow::Error>,
 }
@@ -58,7 +61,7 @@ pub(super) fn miner_address() -> Address {
     regtest::address(1)
 }
 
-/// Fails with advice if a program is missing.
+/// Fails with installation instructions if a required program is missing.
 pub(super) fn check_programs() -> anyhow::Result<()> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     for program in PROGRAMS {
@@ -71,7 +74,8 @@ pub(super) fn check_programs() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A pool from an earlier release accepts a new coin only after its upgrade is finalized.
+/// Finalizes the command version. A pool created by an earlier release accepts a new coin only
+/// after that.
 pub(super) async fn allow_coins(client: &AdminClient) -> anyhow::Result<()> {
     let deadline = Instant::now() + FINALIZE_DEADLINE;
     loop {
@@ -111,7 +115,8 @@ impl DemoMonero {
         })
     }
 
-    /// The coin's sections for the node at this position in [`NODES`]. All nodes share the programs.
+    /// Returns the coin's configuration sections for the node at this position in [`NODES`]. All
+    /// nodes share one daemon and one wallet.
     pub(super) fn sections(&self, position: usize) -> String {
         let Programs { daemon, wallet, .. } = &*self.programs;
         format!(
@@ -157,7 +162,7 @@ payout_interval_ms = 20000
         self.driver.spawn(drive(programs, pools));
     }
 
-    /// Fails once the chain has stopped.
+    /// Returns an error if the task that drives the chain has stopped.
     pub(super) fn check(&mut self) -> anyhow::Result<()> {
         match self.driver.try_join_next() {
             Some(ended) => Err(ended?),
@@ -198,13 +203,14 @@ async fn drive(programs: Arc<Programs>, pools: Vec<SocketAddr>) -> anyhow::Error
     }
 }
 
-/// Generates other people's blocks.
+/// Generates third-party blocks.
 async fn advance(programs: &Programs) -> anyhow::Result<()> {
     let others = regtest::address(0);
     for _ in 0..BLOCKS_PER_TURN {
         programs.daemon.generate(1, &others).await?;
     }
-    // By itself the wallet scans only every 20 seconds. The pool reports a wallet that fails.
+    // Without this, the wallet scans only every 20 seconds. Errors are ignored, because the pool
+    // reports wallet failures.
     let _ = programs.wallet.client().refresh().await;
     Ok(())
 }

@@ -1,4 +1,5 @@
-//! What the demo writes down before it starts anything: certificates, ports, configurations.
+//! The files that the demo prepares before starting any process: certificates, ports and
+//! configurations.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -15,16 +16,17 @@ use crate::command::account::make_key_file;
 use crate::process::DevnetAddresses;
 use crate::system::now_ms;
 
-/// Nodes of the demo's cluster.
+/// Node IDs of the demo's cluster.
 pub(super) const NODES: [u64; 3] = [1, 2, 3];
 
 /// The simulated network's difficulty until the miners' hashrate is known.
 pub(super) const NETWORK_DIFFICULTY: u64 = 6_000;
 
-/// Other people's blocks, so that the chain moves and blocks become stable soon.
+/// Interval between third-party blocks, which keep the chain moving so that blocks become stable
+/// quickly.
 pub(super) const FOREIGN_BLOCK_EVERY_MS: u64 = 2_000;
 
-/// Other people's transactions in a block at most, so that the base fee moves.
+/// Maximum size of the third-party transactions per block, which make the base fee vary.
 const TRAFFIC_BYTES: u64 = 400_000;
 
 /// Preferred in the default directory only, so that other demos on the machine leave them free.
@@ -41,29 +43,28 @@ tiers = [
 bonus = { period = "week", mark_bps = 100, days_min = 1, fee_part_bps = 1000 }
 "#;
 
-/// Where a node listens.
+/// A node's listening ports.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub(super) struct NodePorts {
-    /// For the other nodes.
+    /// Port for the other nodes.
     pub(super) peer: u16,
-    /// For miners.
     stratum: u16,
-    /// For the site; missing in the directory of an earlier release.
+    /// Port of the site. Missing in directories created by an earlier release.
     #[serde(default)]
     pub(super) api: u16,
-    /// For the admin panel; missing in the directory of an earlier release.
+    /// Port of the admin panel. Missing in directories created by an earlier release.
     #[serde(default)]
     panel: u16,
 }
 
-/// The ports in front of all nodes.
+/// The listening ports of the load balancers.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub(super) struct BalancerPorts {
     pub(super) site: u16,
     pub(super) panel: u16,
 }
 
-/// What the configurations of all nodes have in common.
+/// Configuration values that are common to all nodes.
 pub(super) struct Shared<'a> {
     pub(super) network: &'a DevnetAddresses,
     pub(super) site_port: u16,
@@ -72,17 +73,17 @@ pub(super) struct Shared<'a> {
     pub(super) has_incentives: bool,
     pub(super) has_history: bool,
     pub(super) monero: Option<&'a DemoMonero>,
-    /// The sections of the payment providers; may be empty.
+    /// Configuration sections of the payment providers; may be empty.
     pub(super) gateways: String,
 }
 
-/// Where the demo keeps what.
+/// The file layout of the demo directory.
 pub(super) struct Layout {
     directory: PathBuf,
 }
 
 impl Layout {
-    /// Makes the directory. Whatever is put into it is named in [`super::directory`] as well.
+    /// Creates the directory. Every file placed in it must also be listed in [`super::directory`].
     pub(super) fn new(directory: &Path) -> anyhow::Result<Self> {
         super::directory::claim(directory)?;
         for node in NODES {
@@ -111,7 +112,7 @@ impl Layout {
         self.directory.join("sample-account.json")
     }
 
-    /// Whether an earlier run has chosen ports, which it does before it starts anything.
+    /// Returns whether an earlier run has chosen ports, which it does before starting any process.
     pub(super) fn is_resumed(&self) -> bool {
         self.ports_file().exists()
     }
@@ -132,12 +133,12 @@ impl Layout {
         Self::network_file_in(&self.directory)
     }
 
-    /// Addresses of the simulated network, for `raftpool demo stop-wallet`.
+    /// Returns the file with the simulated network's addresses, for `raftpool demo stop-wallet`.
     pub(super) fn network_file_in(directory: &Path) -> PathBuf {
         directory.join("network.json")
     }
 
-    /// Process ids of the nodes, for `raftpool demo kill`.
+    /// Returns the file with the nodes' process IDs, for `raftpool demo kill`.
     pub(super) fn process_file(directory: &Path) -> PathBuf {
         directory.join("processes.json")
     }
@@ -158,7 +159,7 @@ impl Layout {
         self.directory.join(format!("node-{node}"))
     }
 
-    /// Removes what would name ports and processes of an earlier run.
+    /// Removes the address files of an earlier run, which are stale.
     pub(super) fn forget_addresses(&self) {
         let _ = std::fs::remove_file(self.network_file());
         for node in NODES {
@@ -192,7 +193,7 @@ impl Layout {
         ]
     }
 
-    /// Makes the authority and the nodes' certificates, once.
+    /// Creates the CA and the node certificates, unless they exist.
     pub(super) fn certify(&self) -> anyhow::Result<()> {
         let directory = self.directory.join("authority");
         let authority = match directory.exists() {
@@ -208,8 +209,8 @@ impl Layout {
         Ok(())
     }
 
-    /// Ports of the nodes. Those of their peer listeners are part of the replicated membership,
-    /// and the miners know the others, so they stay as they were chosen the first time.
+    /// Reserves the nodes' ports. They stay the same across runs, because the peer ports are part
+    /// of the replicated membership and the miners know the others.
     pub(super) fn ports(&self) -> anyhow::Result<Vec<NodePorts>> {
         let file = self.ports_file();
         let mut ports: Vec<NodePorts> = match std::fs::read(&file) {
@@ -267,8 +268,9 @@ impl Layout {
     }
 }
 
-/// Keeps a loopback port (0 for any) from being assigned to another program while its node is down. The
-/// socket stays bound without listening until the demo ends; `SO_REUSEADDR` lets the node listen there.
+/// Reserves a loopback port (0 for any), so that no other program is assigned it while its node is
+/// down. The socket stays bound without listening until the demo exits; `SO_REUSEADDR` lets the
+/// node listen on it.
 pub(super) fn reserve_port(port: u16) -> std::io::Result<u16> {
     let socket = tokio::net::TcpSocket::new_v4()?;
     socket.set_reuseaddr(true)?;

@@ -1,4 +1,4 @@
-//! The account with which the demo's panel is entered.
+//! The operator account for the demo's admin panel.
 
 use std::io::Write;
 use std::path::Path;
@@ -17,7 +17,7 @@ use crate::system::user_name;
 const NAME: &str = "admin";
 const REASON: &str = "demo setup";
 
-/// An owner, with the password that it was made with.
+/// An account with the owner role, and its initial password.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Operator {
     pub(super) name: String,
@@ -25,16 +25,18 @@ pub(super) struct Operator {
 }
 
 impl Operator {
-    /// The one of an earlier run, or a new one, which `file` has as soon as it can log in.
+    /// Loads the account of an earlier run, or creates one and saves it to `file` as soon as it can
+    /// log in.
     pub(super) async fn of(client: &AdminClient, file: &Path) -> anyhow::Result<Self> {
         if let Ok(text) = std::fs::read(file) {
             return serde_json::from_slice(&text)
                 .with_context(|| format!("cannot read {}", file.display()));
         }
-        // The books of an earlier release's demo know no accounts yet.
+        // The ledger of a demo from an earlier release does not support accounts until it is
+        // finalized.
         let finalize = MemberChange::Finalize { is_check: false, reason: REASON.into() };
         client.change_members(finalize, |_| {}).await?;
-        // An earlier try may have made its account and never heard of it.
+        // An earlier attempt may have created its account without receiving the response.
         let earlier = client.get(paths::USERS.with("search", NAME)).await?;
         let operator = Self {
             name: match earlier.value.users.items.len() {

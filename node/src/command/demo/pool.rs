@@ -1,4 +1,4 @@
-//! The processes of the demo.
+//! Starts, supervises and stops the demo's processes.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -32,23 +32,23 @@ use crate::config::{Config, environment};
 use crate::process::{DevnetAddresses, NodeAddresses, Process, ProcessError};
 use crate::words::chain_of;
 
-/// How long a process may take to come up on a slow machine.
+/// Maximum startup time of a process, allowing for a slow machine.
 const START_DEADLINE: Duration = Duration::from_secs(60);
 
-/// How long a process may take to stop by itself.
+/// Maximum time for a process to shut down gracefully.
 const STOP_DEADLINE: Duration = Duration::from_secs(10);
 
-/// How long a node that was killed stays away.
+/// Delay before a killed node is restarted.
 const AWAY: Duration = Duration::from_secs(20);
 
-/// Everything the demo started.
+/// All processes and tasks of a running demo.
 pub(super) struct DemoPool {
     layout: Layout,
     executable: PathBuf,
     network: Process,
     /// URL of the network's control interface.
     control: String,
-    /// `None` in a pool with history, whose difficulty continues that of the history.
+    /// `None` in a pool with history, which keeps the history's final difficulty.
     retarget: Option<Retarget>,
     nodes: BTreeMap<u64, DemoNode>,
     miners: Vec<Process>,
@@ -59,18 +59,17 @@ pub(super) struct DemoPool {
     http: reqwest::Client,
 }
 
-/// One of the nodes.
 struct DemoNode {
-    /// `None` while it is away.
+    /// `None` while the node is down.
     process: Option<Process>,
     addresses: NodeAddresses,
-    /// When it was found dead.
+    /// When the node's exit was detected.
     died_at: Option<Instant>,
 }
 
 impl DemoPool {
-    /// Starts all processes: first the network, then the nodes, which are formed into a cluster
-    /// the first time, then the miners.
+    /// Starts the network, the nodes and the miners, in that order. On the first run, it also joins
+    /// the nodes into a cluster.
     pub(super) async fn start(
         args: &DemoRunArgs,
         has_monero: bool,
@@ -170,7 +169,8 @@ impl DemoPool {
         Ok(Some(account))
     }
 
-    /// Lines for the emails that arrived, and the setup tasks that ended, since the last call.
+    /// Returns display lines for the emails received and the setup tasks finished since the last
+    /// call.
     pub(super) fn take_events(&mut self) -> Vec<String> {
         let mut lines = Vec::new();
         loop {
@@ -224,7 +224,7 @@ impl DemoPool {
         }
     }
 
-    /// Makes the three nodes one cluster; what is done already is done.
+    /// Joins the three nodes into one cluster. Idempotent.
     async fn form_cluster(&self, ports: &[NodePorts]) -> anyhow::Result<()> {
         let client = self.client()?;
         let members = client.get(paths::CLUSTER).await?.nodes;
@@ -242,7 +242,7 @@ impl DemoPool {
             let promote = MemberChange::Promote { node_ids: NODES[1..].to_vec(), is_forced: false };
             match client.change_members(promote, |_| {}).await {
                 Ok(()) => return Ok(()),
-                // They have not caught up yet.
+                // The learners have not caught up yet.
                 Err(_) if Instant::now() < deadline => {
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
@@ -320,8 +320,8 @@ impl DemoPool {
         }
     }
 
-    /// Fails when a process other than a node has ended by itself; notices dead nodes, and starts
-    /// them again in time.
+    /// Detects killed nodes and restarts them after [`RESTART_DELAY`]. Fails if any other process
+    /// has exited.
     pub(super) async fn look_after(&mut self) -> anyhow::Result<()> {
         let others = std::iter::once(&mut self.network).chain(&mut self.miners);
         if let Some(error) = others.filter_map(Process::ended).next() {
@@ -331,7 +331,7 @@ impl DemoPool {
         let mut back = Vec::new();
         for (id, node) in &mut self.nodes {
             match (node.process.as_mut().and_then(Process::ended), node.died_at) {
-                // A node that could not start would be started for ever.
+                // Otherwise a node that fails to start would be restarted forever.
                 (Some(error), _) if !was_killed(&error) => return Err(error.into()),
                 (Some(_), _) => {
                     node.process = None;
@@ -342,7 +342,8 @@ impl DemoPool {
             }
         }
         for id in back {
-            // Where it serves miners is known, and the screen must not wait until it does.
+            // Reuse the known stratum addresses, so that the screen need not wait until the node
+            // serves miners.
             let mut node = self.start_node(id).await?;
             node.addresses.stratum.clone_from(&self.nodes[&id].addresses.stratum);
             self.nodes.insert(id, node);
@@ -351,7 +352,7 @@ impl DemoPool {
         Ok(())
     }
 
-    /// Seconds until each node that is away comes back.
+    /// Returns the ID of each killed node and the seconds until it restarts.
     pub(super) fn away(&self) -> Vec<(u64, u64)> {
         let away = self.nodes.iter().filter_map(|(id, node)| {
             let left = AWAY.saturating_sub(node.died_at?.elapsed());
@@ -369,7 +370,7 @@ impl DemoPool {
         write(&self.layout.processes(), &ids)
     }
 
-    /// What the first node that answers says.
+    /// Returns a snapshot from the first node that responds.
     pub(super) async fn scene(&self) -> anyhow::Result<Option<Scene>> {
         for node in self.nodes.values().filter(|node| node.process.is_some()) {
             match Scene::read(&self.http, node.addresses.api, self.monero.is_some()).await {
@@ -398,8 +399,8 @@ impl DemoPool {
     }
 }
 
-/// Reserves the nodes' ports, and gives a new pool its history. Also returns the network difficulty for
-/// a pool with history.
+/// Reserves the nodes' ports and creates the history of a new pool. Also returns the network
+/// difficulty if the pool has a history.
 async fn prepare(
     args: &DemoRunArgs,
     layout: &Layout,

@@ -10,7 +10,7 @@ use raftpool_ledger::price::LIFETIME_MS_MAX;
 use crate::admin_client::AdminClient;
 use crate::system::user_name;
 
-/// 2.40 USD, so that a miner's part of a block is worth some cents.
+/// 2.40 USD, so that a miner's share of a block is worth a few cents.
 const PRICE_NANO: u64 = 2_400_000_000;
 const TIMEOUT: Duration = Duration::from_secs(60);
 const RETRY_PAUSE: Duration = Duration::from_millis(500);

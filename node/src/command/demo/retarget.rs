@@ -21,7 +21,7 @@ pub(super) struct Retarget {
 }
 
 impl Retarget {
-    /// Records the pool's total work, and returns a new difficulty if the present one is off by
+    /// Records the pool's total work, and returns a new difficulty if the current one is off by
     /// more than a factor of 1.5.
     pub(super) fn observe(&mut self, now: Instant, work: u128) -> Option<u64> {
         self.samples.retain(|(time, _)| now - *time <= PERIOD_MAX);
@@ -40,7 +40,7 @@ impl Retarget {
 mod tests {
     use super::*;
 
-    /// The difficulty after each phase of a hashrate that lasts some seconds.
+    /// Returns the difficulty after each phase, given as a hashrate and a duration in seconds.
     fn difficulties(phases: &[(u128, u64)]) -> Vec<u64> {
         let (mut retarget, mut now) = (Retarget::default(), Instant::now());
         let mut work = 0;

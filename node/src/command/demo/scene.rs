@@ -1,4 +1,4 @@
-//! What a node's public API reports at one moment.
+//! A snapshot of the pool's state, read from a node's public API.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -14,9 +14,9 @@ use raftpool_ledger::coin::{CoinParams, Currency};
 use super::api::Api;
 use super::monero;
 
-/// The API limits requests per IP address, and the visitor's browser has 127.0.0.1.
+/// The API limits requests per IP address, and the visitor's browser already uses 127.0.0.1.
 const SOURCE_ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::new(127, 0, 0, 2));
-/// A node that is being killed must not hold up the screen.
+/// Short, so that a node that is being killed does not stall the screen.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(super) struct Scene {
@@ -29,12 +29,12 @@ pub(super) struct CoinScene {
     pub(super) name: &'static str,
     pub(super) currency: Currency,
     pub(super) pool: PoolAndNode,
-    /// The newest first, as the payouts.
+    /// Newest first, like `payouts`.
     pub(super) blocks: Vec<Block>,
     pub(super) payouts: Vec<PayoutSummary>,
 }
 
-/// Creates the client for [`Scene::read`].
+/// Creates the client for [`Snapshot::read`].
 pub(super) fn http_client() -> anyhow::Result<reqwest::Client> {
     let builder = crate::system::local_http_client().local_address(SOURCE_ADDRESS);
     let client = builder.timeout(REQUEST_TIMEOUT).build();

@@ -16,13 +16,13 @@ use super::story::Story;
 use crate::output::Output;
 use crate::words::counted;
 
-/// How often plain output repeats the figures.
+/// Interval at which plain output repeats the statistics.
 const FIGURES_EVERY: Duration = Duration::from_secs(10);
 
 /// Moves to the top left corner and clears the screen, without adding to the scrollback (ANSI).
 const CLEAR: &str = "\x1b[H\x1b[J";
 
-/// How a visitor reaches the pool. It does not change while the demo runs.
+/// The URLs, logins and stratum addresses of the pool. They do not change while the demo runs.
 pub(super) struct Access {
     pub(super) ports: BalancerPorts,
     /// The username and password of the sample account.
@@ -34,7 +34,6 @@ pub(super) struct Access {
     pub(super) has_history: bool,
 }
 
-/// Where and how to draw.
 pub(super) struct Screen {
     access: Access,
     is_plain: bool,
@@ -54,7 +53,7 @@ impl Screen {
         }
     }
 
-    /// `away` are the nodes that were killed, with the seconds until they restart.
+    /// `pending_restarts` lists the killed nodes, with the seconds until each restarts.
     pub(super) fn draw(
         &mut self,
         scene: &Scene,
@@ -104,7 +103,8 @@ fn frame(access: &Access, status: Vec<String>, events: &[String], size: Size) ->
 }
 
 impl Access {
-    /// The most important come first. URLs use a host name, because passkeys require one.
+    /// Returns the header lines, most important first. URLs use a host name, because passkeys
+    /// require one.
     fn lines(&self) -> Vec<String> {
         let url =
             |port: u16, path: &str| Style::Cyan.apply(&format!("http://localhost:{port}{path}"));
@@ -193,7 +193,7 @@ mod tests {
         }
     }
 
-    /// The rows that a terminal with 80 columns shows, up to that of the cursor.
+    /// Returns the rows that an 80-column terminal shows, up to and including the cursor's row.
     fn rows(access: &Access, events: &[String]) -> Vec<String> {
         let status = vec!["status".to_owned(); 3];
         let text = without_styles(&frame(access, status, events, Size::STANDARD));

@@ -1,4 +1,4 @@
-//! What happened, in the order it happened: lines for people, made from changes between scenes.
+//! The demo's event log: human-readable lines derived from the changes between snapshots.
 
 use std::collections::HashMap;
 use std::fmt::Display;
@@ -16,29 +16,28 @@ use super::monero;
 use super::scene::{CoinScene, Scene};
 use crate::words::counted;
 
-/// Follows the scenes and tells what changed.
 #[derive(Default)]
 pub(super) struct Story {
-    /// The newest last.
+    /// Oldest first.
     lines: Vec<String>,
-    /// Lines that have not been printed yet, for a screen that only prints.
+    /// Lines that have not been printed yet, for plain output.
     unprinted: Vec<String>,
-    /// Status of each block and payout as it was told.
+    /// Last observed status of each block, payout and node, and the last observed leader.
     told: HashMap<String, String>,
-    /// By coin.
+    /// Number of payouts confirmed in this run, by coin name.
     payouts_confirmed: HashMap<&'static str, u64>,
     is_first_scene_over: bool,
 }
 
 impl Story {
-    /// Compares the scene with what was told before.
+    /// Adds a line for each change since the previous snapshot.
     pub(super) fn follow(&mut self, scene: &Scene) {
         self.follow_nodes(&scene.nodes);
         scene.coins.iter().for_each(|coin| self.follow_coin(coin));
         self.is_first_scene_over = true;
     }
 
-    /// Adds a line as the newest.
+    /// Appends a line, dropping the oldest ones beyond [`EVENT_ROWS_MAX`].
     pub(super) fn add(&mut self, line: String) {
         self.unprinted.push(line.clone());
         self.lines.push(line);
@@ -46,18 +45,18 @@ impl Story {
         self.lines.drain(..surplus);
     }
 
-    /// Whether each of `coins` coins has had `wanted` payouts confirmed since the demo was started.
+    /// Returns whether each of `coins` coins has had `wanted` payouts confirmed in this run.
     pub(super) fn has_payouts(&self, wanted: u64, coins: usize) -> bool {
         let confirmed = self.payouts_confirmed.values();
         confirmed.filter(|count| **count >= wanted).count() == coins
     }
 
-    /// The newest lines, oldest first.
+    /// Returns the most recent lines, oldest first.
     pub(super) fn lines(&self) -> &[String] {
         &self.lines
     }
 
-    /// Takes the lines that were not taken yet.
+    /// Returns the lines added since the last call.
     pub(super) fn take_unprinted(&mut self) -> Vec<String> {
         std::mem::take(&mut self.unprinted)
     }
@@ -106,7 +105,7 @@ impl Story {
         self.told.insert(format!("{kind} {id}"), status.to_owned()).as_deref() != Some(status)
     }
 
-    /// What a first scene shows has happened before the demo was started, and is no news.
+    /// Adds a line, except during the first snapshot, whose events predate this run.
     fn tell(&mut self, line: String) {
         if self.is_first_scene_over {
             self.add(line);

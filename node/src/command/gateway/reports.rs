@@ -1,4 +1,4 @@
-//! The commands of `raftpool gateway` that only read.
+//! The read-only `raftpool gateway` subcommands.
 
 use std::path::{Path, PathBuf};
 
@@ -93,7 +93,8 @@ pub(super) async fn export(args: &ExportArgs, option: &CoinOption) -> anyhow::Re
     Ok(())
 }
 
-/// The latest reconciliation of a gateway, and what waits for the next one.
+/// Formats a gateway's latest reconciliation, and the operations that are blocked until the next
+/// one.
 pub(super) fn reconciliation(state: &GatewayState, now_ms: u64) -> String {
     let mut text = match state.reconciled_at_ms {
         None => "not reconciled yet\n".to_owned(),

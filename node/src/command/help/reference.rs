@@ -1,4 +1,4 @@
-//! The page of all commands, made from the command line itself.
+//! Generates the command reference from the CLI definition.
 
 use std::fmt::Write;
 
@@ -6,7 +6,7 @@ use clap::{Arg, Command, CommandFactory};
 
 use crate::command::Cli;
 
-/// `docs/reference/commands.md`.
+/// Returns the contents of `docs/reference/commands.md`.
 fn reference() -> String {
     let mut text = String::from(
         "# Commands\n\n\
@@ -23,7 +23,7 @@ fn reference() -> String {
     text
 }
 
-/// `parents` are all spellings of the parent command, the current one first.
+/// `parents` lists the parent command's name, followed by its aliases.
 fn write_command(text: &mut String, parents: &[String], command: &Command) {
     if command.get_name() == "help" {
         return;

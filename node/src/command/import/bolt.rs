@@ -1,7 +1,7 @@
-//! Reads the top-level buckets of a bbolt database, format version 2 in little-endian byte order.
+//! Reads the top-level buckets of a bbolt database (format version 2, little-endian).
 //!
-//! A database is a B+ tree of pages. Pages 0 and 1 each name a root; the valid one with the higher
-//! transaction number is current.
+//! A database is a B+ tree of pages. Pages 0 and 1 each point to a root; the valid one with the
+//! higher transaction ID is current.
 
 use std::collections::HashSet;
 use std::io::{Read, Seek, SeekFrom};
@@ -41,14 +41,15 @@ impl<F: Read + Seek> Database<F> {
         database.page_size = integer(&first, HEADER + 8, 4)?;
         ensure!(database.page_size >= size, DAMAGED);
         let second = database.bytes(database.page_size, size)?;
-        // bbolt falls back to the other page, but that could silently undo the last payout.
+        // Both meta pages must be valid. bbolt falls back to the other page, but that could
+        // silently undo the last payout.
         let (_, root) = read_meta(&first)?.max(read_meta(&second)?);
         let root = database.page(root)?;
         database.buckets = database.walk(root)?;
         Ok(database)
     }
 
-    /// The keys and values of a bucket, in key order; none if there is no such bucket.
+    /// Returns the entries of a bucket in key order, or `None` if it does not exist.
     pub(super) fn bucket(&mut self, name: &[u8]) -> Result<Option<Entries>> {
         let Some((_, value)) = self.buckets.iter().find(|(key, _)| key == name) else {
             return Ok(None);
@@ -109,7 +110,7 @@ impl<F: Read + Seek> Database<F> {
     }
 }
 
-/// The transaction number and the root page.
+/// Returns the transaction ID and the root page ID.
 fn read_meta(page: &[u8]) -> Result<(u64, u64)> {
     let meta = page.get(HEADER..HEADER + META).context(DAMAGED)?;
     let fnv = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);

@@ -1,21 +1,22 @@
-//! Amounts in coins as spreadsheets and databases write them.
+//! Parses coin amounts as written by spreadsheets and databases.
 //!
-//! `1.234` alone could be a thousand times more than it seems. It is read as a decimal fraction only
-//! if the file's other numbers show that the point, and never the comma, is its decimal separator.
+//! `1.234` is ambiguous, because the point could be a thousands separator. It is parsed as a
+//! decimal fraction only if the file's other numbers consistently use the point as their decimal
+//! separator.
 
 use raftpool_api::typed::{NumberError, TypedNumber, number, trimmed};
 use raftpool_ledger::coin::Currency;
 
 use crate::amount::TypedAmount;
 
-/// Reads the amounts of one file.
+/// Parses the amounts of one file.
 pub(super) struct Coins {
     currency: Currency,
     decimal_separator: Option<char>,
 }
 
 impl Coins {
-    /// Learns the decimal separator from all cells that hold amounts.
+    /// Infers the decimal separator from all cells that contain amounts.
     pub(super) fn of<'a>(cells: impl Iterator<Item = &'a str>, currency: Currency) -> Self {
         let mut separators = cells.filter_map(|cell| {
             let (text, exponent) = split_exponent(bare(cell, currency));
@@ -28,7 +29,8 @@ impl Coins {
         Self { currency, decimal_separator: first.filter(|_| is_consistent) }
     }
 
-    /// In atomic units, rounded down as payouts of pools with more decimals are; none for a blank cell.
+    /// Parses a cell into atomic units, or returns `None` if it is blank. Excess decimals are
+    /// rounded down, as in the payouts of pools that store more decimals.
     pub(super) fn read(&self, cell: &str) -> Result<Option<u64>, String> {
         if trimmed(cell).is_empty() {
             return Ok(None);
@@ -71,7 +73,8 @@ impl Coins {
     }
 }
 
-/// Without the unit, and the marks with which spreadsheets force text or a sign.
+/// Strips the coin's symbol, and the leading `'` or `+` that spreadsheets use to force text or a
+/// sign.
 fn bare(cell: &str, currency: Currency) -> &str {
     let text = trimmed(cell).trim_start_matches(['\'', '+']);
     let symbol = currency.symbol();

@@ -1,4 +1,4 @@
-//! What an import would change, compared with the ledger and the wallet.
+//! Computes the changes of an import, and checks them against the ledger and the wallet.
 
 use std::collections::HashMap;
 use std::fmt::Write;
@@ -12,7 +12,8 @@ use crate::coins::Recipient;
 use crate::pool_coin::PoolCoin;
 use crate::words::counted;
 
-/// A pool pays a balance less its withdrawal fee, which is assumed to be at most 2 % or 0.01 coins.
+/// A pool pays a balance minus its withdrawal fee, which is assumed to be at most 2 % or 0.01
+/// coins, whichever is larger.
 const FEE_DIVISOR: u128 = 50;
 const FEES_PER_COIN: u64 = 100;
 
@@ -20,19 +21,19 @@ const FEES_PER_COIN: u64 = 100;
 pub(super) struct Plan {
     is_undo: bool,
     coin: PoolCoin,
-    /// The balances to credit, or to take back.
+    /// The balances to credit, or to revert with `--undo`.
     pub(super) new: Vec<Balance>,
-    /// Addresses for which the ledger already has the wanted state.
+    /// Number of addresses that are already in the desired state.
     unchanged: usize,
-    /// Addresses that were imported with another amount.
+    /// Addresses that were already imported with a different amount.
     conflicts: Vec<String>,
-    /// Balances that the wallet may have paid, and their sum.
+    /// Balances that the wallet may already have paid.
     suspects: Vec<String>,
     suspect_atomic: u128,
-    /// The wallet's transactions that cannot be compared with the balances.
+    /// Number of wallet transactions that cannot be compared with the balances.
     unexplained_transactions: u64,
     pool_threshold_atomic: u128,
-    /// None if the wallet was not checked.
+    /// `None` if the wallet was not checked.
     surplus_atomic: Option<u128>,
 }
 
@@ -41,7 +42,8 @@ impl Plan {
         Self { is_undo, coin, ..Self::default() }
     }
 
-    /// Compares rows with the opening balances that the ledger has for their addresses.
+    /// Adds a batch of rows, comparing each with the opening balance that the ledger has for its
+    /// address.
     pub(super) fn add(&mut self, batch: &[Balance], ledger: &OpeningBalances) {
         let coin = &self.coin;
         self.pool_threshold_atomic = ledger.pool_threshold_atomic.0;
@@ -64,7 +66,8 @@ impl Plan {
         }
     }
 
-    /// Finds the balances that the wallet may have paid. A skipped one keeps its threshold.
+    /// Finds the balances that the wallet may already have paid. If one is skipped, its threshold
+    /// is still imported.
     pub(super) fn compare_with_wallet(
         &mut self,
         wallet: &ImportWallet,
@@ -142,8 +145,7 @@ impl Plan {
         text
     }
 
-    /// # Errors
-    /// Says what the operator must resolve before the import.
+    /// Fails with instructions if the operator must resolve a problem before the import.
     pub(super) fn check(&self, already_paid: Option<Decision>) -> anyhow::Result<()> {
         ensure!(
             self.conflicts.is_empty(),
@@ -167,8 +169,10 @@ impl Plan {
     }
 }
 
-/// Other pools reduce a balance only after the wallet has responded, so a lost response leaves a paid
-/// balance in their database.
+/// Returns evidence that the wallet has already paid this balance, if any.
+///
+/// Other pools reduce a balance only after the wallet has responded, so a lost response leaves a
+/// paid balance in their database.
 fn evidence_of_payment(balance: &Balance, sent: &PastRecipient, coin: &PoolCoin) -> Option<String> {
     let (amount_atomic, last_atomic) = (u128::from(balance.amount_atomic), sent.last_atomic.0);
     if amount_atomic == 0 {

@@ -1,4 +1,4 @@
-//! The rows of an import, whatever file they come from, and their validation.
+//! Import rows, independent of the file format, and their validation.
 
 use std::collections::{HashMap, HashSet};
 use std::fmt::Write;
@@ -9,19 +9,19 @@ use raftpool_api::typed::without_blanks;
 use super::target::Target;
 use crate::coins::Recipient;
 
-/// Most rows that one message lists.
+/// Maximum number of rows listed in one message.
 pub(super) const LISTED_MAX: usize = 50;
 
-/// One miner, as the file has it.
+/// One miner's record, before validation.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Row {
-    /// Line in a CSV file; none in a database.
+    /// Line number in a CSV file; `None` for a database.
     pub(super) line: Option<u64>,
     pub(super) address: String,
     pub(super) amount_atomic: u64,
-    /// 0 for the pool's.
+    /// 0 selects the pool's threshold.
     pub(super) threshold_atomic: u64,
-    /// What the previous pool recorded as paid to the address, if the file says so.
+    /// The total that the previous pool recorded as paid to the address, if the file includes it.
     pub(super) paid_atomic: Option<u64>,
     /// Why the row cannot be imported.
     pub(super) problem: Option<String>,
@@ -30,7 +30,7 @@ pub(super) struct Row {
 /// A valid row.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Balance {
-    /// In the ledger's spelling.
+    /// In canonical form.
     pub(super) address: String,
     pub(super) recipient: Recipient,
     pub(super) amount_atomic: u64,
@@ -38,10 +38,8 @@ pub(super) struct Balance {
     pub(super) paid_atomic: Option<u64>,
 }
 
-/// Returns the rows that have an amount or a threshold.
-///
-/// # Errors
-/// Lists the invalid rows.
+/// Validates the rows and returns those that have an amount or a threshold. The error lists the
+/// invalid rows.
 pub(super) fn validate(
     rows: Vec<Row>,
     target: &Target,
@@ -112,7 +110,7 @@ fn check(row: &Row, target: &Target, is_undo: bool) -> Result<Balance, String> {
     })
 }
 
-/// The first items, each on an indented line of its own.
+/// Formats up to [`LISTED_MAX`] items, each on its own indented line.
 pub(super) fn listed(items: &[String]) -> String {
     let mut text = String::new();
     for item in items.iter().take(LISTED_MAX) {

@@ -1,4 +1,4 @@
-//! Balances in a CSV file, as spreadsheets and `psql` save it.
+//! Reads balances from a CSV file, as saved by spreadsheets and `psql`.
 
 use anyhow::{Context, bail, ensure};
 use csv::StringRecord;
@@ -9,16 +9,16 @@ use super::coins::Coins;
 use super::rows::Row;
 
 const SEPARATORS: [u8; 4] = *b",;\t|";
-/// Most non-empty rows above the header.
+/// Maximum number of non-empty rows above the header.
 const TITLE_ROWS_MAX: usize = 20;
 
-/// Accepted names of each column: ours first, then Miningcore's and other usual ones.
+/// Accepted names of each column: ours first, then Miningcore's and other common ones.
 const ADDRESS: &[&str] = &["address", "wallet", "walletaddress", "miner"];
 const AMOUNT: &[&str] = &["amount", "balance"];
 const THRESHOLD: &[&str] = &["threshold", "paymentthreshold", "payoutthreshold"];
 const PAID: &[&str] = &["paid", "totalpaid"];
 
-/// Whether a word is an address of the coin.
+/// Tests whether a string is an address of the coin.
 type IsAddress<'a> = &'a dyn Fn(&str) -> bool;
 
 /// Positions of the columns.
@@ -27,12 +27,12 @@ struct Header {
     amount: usize,
     threshold: Option<usize>,
     paid: Option<usize>,
-    /// Cells up to the last one that has a name.
+    /// Number of columns up to and including the last named one.
     width: usize,
 }
 
-/// # Errors
-/// When the file has no header. Problems of single rows are in the rows.
+/// Parses the file into rows. Fails if it has no usable header; errors in individual rows are
+/// stored in `Row::problem`.
 pub(super) fn read(
     bytes: &[u8],
     currency: Currency,
@@ -68,7 +68,8 @@ pub(super) fn read(
     )
 }
 
-/// Everything that matters is ASCII, so any 8-bit encoding can be read as Latin-1.
+/// Decodes UTF-16 or UTF-8. All significant characters are ASCII, so any other 8-bit encoding can
+/// be read as Latin-1.
 fn decode(bytes: &[u8]) -> String {
     let utf16 = |unit: fn([u8; 2]) -> u16| {
         let units = bytes.as_chunks().0.iter().copied().map(unit);
@@ -85,14 +86,14 @@ fn decode(bytes: &[u8]) -> String {
     text.trim_start_matches('\u{feff}').to_owned()
 }
 
-/// The non-empty records, with their line numbers.
+/// Returns the non-empty records with their line numbers.
 fn records(text: &str, separator: u8) -> impl Iterator<Item = (u64, StringRecord)> {
     let reader = csv::ReaderBuilder::new()
         .has_headers(false)
         .flexible(true)
         .delimiter(separator)
         .from_reader(text.as_bytes());
-    // Flexible records of valid UTF-8 in memory cannot fail.
+    // Reading flexible records from valid in-memory UTF-8 cannot fail.
     let records = reader.into_records().flatten();
     let records = records.filter(|record| record.iter().any(|cell| !trimmed(cell).is_empty()));
     records.filter_map(move |record| {
@@ -105,7 +106,7 @@ fn records(text: &str, separator: u8) -> impl Iterator<Item = (u64, StringRecord
 }
 
 impl Header {
-    /// None if the record is not the header.
+    /// Returns `None` if the record is not the header.
     fn of(record: &StringRecord, currency: Currency) -> anyhow::Result<Option<Self>> {
         let names: Vec<_> = record.iter().map(|cell| column_name(cell, currency)).collect();
         let has = |accepted: &[&str]| names.iter().any(|name| accepted.contains(&name.as_str()));
@@ -163,7 +164,7 @@ impl Header {
         row
     }
 
-    /// Rejects what would otherwise lose part of an amount, or whole rows, without a word.
+    /// Rejects records that would otherwise silently lose part of an amount, or swallow whole rows.
     fn check_shape(&self, record: &StringRecord, is_address: IsAddress<'_>) -> Result<(), String> {
         let mut extra = record.iter().skip(self.width);
         if extra.any(|cell| !trimmed(cell).is_empty()) {
@@ -180,7 +181,8 @@ impl Header {
     }
 }
 
-/// `Amount (SYMBOL)` with the coin's symbol is `amount`. Any other unit makes it another column.
+/// Normalizes a column name. `Amount (SYMBOL)` with the coin's symbol becomes `amount`; any other
+/// unit yields a different name.
 fn column_name(cell: &str, currency: Currency) -> String {
     let letters = cell.chars().filter(|c| c.is_alphanumeric());
     let name = letters.collect::<String>().to_lowercase();

@@ -8,7 +8,7 @@ use raftpool_coin::Addresses;
 use crate::coins::Recipient;
 use crate::config::CoinConfig;
 
-/// The rules that a coin has for imported rows.
+/// A coin's validation rules for imported rows.
 pub(super) struct Target {
     config: CoinConfig,
     addresses: Arc<dyn Addresses>,
@@ -20,8 +20,8 @@ impl Target {
         Ok(Self { addresses: addresses.map_err(anyhow::Error::msg)?, config })
     }
 
-    /// The ledger's spelling of an address. Letter case is corrected only if the address is invalid as it
-    /// is written, because it is significant for some coins.
+    /// Returns the canonical form of an address. It is lowercased only if it is invalid as written,
+    /// because some coins have case-sensitive addresses.
     pub(super) fn canonical(&self, typed: &str) -> Result<String, String> {
         let text = without_blanks(typed);
         self.addresses.canonical(&text).or_else(|error| {
@@ -30,7 +30,8 @@ impl Target {
         })
     }
 
-    /// How the wallet's history lists transfers to a canonical address.
+    /// Returns the recipient under which the wallet's history lists transfers to a canonical
+    /// address.
     pub(super) fn recipient(&self, address: &str) -> Recipient {
         let network = &self.config.sections.pool.network;
         self.config.kind.recipient(network, address)

@@ -21,15 +21,14 @@ struct Miner {
     paid_atomic: u64,
 }
 
-/// What xelis-pool owes, by address in lower case.
+/// The amounts that xelis-pool owes, by lowercase address.
 #[derive(Debug, Default)]
 pub(super) struct Debts {
     miners: BTreeMap<String, Miner>,
     pub(super) pending_blocks: u64,
 }
 
-/// # Errors
-/// When the file is in use, damaged, or another program's.
+/// Reads the database. Fails if it is in use, is corrupt, or belongs to another program.
 pub(super) fn read(file: File) -> Result<Debts> {
     // bbolt holds an exclusive lock while it has the file open.
     if let Err(TryLockError::WouldBlock) = file.try_lock_shared() {
@@ -130,7 +129,7 @@ mod tests {
 
     use super::*;
 
-    /// Written by bbolt itself; `tests/testdata/xelis-pool/README.md` says what it holds.
+    /// Written by bbolt itself; `tests/testdata/xelis-pool/README.md` describes its contents.
     const DATABASE: &[u8] = include_bytes!("../../../../tests/testdata/xelis-pool/pool.db");
 
     #[test]

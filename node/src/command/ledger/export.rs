@@ -26,7 +26,7 @@ use crate::files::WholeFile;
 use crate::output::{Output, is_closed};
 use crate::pool_coin::PoolCoin;
 
-/// Of CSV; the last two only in a pool that has ever had incentives.
+/// The CSV columns. The last two are present only if the pool has ever had incentives.
 const COLUMNS: [&str; 14] = [
     "index",
     "kind",
@@ -44,7 +44,7 @@ const COLUMNS: [&str; 14] = [
     "fee_atomic",
 ];
 
-/// Follow the others for any coin but the default one.
+/// Additional CSV columns for a non-default coin.
 const COIN_COLUMNS: [&str; 3] = ["coin", "symbol", "decimals"];
 
 /// What to export, and how.
@@ -90,7 +90,7 @@ pub(crate) enum ExportFormat {
 
 pub(super) async fn execute(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<ExitCode> {
     match write(args, option).await {
-        // Whoever read it has seen enough.
+        // The reader closed the pipe, which is not an error.
         Err(_) if args.output.is_none() && is_closed() => Ok(ExitCode::SUCCESS),
         written => written.map(|()| ExitCode::SUCCESS),
     }
@@ -135,7 +135,7 @@ async fn write(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<()> {
     writer.finish()
 }
 
-/// The selected coin in the ledger of a stopped node.
+/// Resolves the selected coin from the ledger of a stopped node.
 fn stored_coin(config: &Config, option: &CoinOption) -> anyhow::Result<(PoolCoin, CoinId)> {
     if option.is_default(Access::Ordinary) {
         return Ok((PoolCoin::default(), CoinId::DEFAULT));
@@ -169,7 +169,7 @@ fn export_stopped(
     written
 }
 
-/// Where an export goes.
+/// The destination of an export.
 enum Out {
     File(WholeFile),
     Printed(BufWriter<Output>),
@@ -218,7 +218,6 @@ fn selection(args: &ExportArgs, config: &Config, coin: &PoolCoin) -> anyhow::Res
     })
 }
 
-/// What a node is asked for.
 fn question(selection: &Selection) -> Get<()> {
     let numbers = [
         ("block", selection.block_number),
@@ -241,7 +240,8 @@ fn question(selection: &Selection) -> Get<()> {
     question
 }
 
-/// The last entry's fields that its lines repeat in CSV, and how many columns these have.
+/// CSV writer state: the fields of the current entry, which each of its rows repeats, and the
+/// number of columns.
 #[derive(Default)]
 struct Of {
     time_ms: u64,
@@ -320,7 +320,7 @@ fn write_csv(csv: &mut TableWriter<Out>, of: &mut Of, row: &ExportRow) -> anyhow
                 day: number(day),
                 ..std::mem::take(of)
             };
-            // The lines of the miners have the rest.
+            // The miners' accounts are written from the miner lines.
             let of_pool = |account: &str| !miners_accounts().contains(&account);
             let line = CsvLine { index: *index, kind, ..CsvLine::default() };
             write_amounts(csv, of, &line, amounts, of_pool)
@@ -336,12 +336,12 @@ fn write_csv(csv: &mut TableWriter<Out>, of: &mut Of, row: &ExportRow) -> anyhow
             };
             write_amounts(csv, of, &line, amounts, |_| true)
         }
-        // What is held in the end is the sum of the lines, and the other rows change no account.
+        // The closing balances are the sum of the lines, and the other rows change no account.
         _ => Ok(()),
     }
 }
 
-/// What the rows of all accounts of an entry, or of a miner's part of it, have in common.
+/// The fields shared by the per-account rows of an entry, or of one of its miner lines.
 #[derive(Default)]
 struct CsvLine<'a> {
     index: u64,
@@ -380,7 +380,7 @@ fn account(name: &str) -> Result<Account, String> {
     account_of_name(name).ok_or_else(|| format!("unknown account \"{name}\""))
 }
 
-/// A point in time as people and exports write it, in milliseconds since the Unix epoch.
+/// Parses a date, an RFC 3339 timestamp or a Unix time into milliseconds since the Unix epoch.
 fn time_ms(text: &str) -> Result<u64, String> {
     if let Ok(milliseconds) = text.parse() {
         return Ok(milliseconds);

@@ -39,7 +39,8 @@ pub(super) fn execute(file: Option<&Path>) -> anyhow::Result<ExitCode> {
     }
 }
 
-/// Everything that does not add up. The mark and the empty lines that editors add do not count.
+/// Replays an export and returns all discrepancies. Ignores the byte order mark and the blank lines
+/// that editors may add.
 fn replay(mut export: impl BufRead) -> anyhow::Result<Vec<String>> {
     let beginning = export.fill_buf().context("cannot read line 1")?;
     ensure!(
@@ -64,7 +65,7 @@ fn replay(mut export: impl BufRead) -> anyhow::Result<Vec<String>> {
 
 type Sums = BTreeMap<String, i128>;
 
-/// What is added up, and what it is compared with.
+/// The running sums of an export, and the closing balances that they must match.
 #[derive(Default)]
 struct Replay {
     has_head: bool,
@@ -130,7 +131,7 @@ impl Replay {
         Ok(())
     }
 
-    /// Everything that does not add up.
+    /// Returns all discrepancies.
     fn finish(mut self) -> anyhow::Result<Vec<String>> {
         if !self.has_head {
             bail!("invalid ledger export: the header line is missing");

@@ -11,7 +11,7 @@ use crate::amount::TypedAmount;
 use crate::coin_option::{Access, CoinOption};
 use crate::system::user_name;
 
-/// The account of miners' balances.
+/// The ledger account that holds the miners' balances.
 const BALANCE: &str = "mature";
 
 /// Whose balance changes, by how much, and why.

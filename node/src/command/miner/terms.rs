@@ -57,7 +57,7 @@ pub(super) async fn show(args: &ShowMinerArgs, option: &CoinOption) -> anyhow::R
     client.show(question, args.output, text).await
 }
 
-/// What is not given stays as it is.
+/// Updates the specified preferences and keeps the others.
 pub(super) async fn set(args: &SetMinerArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
@@ -83,7 +83,7 @@ pub(super) async fn set(args: &SetMinerArgs, option: &CoinOption) -> anyhow::Res
     Ok(())
 }
 
-/// What a miner is paid by, for people.
+/// Formats a miner's balance and payout settings for display.
 fn miner_terms(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String {
     let preferences = &terms.preferences;
     let mut lines = format!(

@@ -1,4 +1,4 @@
-//! The commands of `raftpool payout` that decide about all payouts or the open one.
+//! The `raftpool payout` subcommands that pause or resume payouts, or act on an open payout.
 
 use std::path::PathBuf;
 
@@ -157,7 +157,7 @@ pub(super) async fn abandon(args: &AbandonArgs, option: &CoinOption) -> anyhow::
     Ok(())
 }
 
-/// The payout that is meant: the one named, or the only open one.
+/// Returns the specified payout ID, or else the ID of the only open payout.
 async fn payout_of(client: &AdminClient, named: Option<u64>) -> anyhow::Result<u64> {
     if let Some(id) = named {
         return Ok(id);
@@ -167,9 +167,9 @@ async fn payout_of(client: &AdminClient, named: Option<u64>) -> anyhow::Result<u
     Ok(open.id)
 }
 
-/// The open payout with this ID, or without an ID the only open one.
+/// Finds the open payout with this ID or, without an ID, the only open payout.
 fn open_payout(status: &Status, id: Option<u64>) -> anyhow::Result<Option<&PayoutSummary>> {
-    // An older node reports only the first.
+    // An older node reports only the first open payout.
     let later = status.open_payouts.iter().skip(1).map(|open| &open.payout);
     let open = status.open_payout.iter().chain(later);
     let open: Vec<&PayoutSummary> = open.map(|payout| &payout.summary).collect();

@@ -48,7 +48,7 @@ pub(super) async fn execute(args: &HistoryArgs, option: &CoinOption) -> anyhow::
     client.show(question, args.output, text).await
 }
 
-/// The payouts for people.
+/// Formats the payout history for display.
 fn history(answer: &History, now_ms: u64, coin: &PoolCoin) -> String {
     let mut lines = String::new();
     if answer.payouts.items.is_empty() {

@@ -15,7 +15,7 @@ use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
 use crate::words::plain;
 
-/// Exit code when the books cannot be reconciled yet.
+/// Exit code when the ledger cannot be reconciled yet.
 const EXIT_IN_THE_WAY: u8 = 2;
 
 /// How restored books are compared with the chain.

@@ -21,7 +21,7 @@ pub(super) async fn execute(args: &LookArgs, option: &CoinOption) -> anyhow::Res
     client.show(paths::SIMULATION, args.output, text).await
 }
 
-/// What a payout run would do now, for people.
+/// Formats a simulated payout run for display.
 fn simulation(answer: &Simulation, coin: &PoolCoin) -> String {
     let mut lines = match answer.payees.len() {
         0 => "no miner would be paid\n".to_owned(),

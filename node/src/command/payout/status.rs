@@ -23,7 +23,7 @@ pub(super) async fn execute(args: &LookArgs, option: &CoinOption) -> anyhow::Res
     client.show(paths::STATUS, args.output, text).await
 }
 
-/// The status of payouts for people.
+/// Formats the payout status for display.
 fn describe(answer: &At<Status>, now_ms: u64, coin: &PoolCoin) -> String {
     let status = &answer.value;
     let message = |text: &str| coin.qualify_commands(&plain(text));
@@ -69,7 +69,7 @@ fn describe(answer: &At<Status>, now_ms: u64, coin: &PoolCoin) -> String {
 /// A label and its text.
 type Line = (&'static str, String);
 
-/// The payouts that are not final yet, and what is known of them.
+/// Describes the open payouts and their progress.
 fn describe_open(status: &Status, now_ms: u64, coin: &PoolCoin) -> Vec<Line> {
     // An older node reports only the first payout, and only its last approval.
     let Some(first) = &status.open_payout else {
@@ -112,7 +112,7 @@ fn describe_payout(payout: &PayoutSummary, now_ms: u64, coin: &PoolCoin) -> Stri
     )
 }
 
-/// A payout's approvals and signed transactions.
+/// Describes a payout's approvals and signed transactions.
 fn describe_progress(
     open: &PayoutDetail,
     approvals: &[Approval],
@@ -130,7 +130,7 @@ fn describe_progress(
     lines
 }
 
-/// What the leader has seen of transactions that compete with a payout's own.
+/// Describes the leader's observations of transactions that conflict with the payout's own.
 fn describe_nonce(nonce: &NonceInsight, now_ms: u64, coin: &PoolCoin) -> Option<Line> {
     let (abandon, when) = (coin.command("payout abandon"), ago(nonce.at_ms, now_ms));
     if !coin.shows_nonces() {

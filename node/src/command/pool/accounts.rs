@@ -101,14 +101,14 @@ pub(super) async fn reverse(args: &ReverseArgs, option: &CoinOption) -> anyhow::
     Ok(())
 }
 
-/// One account a line, then how safe the reserve is.
+/// Formats one line per account, followed by the reserve's risk of depletion.
 fn account_listing(answer: &AccountsAndReserve, coin: &PoolCoin) -> String {
     let mut text = String::new();
     for account in &answer.accounts {
         let name = account.account.as_str();
         let amount = account.amount_atomic.parse::<i128>();
         let amount = amount.map_or_else(|_| coin.unknown_amount(), |it| coin.signed_amount(it));
-        // Writing to a string never fails.
+        // Writing to a string cannot fail.
         let _ = writeln!(text, "{name:<18} {amount:>26}");
     }
     if let Some(reserve) = &answer.reserve {

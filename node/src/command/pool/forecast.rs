@@ -1,4 +1,4 @@
-//! What `raftpool pool apply` says of the cost of incentives.
+//! The estimated cost of incentives that `raftpool pool apply` prints.
 
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::settings::AdminSettings;

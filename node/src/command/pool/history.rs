@@ -16,7 +16,6 @@ use crate::pool_coin::PoolCoin;
 use crate::system::now_ms;
 use crate::words::{ago, counted, plain};
 
-/// Most changes to ask for at once.
 const PAGE: u8 = 100;
 
 /// How far to look back.
@@ -33,7 +32,8 @@ pub(crate) struct ChangesArgs {
 pub(super) async fn execute(args: &ChangesArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.look.config)?;
     let client = client.select(option, Access::Ordinary).await?;
-    // A change of settings is told by what it replaced, which may be any number of changes ago.
+    // Fetch all changes: a settings change is shown as a diff from the previous one, which may be
+    // arbitrarily far back.
     let changes = all_changes(&client, None).await?;
     let entries = change_history(&changes, now_ms(), client.coin());
     let shown = entries.len().min(args.limit);
@@ -48,7 +48,7 @@ pub(super) async fn execute(args: &ChangesArgs, option: &CoinOption) -> anyhow::
     Ok(())
 }
 
-/// All changes, or those that match a search, newest first.
+/// Fetches all changes, or those that match `search`, newest first.
 pub(super) async fn all_changes(
     client: &AdminClient,
     search: Option<&str>,
@@ -72,8 +72,8 @@ pub(super) async fn all_changes(
     }
 }
 
-/// An entry for each of the changes, which are the newest first; a change of settings with what it
-/// changed.
+/// Formats one entry per change, with a diff for each settings change. `changes` must be ordered
+/// newest first.
 fn change_history(changes: &[ChangeByHand], now_ms: u64, coin: &PoolCoin) -> Vec<String> {
     let mut entries = Vec::with_capacity(changes.len());
     let mut present: Option<&AdminSettings> = None;

@@ -10,8 +10,8 @@ use crate::admin_client::AdminClient;
 use crate::pool_coin::PoolCoin;
 use crate::words::plain;
 
-/// Prints the warnings about a change. They are advisory, so a node that cannot provide them, such as
-/// one of an earlier release, does not prevent the change.
+/// Prints the warnings about a change. They are advisory, so the change proceeds even if the node
+/// cannot provide them, for example because it runs an earlier release.
 pub(super) async fn warn(client: &AdminClient, wanted: &AdminSettings) {
     let settings = wanted.clone();
     let request = ReviewRequest { settings };
@@ -28,8 +28,8 @@ pub(super) async fn warn(client: &AdminClient, wanted: &AdminSettings) {
     }
 }
 
-/// A warning for each setting that was last changed in the admin panel and would change again.
-/// `changes` are the newest first.
+/// Returns a warning for each setting that was last changed in the admin panel and would now be
+/// overwritten. `changes` must be ordered newest first.
 fn undone_panel_changes(
     changes: &[ChangeByHand],
     wanted: &AdminSettings,

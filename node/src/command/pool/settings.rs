@@ -1,5 +1,5 @@
-//! `raftpool pool show` and `raftpool pool apply`: settings as lines of the configuration file, and what
-//! changes between two sets of them.
+//! `raftpool pool show` and `raftpool pool apply`: formats settings in configuration file syntax,
+//! and computes diffs between them.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, IsTerminal, Write};
@@ -20,8 +20,8 @@ use crate::config::{Config, environment};
 use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
 
-/// The only setting that may be not there, and what is said of it then: a key without a value cannot be
-/// written.
+/// A setting that may be unset. TOML cannot express a key without a value, so a diff shows
+/// [`NEVER`] instead.
 const APPROVAL: &str = "payout_approval_above_atomic";
 const NEVER: &str = "never";
 
@@ -92,7 +92,8 @@ pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Resu
     Ok(())
 }
 
-/// Settings for a node that may be of another version: what only it knows stays as it is.
+/// Adapts the settings to a node that may run another version. Settings that only the node supports
+/// keep their current values.
 fn for_node(mut wanted: AdminSettings, present: &AdminSettings) -> anyhow::Result<AdminSettings> {
     for (name, unset) in AdminSettings::from(Settings::default()).0 {
         if !present.0.contains_key(&name) && wanted.0.remove(&name) != Some(unset) {
@@ -118,13 +119,13 @@ fn is_confirmed() -> anyhow::Result<bool> {
     Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
 }
 
-/// The settings in force for people.
+/// Formats the current settings for display.
 fn settings_in_force(answer: At<SettingsInForce>, coin: &PoolCoin) -> anyhow::Result<String> {
     let settings = listing(&in_force(answer.value)?, coin);
     Ok(format!("# in effect at log index {}\n{settings}", answer.index))
 }
 
-/// The whole set, one key of the configuration file a line.
+/// Formats all settings, one configuration key per line.
 pub(super) fn listing(settings: &AdminSettings, coin: &PoolCoin) -> String {
     let line = |(name, value): (String, Value)| match (key(&name, coin), written(&value)) {
         (key, Some(value)) => format!("{key} = {value}\n"),
@@ -136,7 +137,7 @@ pub(super) fn listing(settings: &AdminSettings, coin: &PoolCoin) -> String {
     lines(settings).into_iter().map(line).collect()
 }
 
-/// What would change, line by line; empty when nothing would.
+/// Returns a line-by-line diff, which is empty if nothing would change.
 pub(super) fn difference(
     present: &AdminSettings,
     wanted: &AdminSettings,
@@ -159,7 +160,8 @@ pub(super) fn difference(
     text
 }
 
-/// Every value with its name; those of tables with dotted ones, so that each has a line.
+/// Returns every value with its name. Tables are flattened into dotted names, so that each value
+/// gets its own line.
 fn lines(settings: &AdminSettings) -> Vec<(String, Value)> {
     let entries = settings.entries().into_iter();
     entries.flat_map(|(name, value)| dotted(name.into(), value)).collect()
@@ -178,13 +180,13 @@ fn dotted(name: String, value: Value) -> Vec<(String, Value)> {
     inner.collect()
 }
 
-/// A value as TOML; none for a limit that is not there.
+/// Formats a value as TOML, or returns `None` if it is unset.
 fn written(value: &Value) -> Option<String> {
     let text = toml::Value::try_from(value).map_or_else(|_| value.to_string(), |it| it.to_string());
     (!value.is_null()).then_some(text)
 }
 
-/// Where the configuration file has a setting.
+/// Returns a setting's key in the configuration file.
 fn key(name: &str, coin: &PoolCoin) -> String {
     match name {
         "network" => coin.key("pool.network"),
@@ -225,7 +227,7 @@ mod tests {
         let shown =
             settings_in_force(serde_json::from_value(answer).unwrap(), &PoolCoin::default())
                 .unwrap();
-        // Newer settings follow.
+        // Match only a prefix, because newer settings follow.
         let known = shown.starts_with(
             "# in effect at log index 9\n\
              pool.network = \"testnet\"\n\

@@ -1,7 +1,8 @@
-//! `raftpool run` on books that are proven wrong.
+//! `raftpool run` for a node whose ledger is known to have diverged.
 //!
-//! Such a node would take part for a second, find out again, and end: nobody who watches would see
-//! more than that it is away. So it does not begin, and says why to whoever probes and scrapes.
+//! Such a node would rejoin for a second, detect the divergence again and exit, so monitoring would
+//! show only that it is down. Instead, the node does not start, and reports the reason through its
+//! probes and metrics.
 
 use std::process::ExitCode;
 
@@ -18,7 +19,7 @@ use crate::node::{LastStop, file_of_last_stop};
 use crate::process::{NodeAddresses, write_addresses};
 use crate::stop::Stop;
 
-/// Shows what has happened until the process is to stop.
+/// Serves the probes and metrics until shutdown is requested.
 pub(super) async fn show(
     args: &RunArgs,
     config: &Config,
@@ -32,7 +33,7 @@ pub(super) async fn show(
         "this node's ledger has diverged from the cluster, so the node does not participate; if \
          the other nodes were wrong, remove the file and restart the node"
     );
-    // Where the probes have no listener of their own, they ask the API's.
+    // Without a health listener, probes use the API's address.
     let address = config.raw.health.listen.unwrap_or(config.raw.api.listen);
     let listener = TcpListener::bind(address).await;
     let listener = listener.with_context(|| format!("cannot listen on {address} for probes"))?;
@@ -60,7 +61,8 @@ pub(super) async fn show(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Alive, not ready, and with the metrics that raise the alarms.
+/// Creates a router that reports live but not ready, and serves the metrics that trigger the
+/// alerts.
 fn router(last: &LastStop) -> anyhow::Result<Router> {
     let registry = Registry::new();
     let gauges = [

@@ -1,4 +1,4 @@
-//! What a supervisor such as systemd is told (`sd_notify(3)`). Without one, nothing.
+//! Notifies a service manager such as systemd (`sd_notify(3)`). Does nothing without one.
 
 use std::time::Duration;
 
@@ -6,21 +6,23 @@ use sd_notify::{NotifyState, notify, watchdog_enabled};
 use tokio::task::JoinHandle;
 use tokio::time::MissedTickBehavior;
 
-/// A supervisor that hears that the process lives, until this is dropped.
+/// Keeps the watchdog heartbeats running until it is dropped.
 pub(super) struct Watched {
     beating: Option<JoinHandle<()>>,
 }
 
-/// Tells that the node serves, or waits to be added to a cluster, and from now on that it lives.
-/// The beats come from the runtime that serves miners: when that hangs, they stop, and the
-/// supervisor restarts the process.
+/// Reports that the node is serving or waiting to be added to a cluster, and starts the watchdog
+/// heartbeats.
+///
+/// The heartbeats run on the runtime that serves miners. If it hangs, they stop, and the service
+/// manager restarts the process.
 pub(super) fn tell_ready() -> Watched {
     tell(&[NotifyState::Ready]);
     let beating = watchdog_enabled().map(|timeout| tokio::spawn(beat(timeout / 3)));
     Watched { beating }
 }
 
-/// Tells that the process has begun to stop.
+/// Reports that shutdown has begun.
 pub(super) fn tell_stopping() {
     tell(&[NotifyState::Stopping]);
 }

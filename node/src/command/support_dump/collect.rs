@@ -1,4 +1,4 @@
-//! What an archive is made of.
+//! Collects the contents of a support archive.
 
 use std::fmt::Write;
 use std::fs::File;
@@ -17,13 +17,12 @@ use crate::admin_client::AdminClient;
 use crate::config::{Config, environment};
 use crate::doctor;
 
-/// Longest wait for the metrics.
 const METRICS_TIMEOUT: Duration = Duration::from_secs(10);
-/// The newest part of a log that is taken.
+/// Maximum number of bytes read from the end of a log file.
 const LOG_BYTES_MAX: u64 = 8 << 20;
-/// Lines that are taken of systemd's journal.
+/// Maximum number of lines read from the systemd journal.
 const JOURNAL_LINES_MAX: &str = "50000";
-/// Files of the machine that say what it is and how it fares.
+/// Files that describe the host and its load.
 const MACHINE: [&str; 6] = [
     "/proc/version",
     "/proc/loadavg",
@@ -33,18 +32,17 @@ const MACHINE: [&str; 6] = [
     "/etc/os-release",
 ];
 
-/// Where the node's log is.
+/// The source of the node's log.
 #[derive(Debug, Clone)]
 pub(super) enum LogSource {
-    /// Nowhere: it is not wanted.
+    /// The log is omitted.
     None,
-    /// In this file.
     File(PathBuf),
-    /// In systemd's journal, under the unit of this name.
+    /// The systemd journal of the unit with this name.
     Journal(String),
 }
 
-/// Looks at everything, whatever fails.
+/// Collects all diagnostics, continuing after failures.
 pub(super) async fn collect(config_file: &Path, log: &LogSource) -> Dump {
     let mut dump = Dump::default();
     let version = crate::embedded::full_version();
@@ -95,7 +93,7 @@ async fn of_node(dump: &mut Dump, config: &Config, config_file: &Path) {
     dump.add_or_miss("metrics.txt", metrics(config).await);
 }
 
-/// What the node says of itself over its admin socket, as it comes.
+/// Adds the node's raw responses from its admin socket.
 async fn answers(dump: &mut Dump, client: &AdminClient) {
     add(dump, client, "node.json", paths::NODE).await;
     responses_of_coin(dump, client).await;
@@ -137,7 +135,8 @@ async fn metrics(config: &Config) -> anyhow::Result<String> {
     Ok(answer.text().await?)
 }
 
-/// Where this machine finds what listens on an address that may stand for all of its own.
+/// Returns the local address at which to reach a listener, replacing a wildcard address with
+/// loopback.
 fn reachable(listen: SocketAddr) -> SocketAddr {
     let ip: IpAddr = match listen.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => [127, 0, 0, 1].into(),
@@ -157,7 +156,7 @@ fn machine() -> String {
     text
 }
 
-/// The files below a directory with their sizes; of what cannot be read, the reason.
+/// Lists the files under a directory with their sizes, and the error for each unreadable directory.
 fn listing(directory: &Path) -> String {
     let mut text = String::new();
     list(directory, directory, &mut text);

@@ -1,8 +1,9 @@
-//! Taking out of an archive what nobody else may see.
+//! Removes secrets from a support archive.
 //!
-//! A configuration is cleaned by what its keys mean: a key that the program does not know may be a
-//! misspelt password, and of a command line only the program is anybody's business. What was taken out
-//! there may stand in a log or a complaint as well, so it is looked for in every other file.
+//! A configuration is redacted according to the meaning of its keys. An unknown key may be a
+//! misspelt password key, so its value is removed. Only the program name of a command line is kept.
+//! Removed values may also appear in logs or error messages, so every other file is searched for
+//! them.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -17,25 +18,26 @@ use toml::Value;
 
 use crate::config::{EXAMPLE, RawConfig};
 
-/// What stands in place of a secret.
+/// The placeholder that replaces a secret.
 pub(super) const REMOVED: &str = "(removed)";
 
-/// Parts of a key's name that say that its value is a secret; the path of a secret's file is none.
+/// Substrings of a key's name that mark its value as a secret, unless the value is the path of a
+/// secret file.
 const SECRET_WORDS: [&str; 5] = ["password", "secret", "token", "passphrase", "key_id"];
 /// Keys of command lines, whose arguments may be credentials.
 const COMMANDS: [&str; 1] = ["copy_command"];
-/// Keys of the parts of a request to a gateway, into which a credential may be written though it has a
-/// file. Their words are too common to be looked for elsewhere.
+/// Keys of the request templates for a gateway, which may contain a credential even though a secret
+/// file is supported. Their contents are too generic to search for in other files.
 const TEMPLATES: [&str; 2] = ["headers", "body"];
-/// Shorter texts are not looked for elsewhere: they are found in everything.
+/// Shorter strings are not searched for in other files, because they would match everywhere.
 const LOOKED_FOR_BYTES_MIN: usize = 4;
 
-/// Cleans configurations, and remembers what it has taken out.
+/// Redacts configurations, and remembers the removed values.
 pub(super) struct Redaction {
-    /// Names of all keys and sections that a configuration may have, including the aliases that the
-    /// schema lists under `x-aliases`.
+    /// Names of all valid keys and sections, including the aliases that the schema lists under
+    /// `x-aliases`.
     known: BTreeSet<String>,
-    /// Tables whose keys are the operator's own.
+    /// Tables whose keys are chosen by the operator.
     own_tables: BTreeSet<String>,
     taken: BTreeSet<String>,
 }
@@ -66,11 +68,10 @@ impl Redaction {
         parts.into_iter().for_each(|part| self.learn(part));
     }
 
-    /// A configuration file without comments, which may hold anything, and without secrets; `path` is
-    /// where it lies.
+    /// Returns the configuration without secrets, and without comments, which may contain anything.
+    /// `path` is the location of the file.
     ///
-    /// # Errors
-    /// When it is not TOML; the message quotes nothing of it.
+    /// Fails if the text is not valid TOML. The error does not quote any of it.
     pub(super) fn configuration(&mut self, path: &Path, text: &str) -> anyhow::Result<String> {
         let parsed: Result<toml::Table, _> = toml::from_str(text);
         let mut table = parsed.map_err(|_| anyhow::anyhow!("the file is not valid TOML"))?;
@@ -80,10 +81,10 @@ impl Redaction {
         Ok(toml::to_string(&table)?)
     }
 
-    /// A variable of the environment that overrides a key, without a secret.
+    /// Formats an environment variable that overrides a key, with secrets removed.
     pub(super) fn variable(&mut self, path: &Path, name: &str, text: &str) -> String {
         let key = name.rsplit("__").next().unwrap_or(name).to_lowercase();
-        // As the configuration reads it: a list, a number, or plain text.
+        // Parse it as the configuration does: as a list, a number or plain text.
         let parsed: Option<toml::Table> = toml::from_str(&format!("value = {text}")).ok();
         let parsed = parsed.and_then(|mut table| table.remove("value"));
         let mut value = parsed.unwrap_or_else(|| Value::String(text.to_owned()));
@@ -138,13 +139,14 @@ impl Redaction {
             Value::Table(table) => table.iter().for_each(|(_, value)| self.remember_all(value)),
             Value::Array(values) => values.iter().for_each(|value| self.remember_all(value)),
             Value::String(text) => self.remember(text),
-            // A number or a switch is found in every file.
+            // Numbers and booleans would match in every file.
             _ => {}
         }
     }
 
-    /// Has a text, and the parts that a program might repeat alone, looked for in the other files. What
-    /// every example has is no secret, and would be found everywhere.
+    /// Registers a secret for scrubbing from the other files, along with the parts of it that a
+    /// program might print separately. Strings that occur in the example configuration are skipped:
+    /// they are not secret, and would match everywhere.
     pub(super) fn remember(&mut self, text: &str) {
         let parts = text.split([':', '=', '@', '/', ' ', ',', '&']);
         let parts = std::iter::once(text).chain(parts).map(str::trim);
@@ -152,8 +154,9 @@ impl Redaction {
         self.taken.extend(parts.filter(worth).map(str::to_owned));
     }
 
-    /// Has each line of a file with secrets looked for, and what follows its number: that is a key or a
-    /// bot's token, while the number is what an alarm names.
+    /// Registers each line of a secret file for scrubbing. For a line of the form `NUMBER:SECRET`,
+    /// which is a key or a bot token, only the secret is registered, because alarms refer to the
+    /// number.
     pub(super) fn remember_file(&mut self, text: &str) {
         let secrets = text.lines().map(|line| match line.split_once(':') {
             Some((number, secret)) if number.parse::<u64>().is_ok() => secret.trim(),
@@ -163,9 +166,9 @@ impl Redaction {
         self.taken.extend(secrets.map(str::to_owned));
     }
 
-    /// Takes what was removed elsewhere, and every token and session, out of a file.
+    /// Removes the registered secrets, and all tokens and session secrets, from a file.
     pub(super) fn scrub(&self, content: &[u8]) -> Vec<u8> {
-        // The longest first: another may be a part of it.
+        // Longest first, because a secret may contain a shorter one.
         let mut taken: Vec<&String> = self.taken.iter().collect();
         taken.sort_by_key(|text| std::cmp::Reverse(text.len()));
         let mut content = content.to_vec();
@@ -182,8 +185,8 @@ impl Redaction {
         content
     }
 
-    /// A URL without what may let its reader in: user, password and query. `None` when there is
-    /// nothing to take out.
+    /// Removes the username, password and query from a URL. Returns `None` if there is nothing to
+    /// remove.
     fn without_credentials(&mut self, text: &str) -> Option<String> {
         let is_url = text.contains("://");
         let has_user = text.split_once('@').is_some_and(|(user, _)| user.contains(':'));
@@ -191,7 +194,7 @@ impl Redaction {
             return None;
         }
         let Some(mut url) = Url::parse(text).ok().filter(|_| is_url) else {
-            // It may be one all the same, for somebody else.
+            // Another parser might still accept it as a URL with credentials.
             self.remember(text);
             return Some(REMOVED.to_owned());
         };
@@ -215,13 +218,15 @@ fn is_secret(key: &str) -> bool {
     !is_path && SECRET_WORDS.iter().any(|word| key.contains(word))
 }
 
-/// Whether a text that should name a file does. Some write the secret itself there.
+/// Returns whether a value that should be a file path is one. Users sometimes put the secret itself
+/// there.
 fn is_path(configuration: &Path, text: &str) -> bool {
     let directory = configuration.parent().unwrap_or(Path::new(""));
     text.starts_with('/') || EXAMPLE.contains(text) || directory.join(text).exists()
 }
 
-/// Puts [`REMOVED`] in place of each `wanted` and as many bytes behind it as `more` says.
+/// Replaces each occurrence of `needle`, and the following `extra_len(rest)` bytes, with
+/// [`REMOVED`].
 fn replace(content: &[u8], wanted: &[u8], more: impl Fn(&[u8]) -> usize) -> Vec<u8> {
     let mut replaced = Vec::with_capacity(content.len());
     let mut rest = content;
@@ -330,7 +335,7 @@ body = "key=hunter15&text={text}"
     fn a_password_in_place_of_its_file_is_none_that_is_shown() {
         let cleaned = configuration("[wallet]\npassword_file = \"hunter2\"").expect("TOML");
         assert!(!cleaned.contains("hunter"), "{cleaned}");
-        // Every key of the example is known, and nothing in it is a secret.
+        // Every key of the example is known, and none of its values is a secret.
         let uncommented = EXAMPLE.replace("\n#", "\n");
         let lines = uncommented.lines().filter(|line| {
             line.starts_with('[')

@@ -14,7 +14,6 @@ use crate::coin_option::{Access, CoinOption};
 use crate::system::now_ms;
 use crate::words::{ago, counted, duration, plain};
 
-/// Most addresses to ask for at once.
 const PAGE: u8 = 100;
 
 /// Which tokens.
@@ -58,7 +57,7 @@ pub(super) async fn execute(args: &ListTokensArgs, option: &CoinOption) -> anyho
     Ok(())
 }
 
-/// The tokens of an address, or those of them that a restored backup has brought back.
+/// Fetches the tokens of an address; with `is_restored`, only those restored from a backup.
 async fn tokens_of(
     client: &AdminClient,
     address: &str,
@@ -71,7 +70,7 @@ async fn tokens_of(
     Ok(tokens)
 }
 
-/// Every page of the addresses that have to do with tokens.
+/// Fetches all addresses that have or require tokens.
 async fn all_rules(client: &AdminClient) -> anyhow::Result<Vec<TokenRule>> {
     let mut rules = Vec::new();
     let mut question = paths::TOKEN_RULES.with("limit", PAGE);
@@ -85,7 +84,7 @@ async fn all_rules(client: &AdminClient) -> anyhow::Result<Vec<TokenRule>> {
     }
 }
 
-/// The tokens of every address that a restored backup has brought back.
+/// Fetches the tokens that were restored from a backup, for all addresses.
 async fn all_restored(client: &AdminClient) -> anyhow::Result<Vec<At<Tokens>>> {
     let mut restored = Vec::new();
     for rule in all_rules(client).await? {
@@ -97,7 +96,7 @@ async fn all_restored(client: &AdminClient) -> anyhow::Result<Vec<At<Tokens>>> {
     Ok(restored)
 }
 
-/// The tokens of an address for people.
+/// Formats the tokens of an address for display.
 fn token_list(tokens: &Tokens, now_ms: u64) -> String {
     let address = plain(&tokens.address);
     let mut text = match tokens.is_required {
@@ -134,7 +133,7 @@ fn token_list(tokens: &Tokens, now_ms: u64) -> String {
     text
 }
 
-/// Tokens that a restored backup has brought back, for people: those of each address.
+/// Formats the tokens that were restored from a backup, grouped by address.
 fn restored_list(restored: &[At<Tokens>], now_ms: u64) -> String {
     if restored.is_empty() {
         return "no token was restored from a backup\n".to_owned();
@@ -145,7 +144,7 @@ fn restored_list(restored: &[At<Tokens>], now_ms: u64) -> String {
            again\n"
 }
 
-/// The addresses that have to do with tokens, for people.
+/// Formats the addresses that have or require tokens.
 fn rule_list(rules: &[TokenRule]) -> String {
     if rules.is_empty() {
         return "no address has tokens or requires one\n".to_owned();

@@ -1,4 +1,4 @@
-//! The sections about SMS: what they may cost, and who sends them.
+//! The `[notifications.sms]` sections: cost limits and the provider.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! The sections of accounts, panel and notices, and the files with their secrets.
+//! Tests for the accounts, panel and notification sections and their secret files.
 
 use std::fs::{Permissions, set_permissions, write};
 use std::os::unix::fs::PermissionsExt;
@@ -46,7 +46,7 @@ fn port_and_encryption_of_mail_follow_from_each_other() {
     }
 }
 
-/// A section that the example has commented out.
+/// Returns a commented-out section of the example file, uncommented.
 fn of_example(name: &str) -> String {
     let (_, rest) = EXAMPLE.split_once(&format!("#[{name}]\n")).unwrap();
     let lines = rest.lines().take_while(|line| !line.is_empty() && !line.starts_with("#["));

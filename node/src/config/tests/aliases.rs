@@ -1,4 +1,5 @@
-//! Every former name of a key works in files and in the environment, and can be mixed with the current one.
+//! Tests that every alias works in files and in the environment, and can be mixed with current
+//! names.
 
 use std::path::Path;
 
@@ -12,7 +13,7 @@ const CLUSTER: &str = "address = \"a:1\"\ncertificates = \"c\"";
 const ACME: &str = "names = \"pool.example\"\nagrees_to_terms = true";
 const DNS: &str = "zone = \"pool.example\"\nname_servers = \"ns.pool.example\"";
 
-/// A renamed key, with two values of which the first is not the default.
+/// A renamed key with two sample values. The first differs from the default.
 struct Case {
     section: &'static str,
     alias: &'static str,
@@ -37,7 +38,7 @@ fn cases() -> impl Iterator<Item = Case> {
 }
 
 impl Case {
-    /// Each way to write the section and the key.
+    /// Returns every (section, key) spelling.
     fn spellings(&self) -> Vec<(&'static str, &'static str)> {
         let mut spellings = vec![(self.section, self.alias), (self.section, self.current)];
         if self.section == "notifications" {
@@ -47,7 +48,7 @@ impl Case {
     }
 }
 
-/// A valid file that ends with the section and these lines.
+/// Returns a valid file that ends with `section` and `lines`.
 fn file(section: &str, lines: &str) -> String {
     let (before, required) = match section {
         "cluster" => (String::new(), CLUSTER),
@@ -152,7 +153,7 @@ fn subsections_follow_the_alias_of_their_section() {
         assert_eq!(mail.host, "b.example");
         assert_eq!(mail.from, "pool@pool.example");
     }
-    // The key wins over its whole section, although its variable sorts first.
+    // The single key overrides the table for its section, although its variable sorts first.
     let variables = [
         ("RAFTPOOL__NOTICES__MAIL__HOST", "b.example"),
         ("RAFTPOOL__NOTIFICATIONS__MAIL", "{ host = \"a.example\", from = \"a@a.example\" }"),

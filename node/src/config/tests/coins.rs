@@ -1,4 +1,4 @@
-//! `[coins.NAME]`, with a simulated coin of 12 decimals.
+//! Tests for `[coins.NAME]`, using a simulated coin with 12 decimals.
 
 use std::path::Path;
 
@@ -14,7 +14,7 @@ const DEFAULTS: &str = "[stratum]\nlisten = [\"0.0.0.0:5177\"]\nminimum_difficul
 const WALLET: &str = "[coins.simcoin.wallet]\nurl = \"127.0.0.1:1\"\nusername = \"u\"\n\
                       password_file = \"secret\"\n";
 
-/// A valid file with the coin, followed by `more`.
+/// Returns a valid file with the coin, followed by `more`.
 fn file(more: &str) -> String {
     let coin = Coin {
         name: "simcoin".into(),

@@ -1,12 +1,12 @@
-//! Goal: a file that people have typed and editors have saved is understood, or the answer names the
-//! cause in an operator's words.
+//! Tests that common variations in syntax and encoding are either accepted or rejected with a clear
+//! error.
 
 use std::path::Path;
 
 use super::{MINIMAL, check_error, parse};
 use crate::config::{Config, LogFormat};
 
-/// The file with other lines at its end.
+/// Returns the minimal file, followed by `lines`.
 fn with(lines: &str) -> String {
     format!("{MINIMAL}{lines}\n")
 }
@@ -259,7 +259,7 @@ fn a_password_is_read_as_it_was_meant_or_named() {
     for form in forms {
         assert_eq!(read(form), ("hush".to_owned(), Vec::new()), "{form:?}");
     }
-    // It may be the password's, so it stays, and is told.
+    // The space may be part of the password, so it is kept and causes a warning.
     let (password, doubts) = read(b"hush \n");
     assert_eq!(password, "hush ");
     assert!(

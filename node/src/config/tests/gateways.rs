@@ -1,4 +1,4 @@
-//! The sections of the payment providers, and their check in `doctor`.
+//! Tests for the payment provider sections and their `doctor` check.
 
 use std::path::Path;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Sections that name a directory or a bucket, using `[backup.remote]`.
+//! Tests for directory and bucket locations, using `[backup.remote]`.
 
 use std::path::Path;
 

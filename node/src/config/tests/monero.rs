@@ -1,4 +1,4 @@
-//! `[coins.monero]`
+//! Tests for `[coins.monero]`.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use raftpool_monero_chain::regtest;
 use super::{EXAMPLE, MINIMAL, check_error, parse};
 use crate::config::{CoinConfig, Config};
 
-/// A valid file with the coin, followed by `more`.
+/// Returns a valid file with the coin, followed by `more`.
 fn file(more: &str) -> String {
     format!(
         "{MINIMAL}[coins.monero.pool]\nnetwork = \"Regtest\"\naddress = \" {}\"\n\

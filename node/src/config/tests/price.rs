@@ -1,4 +1,4 @@
-//! The `[price]` section.
+//! Tests for the `[price]` section.
 
 use super::{EXAMPLE, MINIMAL, check_error, parse};
 

@@ -1,7 +1,8 @@
-//! The answer to the authority's question over HTTP, which asks whichever node the name points to.
+//! Responds to ACME HTTP challenges, which can reach any node that the domain resolves to.
 //!
-//! It consists of the question and the account's thumbprint, so a node that knows the account can
-//! answer every one. That gives nothing away: only who has the account's key can use the proof.
+//! The response is the token plus the account's thumbprint, so a node that knows the account can
+//! respond to every token. This is safe, because only the holder of the account key can use the
+//! proof.
 
 use std::sync::Arc;
 
@@ -13,10 +14,9 @@ use axum::routing::get;
 
 use super::shared::Shared;
 
-/// Longest question; those of today have 43 characters.
+/// Maximum token length. Current tokens have 43 characters.
 const TOKEN_BYTES_MAX: usize = 128;
 
-/// The path that authorities ask.
 pub(crate) fn router(shared: Arc<Shared>) -> Router {
     Router::new().route("/.well-known/acme-challenge/{token}", get(answer)).with_state(shared)
 }

@@ -1,4 +1,4 @@
-//! One order of a certificate, from the account to the text that is kept.
+//! The steps of an ACME order, from the account to the issued certificate.
 
 use std::time::Duration;
 
@@ -13,18 +13,15 @@ use super::shared::{self, account_text};
 use super::transport::Transport;
 use crate::config::{AcmeSection, Proof};
 
-/// What authorities call an account that they do not know (RFC 8555, 6.7).
+/// Problem type for an account that the CA does not know (RFC 8555, section 6.7).
 const NO_SUCH_ACCOUNT: &str = "urn:ietf:params:acme:error:accountDoesNotExist";
-/// How long the authority may take to look at the names, and then to sign.
+/// Polling schedule and timeout for validation, and again for issuance.
 const PATIENCE: RetryPolicy = RetryPolicy::new()
     .initial_delay(Duration::from_millis(500))
     .backoff(1.5)
     .timeout(Duration::from_secs(120));
 
-/// The account that the pool has, if it is one of this authority.
-///
-/// # Errors
-/// When it cannot be used, or the authority does not answer.
+/// Loads the stored account, or returns `None` if there is none for the configured CA.
 pub(super) async fn known_account(
     section: &AcmeSection,
     transport: &Transport,
@@ -43,10 +40,7 @@ pub(super) async fn known_account(
     Ok(Some(account))
 }
 
-/// A new account at the authority, and the text that it is kept as.
-///
-/// # Errors
-/// When the authority gives none.
+/// Registers a new account, and returns it with its serialized form.
 pub(super) async fn new_account(
     section: &AcmeSection,
     transport: &Transport,
@@ -66,7 +60,7 @@ pub(super) async fn new_account(
     Ok((account, text))
 }
 
-/// Whether the authority refused because it does not know the account any more.
+/// Returns whether the CA rejected a request because it no longer knows the account.
 pub(super) fn is_account_gone(error: &anyhow::Error) -> bool {
     match error.downcast_ref::<Error>() {
         Some(Error::Api(problem)) => problem.r#type.as_deref() == Some(NO_SUCH_ACCOUNT),
@@ -74,11 +68,8 @@ pub(super) fn is_account_gone(error: &anyhow::Error) -> bool {
     }
 }
 
-/// Begins an order for the pool's names. Gives what the name servers have to answer before it goes on;
-/// nothing when the authority asks over HTTP, where the account alone says the answer.
-///
-/// # Errors
-/// When the authority refuses.
+/// Creates an order for the pool's names. Also returns the TXT records that must be published
+/// before validation. HTTP challenges need none, because the account determines their response.
 pub(super) async fn begin(
     section: &AcmeSection,
     account: &Account,
@@ -94,10 +85,10 @@ pub(super) async fn begin(
     Ok((order, texts))
 }
 
-/// Has the authority look at the names, and sign. Gives the certificate with its chain and key.
+/// Completes validation and issuance, and returns the certificate chain and private key as PEM.
 ///
 /// # Errors
-/// When the authority does not believe the names, refuses, or takes too long.
+/// Fails if validation fails, or if the CA rejects a request or times out.
 pub(super) async fn finish(section: &AcmeSection, mut order: Order) -> anyhow::Result<String> {
     let kind = match section.proof {
         Proof::Http => ChallengeType::Http01,
@@ -138,8 +129,9 @@ async fn texts(order: &mut Order) -> anyhow::Result<Vec<ChallengeText>> {
 /// Requests validation of all names, and returns whether the CA has validated them.
 async fn validate(order: &mut Order, kind: &ChallengeType) -> anyhow::Result<bool> {
     if let Err(error) = prove(order, kind).await {
-        // A CA can finish a validation before it responds to the request for it. instant-acme returns
-        // the failed challenge's error like a rejected request; only the order's status tells which.
+        // A CA can finish a validation before it responds to the request for it. instant-acme then
+        // returns the failed challenge's error as if the request were rejected, and only the
+        // order's status distinguishes the two.
         return match order.refresh().await {
             Ok(state) if state.status == OrderStatus::Invalid => Ok(false),
             _ => Err(error),
@@ -152,7 +144,7 @@ async fn validate(order: &mut Order, kind: &ChallengeType) -> anyhow::Result<boo
     }
 }
 
-/// Lets the authority ask.
+/// Marks each pending challenge as ready for validation.
 async fn prove(order: &mut Order, kind: &ChallengeType) -> anyhow::Result<()> {
     let mut authorizations = order.authorizations();
     while let Some(authorization) = authorizations.next().await {
@@ -170,12 +162,12 @@ async fn prove(order: &mut Order, kind: &ChallengeType) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What the authority says of the names that it does not believe.
+/// Collects the CA's errors for the names that failed validation.
 async fn doubts(order: &mut Order) -> String {
     let mut doubts = Vec::new();
     let mut authorizations = order.authorizations();
     while let Some(Ok(mut authorization)) = authorizations.next().await {
-        // What was read at the beginning says nothing of it.
+        // The cached state predates the validation.
         let Ok(state) = authorization.refresh().await else {
             continue;
         };

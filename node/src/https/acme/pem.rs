@@ -1,4 +1,4 @@
-//! A certificate with its chain and key in one text, and for what and until when it is good.
+//! Parses a PEM bundle of certificate chain and key, and checks its names and validity period.
 
 use anyhow::{Context, ensure};
 use tokio_rustls::rustls::client::verify_server_name;
@@ -9,7 +9,6 @@ use tokio_rustls::rustls::server::ParsedCertificate;
 use tokio_rustls::rustls::sign::CertifiedKey;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
-/// A certificate that was issued.
 pub(super) struct Issued {
     pub(super) certificate: CertificateDer<'static>,
     pub(super) from_ms: u64,
@@ -17,10 +16,7 @@ pub(super) struct Issued {
 }
 
 impl Issued {
-    /// Of a text in PEM.
-    ///
-    /// # Errors
-    /// When it lacks a certificate or its key.
+    /// Parses a PEM bundle. Fails unless it has a certificate and the matching key.
     pub(super) fn read(pem: &str) -> anyhow::Result<Self> {
         let chain = CertificateDer::pem_slice_iter(pem.as_bytes());
         let chain: Vec<_> = chain.collect::<Result<_, _>>().context("invalid certificate")?;
@@ -37,25 +33,25 @@ impl Issued {
         Ok(Self { certificate, from_ms, until_ms })
     }
 
-    /// Whether browsers take it for every one of these names.
+    /// Returns whether the certificate is valid for all of `names`.
     pub(super) fn is_for(&self, names: &[String]) -> bool {
         let Ok(certificate) = ParsedCertificate::try_from(&self.certificate) else {
             return false;
         };
         names.iter().all(|name| {
-            // One of those that a wildcard is for stands for all of them.
+            // A wildcard is checked through one sample name that it matches.
             let name = ServerName::try_from(name.replacen('*', "any", 1));
             name.is_ok_and(|name| verify_server_name(&certificate, &name).is_ok())
         })
     }
 
-    /// When a third of its life is left.
+    /// Returns the time at which a third of the lifetime remains.
     pub(super) fn old_at_ms(&self) -> u64 {
         self.until_ms - (self.until_ms - self.from_ms) / 3
     }
 }
 
-/// From when until when it is good.
+/// Returns the start and end of the validity period.
 fn times_of(certificate: &CertificateDer<'_>) -> anyhow::Result<(u64, u64)> {
     let (_, parsed) = X509Certificate::from_der(certificate)?;
     let in_ms = |seconds: i64| u64::try_from(seconds).unwrap_or(0).saturating_mul(1_000);
@@ -69,7 +65,7 @@ pub(super) mod tests {
 
     use super::*;
 
-    /// One that is good for three years, from the first day of `year` on.
+    /// Creates a bundle that is valid for three years from January 1 of `year`.
     pub(in super::super) fn made(names: &[&str], year: i32) -> String {
         let names: Vec<_> = names.iter().map(|name| (*name).to_owned()).collect();
         let mut params = CertificateParams::new(names).unwrap();

@@ -1,4 +1,4 @@
-//! When the leader orders a certificate: when the present one is old, and not too often.
+//! Schedules certificate orders: renewal times and backoff.
 
 use std::time::Duration;
 
@@ -6,17 +6,16 @@ use tokio::time::Instant;
 
 use super::pem::Issued;
 
-/// How long the leader waits after a first failure, and at most; Let's Encrypt takes five failures an
-/// hour.
+/// Initial and maximum backoff after a failure. Let's Encrypt allows five failures per hour.
 const PAUSE_FIRST: Duration = Duration::from_secs(5 * 60);
 const PAUSE_MAX: Duration = Duration::from_secs(12 * 3_600);
-/// Time after an order that went well, whatever the certificate says of itself; half the life of one
-/// that is good for less than two hours.
+/// Minimum delay after a successful order, even if the new certificate is already due. Capped at
+/// half the certificate's lifetime.
 const PAUSE_AFTER_SUCCESS: Duration = Duration::from_secs(3_600);
-/// How often the authority is asked when it wants the certificate to be renewed.
+/// How long the CA's suggested renewal time is cached.
 const ADVICE_INTERVAL: Duration = Duration::from_secs(6 * 3_600);
 
-/// When the leader may order again, and when it should.
+/// Tracks when the leader may order again, and when renewal is due.
 #[derive(Default)]
 pub(super) struct Plan {
     not_before: Option<Instant>,
@@ -24,7 +23,7 @@ pub(super) struct Plan {
     advice: Option<Advice>,
 }
 
-/// When the authority wants a certificate to be renewed.
+/// The cached renewal time of one certificate.
 struct Advice {
     of_certificate_until_ms: u64,
     renew_at_ms: u64,
@@ -32,13 +31,13 @@ struct Advice {
 }
 
 impl Plan {
-    /// Whether nothing is to be ordered yet; `refused_until` is what the authority said.
+    /// Returns whether orders are paused by the backoff or by the CA's `retry_after`.
     pub(super) fn is_pausing(&self, refused_until: Option<Instant>) -> bool {
         let until = self.not_before.max(refused_until);
         until.is_some_and(|until| Instant::now() < until)
     }
 
-    /// When the authority wants this certificate to be renewed, if it was asked lately.
+    /// Returns the cached renewal time for this certificate, if it is still fresh.
     pub(super) fn advised_ms(&self, issued: &Issued) -> Option<u64> {
         let is_good = |advice: &Advice| {
             advice.of_certificate_until_ms == issued.until_ms && Instant::now() < advice.good_until
@@ -47,7 +46,7 @@ impl Plan {
         Some(advice.renew_at_ms)
     }
 
-    /// Keeps what the authority said of a certificate, which is never later than we would renew it.
+    /// Caches and returns the CA's suggested renewal time, capped at the default renewal time.
     pub(super) fn advise(&mut self, issued: &Issued, renew_at_ms: u64) -> u64 {
         let renew_at_ms = renew_at_ms.min(issued.old_at_ms());
         self.advice = Some(Advice {
@@ -64,7 +63,7 @@ impl Plan {
         self.not_before = Some(Instant::now() + PAUSE_AFTER_SUCCESS.min(half_life));
     }
 
-    /// Says for how long nothing is ordered now.
+    /// Records a failure and returns the backoff.
     pub(super) fn failed(&mut self) -> Duration {
         let pause = PAUSE_FIRST.saturating_mul(2_u32.saturating_pow(self.failures));
         let pause = pause.min(PAUSE_MAX);

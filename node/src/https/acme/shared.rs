@@ -1,5 +1,5 @@
-//! What the nodes of one name have in common: the account at the authority and the certificate, each
-//! in a private file of the data directory. They are in no book, so no backup and no export has them.
+//! Stores the ACME account and certificate that the nodes share, each in a private file in the data
+//! directory. They are not in the ledger, so backups and exports never contain them.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -19,26 +19,26 @@ use crate::files::WholeFile;
 
 const ACCOUNT_FILE: &str = "api-account.json";
 
-/// The account as it is kept.
+/// The stored form of an ACME account.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Account {
-    /// What the authority's questions are answered with, whatever they are (RFC 8555, 8.1).
+    /// The key thumbprint that is part of every challenge response (RFC 8555, section 8.1).
     pub(super) thumbprint: String,
-    /// What the library needs to go on with it, the key included.
+    /// The `instant_acme` credentials, including the private key.
     pub(super) credentials: serde_json::Value,
 }
 
-/// The two files, and what is answered from them.
+/// The account and certificate files, and the current challenge responses.
 pub(crate) struct Shared {
     directory: PathBuf,
     thumbprint: RwLock<Option<String>>,
     texts: watch::Sender<Vec<ChallengeText>>,
-    /// Whoever changes the files does so alone.
+    /// Serializes changes to the files.
     turn: Mutex<()>,
 }
 
 impl Shared {
-    /// Of a data directory. Blocks.
+    /// Opens the store in a data directory. Blocks.
     pub(crate) fn open(directory: &Path) -> Self {
         let shared = Self {
             directory: directory.to_owned(),
@@ -50,12 +50,12 @@ impl Shared {
         shared
     }
 
-    /// What the authority is answered with over HTTP, once there is an account.
+    /// Returns the thumbprint for HTTP challenges, once an account exists.
     pub(super) fn thumbprint(&self) -> Option<String> {
         self.thumbprint.read().clone()
     }
 
-    /// What the name server answers the authority with.
+    /// Subscribes to the TXT records for DNS challenges.
     pub(crate) fn texts(&self) -> watch::Receiver<Vec<ChallengeText>> {
         self.texts.subscribe()
     }
@@ -64,7 +64,7 @@ impl Shared {
         self.texts.send_replace(texts);
     }
 
-    /// What there is; a file that cannot be read is none. Blocks.
+    /// Reads both files, treating an unreadable one as empty. Blocks.
     pub(super) fn held(&self) -> SiteCertificate {
         let read = |name| std::fs::read_to_string(self.directory.join(name));
         SiteCertificate {
@@ -81,11 +81,11 @@ impl Shared {
         Issued::read(&self.held().certificate).ok()
     }
 
-    /// Keeps what another node has, as far as it is better: the newer certificate, and the account when
-    /// there is none, or always when it `is_from_leader`, who orders with it. Blocks.
+    /// Merges another node's state. The newer certificate wins. The account is adopted if this node
+    /// has none, or if it comes from the leader, which orders with it. Blocks.
     ///
     /// # Errors
-    /// When a file cannot be written, or what was sent is none of both.
+    /// Fails if a file cannot be written, or if the account or certificate is invalid.
     pub(super) fn merge(
         &self,
         other: &SiteCertificate,
@@ -111,10 +111,7 @@ impl Shared {
         Ok(())
     }
 
-    /// Answers the leader. Blocks.
-    ///
-    /// # Errors
-    /// In words, when what it sent cannot be kept.
+    /// Handles the leader's synchronization request. Blocks.
     pub(crate) fn answer(
         &self,
         request: SiteCertificateRequest,
@@ -139,7 +136,7 @@ impl Shared {
     }
 }
 
-/// By which two nodes see that they have the same.
+/// Returns the digest with which two nodes compare their state.
 pub(super) fn digest_of(held: &SiteCertificate) -> Vec<u8> {
     let mut digest = Sha256::new();
     digest.update(&held.account);
@@ -148,10 +145,6 @@ pub(super) fn digest_of(held: &SiteCertificate) -> Vec<u8> {
     digest.finalize().to_vec()
 }
 
-/// What a new account is kept as.
-///
-/// # Errors
-/// When the credentials cannot be written down.
 pub(super) fn account_text(
     thumbprint: &str,
     credentials: &instant_acme::AccountCredentials,

@@ -1,5 +1,5 @@
-//! HTTPS to the authority, for a library that leaves that to us: a connection for each request, with
-//! bounds, by the client that notices use.
+//! The HTTPS client for `instant_acme`. It uses the same client as notifications, with limits and
+//! one connection per request.
 
 use std::path::Path;
 use std::pin::Pin;
@@ -15,24 +15,21 @@ use parking_lot::Mutex;
 use raftpool_notify::http::{Authorities, Client};
 use tokio::time::Instant;
 
-/// Longest wait for one answer.
+/// Timeout for one request.
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// Longest time that an authority can send us away for.
+/// Upper limit for the CA's `Retry-After`.
 const PAUSE_MAX_S: u64 = 86_400;
 
-/// The way to the authority.
 #[derive(Clone)]
 pub(super) struct Transport {
     client: Client,
-    /// Until when it does not want to be asked again.
+    /// The end of the CA's latest `Retry-After` period.
     pause: Arc<Mutex<Option<Instant>>>,
 }
 
 impl Transport {
-    /// Trusts the authorities in `file`, or those that the system trusts. Blocks.
-    ///
-    /// # Errors
-    /// When there are none.
+    /// Creates a client that trusts the CAs in `file`, or else the system's. Fails if there are
+    /// none. Blocks.
     pub(super) fn new(file: Option<&Path>) -> anyhow::Result<Self> {
         let read = |file: &Path| {
             std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))
@@ -44,7 +41,7 @@ impl Transport {
         })
     }
 
-    /// Until when the authority does not want to be asked again, if it has said so.
+    /// Returns the end of the CA's latest `Retry-After` period, if any.
     pub(super) fn pause_until(&self) -> Option<Instant> {
         *self.pause.lock()
     }
@@ -84,8 +81,8 @@ impl HttpClient for Transport {
     }
 }
 
-/// For how long a refusal wants not to be followed by another question. What is only not ready yet
-/// says so too, and is asked again by the library.
+/// Returns the `Retry-After` delay of a 429 or 503 response. Pending resources also send the
+/// header, but the library polls those itself.
 fn pause_in(response: &Response<Bytes>) -> Option<Duration> {
     let is_refusal = matches!(
         response.status(),

@@ -1,4 +1,5 @@
-//! Ties the API, which sends codes, links and tests while somebody waits, to the ways of notices.
+//! Connects the API to the notification transports, for the codes, links and test messages that it
+//! sends during a request.
 
 use std::sync::Arc;
 

@@ -1,5 +1,6 @@
-//! Hands leadership to a voter that has the accounts key while this node leads without it: only the
-//! leader sends notifications. A node with the key never hands over, so leadership cannot flap.
+//! Transfers leadership to a voter that has the accounts key if this node leads without it, because
+//! only the leader sends notifications. A node that has the key never transfers, so leadership
+//! cannot flap.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,8 +13,8 @@ use tokio::sync::watch;
 
 use super::keys::{KEY_FAULT, KeyFit};
 
-/// Between two checks. Longer than a node takes to check its own key, so that a successor's report is
-/// not older than the reason to hand over.
+/// Interval between checks. It exceeds the interval at which a node checks its own key, so that a
+/// successor's report is never older than the reason for the transfer.
 const INTERVAL: Duration = Duration::from_secs(7);
 
 /// Never returns.

@@ -1,4 +1,4 @@
-//! Whether this node's keys open what the books have sealed.
+//! Checks whether this node's keys can decrypt the secrets in the ledger.
 
 use std::collections::BTreeSet;
 
@@ -7,23 +7,24 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
 use raftpool_secrets::Keyring;
 
-/// The name of the fault of a node that lacks a key.
+/// Fault kind for a node that is missing a key.
 pub(crate) const KEY_FAULT: &str = "accounts_key";
 
-/// Accounts among which secrets are opened on trial, at every look.
+/// Number of accounts whose secrets are test-decrypted in each check.
 const TRIAL_USERS: usize = 32;
 
-/// How the keys fit. By default nothing is known: no alarm, and nothing is sent.
+/// The result of the key check. The default means unknown: no alarm is raised and nothing is sent.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(in crate::node) struct KeyFit {
-    /// What is wrong, and what would help.
+    /// The problem and its fix.
     pub(in crate::node) trouble: Option<String>,
-    /// One key of the books is enough: after a key is lost for good, newer accounts still get notices.
+    /// Whether notifications may be sent. One valid key is enough, so that newer accounts still get
+    /// notifications after a key is permanently lost.
     pub(in crate::node) may_send: bool,
 }
 
 impl KeyFit {
-    /// Compares. A node without a vote never sends, and may be kept without keys on purpose.
+    /// Checks `keys` against the ledger. A learner never sends, and may deliberately have no keys.
     pub(in crate::node) fn of(
         view: &LedgerView<'_>,
         keys: Option<&Keyring>,

@@ -1,5 +1,5 @@
-//! Runs the sending of notices while this node's keys are those of the books, and tells it what only
-//! the program knows.
+//! Runs the notification service while this node's keys match the ledger, and provides it with
+//! node-level information.
 
 use std::sync::Arc;
 
@@ -18,17 +18,18 @@ use super::NodeAccounts;
 use super::keys::KeyFit;
 use crate::system::SystemClock;
 
-/// What notices are sent with.
+/// The dependencies of the notification service.
 pub(in crate::node) struct Notifier {
     pub(in crate::node) accounts: NodeAccounts,
     pub(in crate::node) cluster: Arc<dyn Cluster>,
-    /// One for each coin that this node is configured for, beginning with the default coin.
+    /// One entry per coin, starting with the default coin.
     pub(in crate::node) controls: Vec<(CoinId, Arc<dyn ClusterControl>)>,
     pub(in crate::node) metrics: Metrics,
 }
 
 impl Notifier {
-    /// Until `stop`. What is due while the keys do not fit stays in the books, for a leader whose do.
+    /// Runs until `stop` is cancelled. While the keys do not match, due notifications stay in the
+    /// ledger for a leader whose keys do.
     pub(in crate::node) async fn run(
         self,
         mut fit: watch::Receiver<KeyFit>,
@@ -63,7 +64,7 @@ impl Notifier {
     }
 }
 
-/// Waits until the keys allow sending, or forbid it; `false` when the node stops instead.
+/// Waits until the key status equals `may_send`. Returns `false` if the node stops first.
 async fn comes_to(
     fit: &mut watch::Receiver<KeyFit>,
     may_send: bool,
@@ -71,7 +72,7 @@ async fn comes_to(
 ) -> bool {
     let waiting = async { fit.wait_for(|fit| fit.may_send == may_send).await.is_ok() };
     let has_come = stop.run_until_cancelled(waiting).await == Some(true);
-    // The last value stays when nobody looks at the keys any more.
+    // The channel keeps its last value after the sender is dropped, so check that it is still open.
     has_come && fit.has_changed().is_ok()
 }
 
@@ -80,7 +81,7 @@ impl Host for Notifier {
         Box::pin(async move {
             let mut status = self.control(coin.params.id)?.status().await;
             if !coin.params.id.is_default() {
-                // Leaves out what concerns the nodes, which is reported for the default coin.
+                // Exclude node-level findings, which are reported for the default coin.
                 let own = std::mem::take(&mut status.findings);
                 judge_coins(&mut status, vec![(Coin::default(), Vec::new()), (coin, own)]);
             }

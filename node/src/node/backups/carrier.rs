@@ -1,8 +1,8 @@
-//! Copying backups off the host: to `[backup.remote]`, and with `backup.copy_command`.
+//! Copies backups off the host, to `[backup.remote]` and with `backup.copy_command`.
 //!
 //! Each destination independently receives the newest backup, and a failed copy is retried until it
 //! succeeds or there is a newer backup. The newest backup is copied again after a restart, which
-//! transfers only what the destination lacks.
+//! transfers only the data that the destination lacks.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -23,21 +23,18 @@ use crate::config::Config;
 use crate::system::now_ms;
 use crate::words::chain_of;
 
-/// Between two tries.
 const RETRY_INTERVAL: Duration = Duration::from_secs(60);
-/// Longest time one copy may take.
 const COPY_TIMEOUT: Duration = Duration::from_secs(3_600);
-/// The end of what a program complains of that is logged.
+/// Maximum number of trailing bytes of the command's standard error that are logged.
 const COMPLAINT_BYTES_MAX: usize = 1_000;
 
-/// A backup that is to be brought elsewhere.
+/// A backup to be copied off the host.
 #[derive(Debug, Clone)]
 pub(super) struct Load {
-    /// Its directory.
+    /// The backup's directory.
     pub(super) path: PathBuf,
-    /// Its name.
     pub(super) name: String,
-    /// When it was made, in milliseconds since the Unix epoch.
+    /// Creation time in milliseconds since the Unix epoch.
     pub(super) made_at_ms: u64,
 }
 
@@ -46,7 +43,7 @@ enum Destination {
     Remote { config: Arc<Config>, identity: Identity, keep: usize },
 }
 
-/// Brings the newest backup elsewhere.
+/// Copies the newest backup to each destination.
 pub(super) struct Carrier {
     destinations: Vec<Destination>,
     /// For each destination, the creation time of the newest backup that it has received.
@@ -57,9 +54,6 @@ pub(super) struct Carrier {
 
 impl Carrier {
     /// Registers the metrics, which stay 0 without a destination.
-    ///
-    /// # Errors
-    /// When they are registered already.
     pub(super) fn new(
         config: &Config,
         identity: Identity,
@@ -97,7 +91,7 @@ impl Carrier {
         })
     }
 
-    /// Brings the newest backup elsewhere, again and again, until nobody makes any more.
+    /// Copies each new backup until the sender of `newest` is dropped.
     pub(super) async fn run(self, newest: watch::Receiver<Option<Load>>) {
         let mut copies = Vec::new();
         for destination in 0..self.destinations.len() {
@@ -131,7 +125,7 @@ impl Carrier {
             Ok(()) => {
                 let mut copied_at_ms = self.copied_at_ms.lock();
                 copied_at_ms[destination] = load.made_at_ms;
-                // One destination must not hide that the other is behind.
+                // Report the oldest, so that one destination cannot hide that another is behind.
                 let oldest_s = copied_at_ms.iter().min().map_or(0, |at_ms| at_ms / 1_000);
                 self.copied_timestamp.set(oldest_s.cast_signed());
                 tracing::info!(name = load.name, "backup copied off the host");
@@ -184,7 +178,7 @@ async fn run_command(command: &[String], load: &Load) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A word of the command with the backup filled in, whose path need not be text.
+/// Substitutes `{path}` and `{name}` in a command argument. The path need not be UTF-8.
 fn filled(word: &str, load: &Load) -> OsString {
     let mut filled = OsString::new();
     for (number, part) in word.split("{path}").enumerate() {

@@ -1,4 +1,4 @@
-//! Where a miner's workers are connected from, collected from all nodes for the admin panel.
+//! Collects the source addresses of a miner's workers from all nodes, for the admin panel.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -19,9 +19,9 @@ use super::{ClusterAdmin, REPORT_TIMEOUT};
 use crate::coins::{AskPeers, CoinPeers};
 use crate::node::coin::NodeCoin;
 
-/// Maximum number of workers in a response, whatever the request says.
+/// Maximum number of workers in a response, regardless of the request.
 const WORKERS_MAX: usize = 200;
-/// Maximum number of IP addresses of one worker in a response.
+/// Maximum number of IP addresses per worker in a response.
 const SOURCES_MAX: usize = 10;
 
 impl ClusterAdmin {
@@ -69,7 +69,7 @@ pub(super) fn own_connections(
     summarize(sessions.map(|it| (it.worker, it.remote.ip())), request)
 }
 
-/// `None` if the node is unreachable or does not know the request.
+/// Returns `None` if the node is unreachable or does not support the request.
 async fn connections_of(
     peers: &CoinPeers,
     node_id: u64,

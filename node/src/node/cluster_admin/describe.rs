@@ -1,4 +1,4 @@
-//! From what the members say of themselves to what operators are told of them.
+//! Converts the members' statuses and reports to the API's node descriptions.
 
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::cluster::{ClusterNode, Endpoint, PublicFacts};
@@ -6,7 +6,7 @@ use raftpool_api::dto::names::{DrainPhaseName, SchemeName};
 use raftpool_proto::node::{MinerEndpoint, NodeReport, PublicFacts as PublicReport};
 use raftpool_raft::{Member, NodeStatus};
 
-/// A member, with as much as it has said.
+/// Describes a member, using whichever of its status and report are available.
 pub(super) fn describe(
     member: Member,
     status: Result<NodeStatus, String>,
@@ -81,7 +81,7 @@ fn add_report(node: &mut ClusterNode, report: NodeReport) {
     let drain_phase = Some(report.drain_phase).filter(|phase| !phase.is_empty());
     node.drain_phase = drain_phase.map(DrainPhaseName::from);
     node.public = report.public.map(public_facts);
-    // An older program has none.
+    // Older versions do not send this field.
     node.vitals = serde_json::from_str(&report.vitals_json).ok();
     if !report.serving {
         node.errors.push(report.waiting_reason);
@@ -95,7 +95,8 @@ fn public_facts(public: PublicReport) -> PublicFacts {
         Some(Endpoint {
             protocol: endpoint.protocol.into(),
             host: given(endpoint.host),
-            // A port that is none is of a program that this one does not understand.
+            // Skip an endpoint with an invalid port, which can only come from an incompatible
+            // version.
             port: u16::try_from(endpoint.port).ok()?,
             encryption: endpoint.encryption.into(),
             starting_difficulty: endpoint.starting_difficulty.into(),

@@ -1,4 +1,4 @@
-//! The status of the cluster for each coin, from one round of requests to the members.
+//! Builds each coin's cluster status from one round of requests to the members.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,17 +22,18 @@ use crate::node::coin::NodeCoin;
 use crate::node::facts::waiting_for;
 use crate::system::now_ms;
 
-/// Has an entry for every supported coin. Each describes the nodes as a whole and that coin on them.
+/// The cluster status of every supported coin. Each covers the nodes as a whole and that coin on
+/// them.
 pub(in crate::node) type Statuses = Arc<BTreeMap<CoinId, ClusterStatus>>;
 
-/// The cluster as the API of one coin sees it.
+/// The cluster control for one coin's API.
 pub(in crate::node) struct CoinControl {
     pub(in crate::node) admin: Arc<ClusterAdmin>,
     pub(in crate::node) coin: Arc<NodeCoin>,
 }
 
 impl ClusterAdmin {
-    /// The statuses as of about a second ago at most.
+    /// Returns the statuses, cached for up to about a second.
     pub(in crate::node) async fn statuses(&self) -> Statuses {
         let mut newest = self.newest.lock().await;
         if let Some((at, statuses)) = &*newest
@@ -45,7 +46,7 @@ impl ClusterAdmin {
         statuses
     }
 
-    /// The statuses as of now.
+    /// Queries all members, bypassing and updating the cache.
     pub(in crate::node) async fn look_again(&self) -> Statuses {
         let mut newest = self.newest.lock().await;
         let statuses = self.survey().await;
@@ -129,7 +130,7 @@ impl ClusterControl for CoinControl {
     }
 }
 
-/// The part of a node's report that describes a coin.
+/// Extracts one coin's part of a node's report.
 fn report_for(coin: &NodeCoin, report: &Result<NodeReport, String>) -> Result<NodeReport, String> {
     let report = report.as_ref().map_err(String::clone)?;
     if coin.id.is_default() {
@@ -139,7 +140,8 @@ fn report_for(coin: &NodeCoin, report: &Result<NodeReport, String>) -> Result<No
     own.ok_or_else(|| format!("the node's version does not support {}", coin.name()))
 }
 
-/// A node without the coin's section is no problem as long as another node serves the coin's miners.
+/// Evaluates a coin's health. A node without the coin's section is not a problem as long as another
+/// node serves the coin's miners.
 fn judge_coin(cluster: &mut ClusterStatus, coin: &NodeCoin, unconfigured: &[u64]) {
     let set_serving = |nodes: &mut [ClusterNode], serving: bool| {
         for node in nodes.iter_mut().filter(|it| unconfigured.contains(&it.id)) {
@@ -148,7 +150,7 @@ fn judge_coin(cluster: &mut ClusterStatus, coin: &NodeCoin, unconfigured: &[u64]
     };
     let is_served = cluster.nodes.iter().any(|node| node.serving);
     set_serving(&mut cluster.nodes, is_served);
-    // A ledger that cannot be read is a finding of its own.
+    // An unreadable ledger has its own finding.
     let paused = read(&*coin.cluster, |state| LedgerView::new(state).payouts_paused());
     judge(cluster, paused.ok().flatten().as_deref(), now_ms());
     set_serving(&mut cluster.nodes, false);

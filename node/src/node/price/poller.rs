@@ -14,9 +14,9 @@ use super::source;
 use super::sources::Sources;
 use crate::config::PriceSection;
 
-/// Time limit for one source.
+/// Timeout for one source.
 const SOURCE_TIMEOUT: Duration = Duration::from_secs(10);
-/// The longest wait after a failed poll.
+/// Maximum delay after a failed poll.
 const RETRY_INTERVAL: Duration = Duration::from_secs(60);
 
 pub(crate) struct Poller {
@@ -42,7 +42,8 @@ impl Poller {
         })
     }
 
-    /// Requests every source, and returns the agreed price in billionths or why there is none.
+    /// Queries every source, and returns the agreed price in billionths or the reason why there is
+    /// none.
     pub(crate) async fn query(&mut self, now_ms: u64, prices: &Prices) -> Result<u64, String> {
         let oldest_ms = now_ms.saturating_sub(self.config.lifetime_ms);
         let requests: Vec<_> = (self.config.source.iter())
@@ -52,7 +53,7 @@ impl Poller {
         self.sources.update(&results, now_ms, prices)
     }
 
-    /// The sources that have been faulty since `since_ms` or earlier, each with its problem.
+    /// Describes the sources that have been faulty since `since_ms` or earlier.
     pub(crate) fn faulty_sources(&self, since_ms: u64) -> Option<String> {
         let faulty = self.sources.faulty(since_ms);
         (!faulty.is_empty()).then(|| format!("faulty price sources ({})", faulty.join("; ")))

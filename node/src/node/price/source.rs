@@ -14,7 +14,7 @@ use crate::config::PriceSource;
 /// Unix times below this are in seconds: it is the year 5138 in seconds, and 1973 in milliseconds.
 const SECONDS_MAX: u64 = 100_000_000_000;
 
-/// The source's price in billionths, unless the source dates it before `oldest_ms`.
+/// Fetches the source's price in billionths. Fails if its timestamp is before `oldest_ms`.
 pub(super) async fn fetch(
     client: &Client,
     source: &PriceSource,
@@ -51,7 +51,7 @@ fn extract(body: &[u8], source: &PriceSource, oldest_ms: u64) -> Result<u64, Str
         .ok_or_else(|| format!("no valid price at `{}`", source.pointer))
 }
 
-/// The text of the value at an RFC 6901 pointer, without quotation marks.
+/// Returns the unquoted text of the value at an RFC 6901 pointer.
 ///
 /// `serde_json::Value` would convert a number to floating point.
 fn text_at<'a>(root: &'a RawValue, pointer: &str) -> Option<&'a str> {

@@ -1,6 +1,6 @@
-//! Which sources count towards the price, and which are faulty.
+//! Tracks which sources count towards the price and which are faulty.
 //!
-//! A source without `time_pointer` shows that it is alive only by changing its price. One that stops
+//! A source without `time_pointer` shows that it is live only by changing its price. One that stops
 //! doing so is frozen, and is ignored until its price changes.
 
 use raftpool_ledger::price::{Prices, format_nano};
@@ -14,7 +14,7 @@ const QUIET_MS: u64 = 3_600_000;
 /// A price that is unchanged for this long is frozen in any case.
 const FROZEN_MS: u64 = 6 * QUIET_MS;
 
-/// What the polls so far have shown, in the order of the configuration.
+/// The poll history of each source, in configuration order.
 pub(super) struct Sources(Vec<History>);
 
 #[derive(Default)]
@@ -23,7 +23,7 @@ struct History {
     is_dated: bool,
     /// The latest price, and when the source first returned it.
     quote: Option<(u64, u64)>,
-    /// Since when the source has been faulty in every poll, and its latest problem.
+    /// The start of the current run of faulty polls, and the latest problem.
     fault: Option<(u64, String)>,
 }
 
@@ -37,7 +37,7 @@ impl Sources {
         Self(sources.iter().map(history).collect())
     }
 
-    /// Records one result for each source, and returns the agreed price or why there is none.
+    /// Records one result per source, and returns the agreed price or the reason why there is none.
     pub(super) fn update(
         &mut self,
         results: &[Result<u64, String>],
@@ -70,7 +70,7 @@ impl Sources {
         agreed.ok_or_else(|| format!("the sources do not agree ({})", lines.join("; ")))
     }
 
-    /// The sources that have been faulty since `since_ms` or earlier, each with its problem.
+    /// Describes each source that has been faulty since `since_ms` or earlier.
     pub(super) fn faulty(&self, since_ms: u64) -> Vec<String> {
         let describe = |history: &History| {
             let (_, problem) = history.fault.as_ref().filter(|it| it.0 <= since_ms)?;
@@ -79,8 +79,9 @@ impl Sources {
         self.0.iter().filter_map(describe).collect()
     }
 
-    /// A new leader has no history. If its sources still give the ledger's price, the ledger knows
-    /// how old that is, so that a change of leader does not revive frozen sources.
+    /// Records each source's price and when it last changed. A new leader has no history, so if its
+    /// sources still return the ledger's price, it takes the age from the ledger. This keeps a
+    /// leader change from reviving frozen sources.
     fn record_quotes(&mut self, results: &[Result<u64, String>], now_ms: u64, prices: &Prices) {
         let agreed = agreed_price(quotes_of(results));
         let unchanged = (prices.feed.as_ref()).filter(|feed| Some(feed.price_nano) == agreed);
@@ -124,7 +125,8 @@ impl Sources {
 }
 
 impl History {
-    /// 0 for a source that dates its price, because an outdated one is already an error.
+    /// Returns how long the price has been unchanged. Returns 0 for a source with timestamps, for
+    /// which an outdated price is already an error.
     fn unchanged_ms(&self, now_ms: u64) -> u64 {
         let quote = self.quote.filter(|_| !self.is_dated);
         quote.map_or(0, |(_, since_ms)| now_ms.saturating_sub(since_ms))
@@ -139,7 +141,7 @@ fn agree(one: u64, other: u64) -> bool {
     u128::from(one.max(other)) * 100 < u128::from(one.min(other)) * (100 + SPREAD_PERCENT)
 }
 
-/// The median, rounded down, of the largest group of at least two prices that agree.
+/// Returns the median, rounded down, of the largest group of at least two prices that agree.
 ///
 /// Returns `None` if there is no such group, or if a separate group is as large.
 pub(super) fn agreed_price(mut quotes: Vec<u64>) -> Option<u64> {

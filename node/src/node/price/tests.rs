@@ -1,4 +1,4 @@
-//! The feed against mock sources on the loopback interface.
+//! Tests the feed against mock sources on the loopback interface.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -51,7 +51,7 @@ async fn sources() -> String {
     format!("http://{address}")
 }
 
-/// Close to 0.05, and different in every response.
+/// Returns a price that is close to 0.05 and differs in every response.
 fn moving() -> String {
     static NANO: AtomicU64 = AtomicU64::new(50_000_000);
     format!(r#"{{"p":{}e-9}}"#, NANO.fetch_add(10, Ordering::Relaxed))
@@ -95,7 +95,7 @@ async fn fault(feed: &mut PriceFeed, kind: &str) -> Option<String> {
     faults.find(|it| it.kind == kind).map(|it| it.detail)
 }
 
-/// Polls now and then every ten minutes, and returns the faults after the last poll.
+/// Polls immediately and then every ten minutes, and returns the faults after the last poll.
 async fn poll_for(feed: &mut PriceFeed, clock: &TestClock, minutes: u64) -> Vec<Fault> {
     let mut faults = Vec::new();
     for step in 0..=minutes / 10 {

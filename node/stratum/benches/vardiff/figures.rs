@@ -1,34 +1,34 @@
-//! What is measured of a rule.
+//! The metrics that are measured for each vardiff rule.
 
 use super::simulation::{JOB_S, Random, Rule, Worker};
 
 const HOUR_S: f64 = 3_600.0;
-/// What has not happened by then counts as happening then.
+/// Time limit for convergence. A run that has not converged counts as converging at the limit.
 const LIMIT_S: f64 = 2.0 * HOUR_S;
-/// The right difficulty of every worker before its speed changes; rules never see it.
+/// Every worker's ideal difficulty before its hashrate changes. Rules never see it.
 const IDEAL: f64 = 1e6;
 
-/// One line of the table.
+/// One row of the results table.
 #[derive(Debug, Default)]
 pub(crate) struct Figures {
-    /// In the steady state.
+    /// Difficulty changes per hour in the steady state.
     pub(crate) changes_per_hour: f64,
-    /// Mean gap between shares over the target, in the steady state.
+    /// Mean share interval divided by the target, in the steady state.
     pub(crate) gap: f64,
-    /// Of ln(difficulty / ideal), in the steady state.
+    /// Standard deviation of ln(difficulty / ideal) in the steady state.
     pub(crate) deviation: f64,
-    /// Sent by a worker that starts 1,000 times too low, until its difficulty is right.
+    /// Shares submitted until convergence, from a starting difficulty 1,000 times too low.
     pub(crate) ramp_shares: f64,
-    /// Until the difficulty is right after a start 100 times too high.
+    /// Time to converge from a starting difficulty 100 times too high.
     pub(crate) recovery_s: f64,
-    /// Until the difficulty is right after the worker became ten times as fast.
+    /// Time to converge after the hashrate rises tenfold.
     pub(crate) faster_s: f64,
-    /// The same after it became ten times as slow.
+    /// Time to converge after the hashrate falls tenfold.
     pub(crate) slower_s: f64,
 }
 
 impl Figures {
-    /// Measures a rule that is made of a target and a difficulty to start with.
+    /// Measures a rule. `rule` constructs it from a target interval and a starting difficulty.
     pub(crate) fn measure<R: Rule>(
         rule: impl Fn(f64, f64) -> R,
         target_s: f64,
@@ -42,7 +42,7 @@ impl Figures {
         };
         for number in 0..workers {
             let seed = seed.wrapping_mul(1_000_003).wrapping_add(number);
-            // A start that is exactly right would flatter rules that hardly move.
+            // Starting at exactly the ideal difficulty would favour rules that rarely adjust.
             let start = 4_f64.powf(2.0 * Random::new(!seed).uniform() - 1.0);
             steady.watch(worker(start, seed));
 
@@ -71,8 +71,8 @@ impl Figures {
     }
 }
 
-/// Seconds until the job has a difficulty within a factor of two of the ideal one. A wider miss
-/// than that is seen by a miner; a narrower one is what ckpool's band allows for good.
+/// Returns the seconds until the job's difficulty is within a factor of two of `ideal`. Miners
+/// notice a larger error, and ckpool's band tolerates a smaller one indefinitely.
 fn right_after_s<R: Rule>(worker: &mut Worker<R>, ideal: f64) -> f64 {
     let start_s = worker.now_s;
     while worker.now_s < start_s + LIMIT_S && (worker.difficulty / ideal).log2().abs() > 1.0 {
@@ -81,7 +81,7 @@ fn right_after_s<R: Rule>(worker: &mut Worker<R>, ideal: f64) -> f64 {
     worker.now_s - start_s
 }
 
-/// Sums over the steady state of all workers.
+/// Steady-state sums over all workers.
 #[derive(Default)]
 struct Steady {
     hours: f64,

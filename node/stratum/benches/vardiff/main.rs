@@ -1,11 +1,11 @@
-//! Compares the rule for workers' difficulty with those of ckpool, Miningcore and NOMP. Prints
-//! numbers, asserts nothing; a small version of it with bounds is among the unit tests.
+//! Compares Raftpool's vardiff rule with those of ckpool, Miningcore and NOMP. It only prints
+//! results; the unit tests include a smaller version with assertions.
 //!
-//! `cargo bench --workspace --bench vardiff`; `RAFTPOOL_TEST_SEED` gives other luck to everyone.
-//! It is a calculation, so other work on the machine changes nothing.
+//! Run it with `cargo bench --workspace --bench vardiff`, and set `RAFTPOOL_TEST_SEED` to change
+//! the random seed. Time is simulated, so load on the machine does not affect the results.
 //!
-//! What it does not know: delays of the network, proxies with many devices, stale shares. Our
-//! constants were chosen with it and the peers' were not, which flatters ours.
+//! It does not model network latency, proxies with many devices, or stale shares. Raftpool's
+//! constants were tuned with this simulation and the other pools' were not, which favours Raftpool.
 
 mod figures;
 mod ours;
@@ -13,7 +13,7 @@ mod rules;
 mod simulation;
 mod table;
 
-// The code the server runs, not a copy of it.
+// The server's actual implementation, not a copy.
 use raftpool_stratum::vardiff;
 
 fn main() {

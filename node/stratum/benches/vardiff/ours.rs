@@ -1,4 +1,4 @@
-//! Our rule: the code of the server itself, driven by simulated time.
+//! Raftpool's rule: the server's implementation, driven by simulated time.
 
 use std::time::Duration;
 

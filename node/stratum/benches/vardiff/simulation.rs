@@ -1,40 +1,39 @@
-//! Workers that find shares at random, and a pool that sends them jobs.
+//! Simulates workers that find shares at random and a pool that sends them jobs.
 //!
-//! Shares are a Poisson process: the work until the next one is drawn from an exponential
-//! distribution, whatever the difficulty does meanwhile. Jobs come every five seconds, as XELIS
-//! has blocks, and a difficulty that was decided holds from the next job on. Between a share and
-//! its arrival no time passes, and no share is stale.
+//! Shares are a Poisson process: the work until the next share is exponentially distributed,
+//! regardless of difficulty changes. Jobs are sent every five seconds, the XELIS block time, and a
+//! new difficulty applies from the next job. Shares arrive instantly and are never stale.
 //!
-//! The random numbers of a worker depend on its seed alone, so that every rule meets the same luck.
+//! A worker's random numbers depend only on its seed, so every rule sees the same sequence.
 
-/// Time between two jobs.
+/// Interval between jobs.
 pub(crate) const JOB_S: f64 = 5.0;
 
-/// A rule for the difficulty of one worker. Times are in seconds from any start.
+/// A vardiff rule for one worker. Times are in seconds from an arbitrary origin.
 pub(crate) trait Rule {
-    /// The difficulty the next job will have.
+    /// Returns the difficulty of the next job.
     fn difficulty(&self) -> f64;
 
-    /// A job with that difficulty was sent.
+    /// Called when a job with the current difficulty is sent.
     fn job_sent(&mut self, now_s: f64);
 
-    /// A share arrived, of a job with this difficulty.
+    /// Called when a share arrives for a job with `difficulty`.
     fn share(&mut self, difficulty: f64, now_s: f64);
 
-    /// The time of the last answer to `next_look_s` has come.
+    /// Called at the time last returned by `next_tick_s`.
     fn look(&mut self, _now_s: f64) {}
 
-    /// When the rule wants to look at the worker without a share; never if it only acts on shares.
+    /// Returns the time of the next timer tick, or infinity if the rule acts only on shares.
     fn next_look_s(&self, _now_s: f64) -> f64 {
         f64::INFINITY
     }
 }
 
-/// xorshift64*.
+/// An xorshift64* generator.
 pub(crate) struct Random(u64);
 
 impl Random {
-    /// Neighbouring seeds give unrelated numbers.
+    /// Mixes the seed, so that adjacent seeds produce unrelated sequences.
     pub(crate) fn new(seed: u64) -> Self {
         let mixed = (seed ^ 0x9e37_79b9_7f4a_7c15).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let mut random = Self((mixed ^ (mixed >> 31)) | 1);
@@ -44,7 +43,7 @@ impl Random {
         random
     }
 
-    /// In (0, 1].
+    /// Returns a uniform sample in (0, 1].
     pub(crate) fn uniform(&mut self) -> f64 {
         self.0 ^= self.0 >> 12;
         self.0 ^= self.0 << 25;
@@ -53,24 +52,24 @@ impl Random {
         (bits + 1) as f64 / (1_u64 << 53) as f64
     }
 
-    /// With mean 1.
+    /// Returns an exponential sample with mean 1.
     fn exponential(&mut self) -> f64 {
         -self.uniform().ln()
     }
 }
 
-/// One worker and what happened to it.
+/// A simulated worker and its statistics.
 pub(crate) struct Worker<R> {
     pub(crate) rule: R,
     pub(crate) now_s: f64,
     pub(crate) hashes_per_s: f64,
-    /// Of the job the worker has.
+    /// Difficulty of the current job.
     pub(crate) difficulty: f64,
     pub(crate) shares: u64,
-    /// Jobs whose difficulty differed from that of the job before.
+    /// Number of jobs whose difficulty differed from the previous job's.
     pub(crate) changes: u64,
     random: Random,
-    /// Work to the next share, in units of what one takes on average.
+    /// Work until the next share, in multiples of the expected work per share.
     missing: f64,
     next_job_s: f64,
     next_look_s: f64,
@@ -100,7 +99,7 @@ impl<R: Rule> Worker<R> {
         }
     }
 
-    /// Goes on to the next event, but not beyond `end_s`.
+    /// Advances to the next event, but not beyond `end_s`.
     pub(crate) fn step(&mut self, end_s: f64) {
         let share_s = self.now_s + self.missing * self.difficulty / self.hashes_per_s;
         let event_s = share_s.min(self.next_job_s).min(self.next_look_s).min(end_s);

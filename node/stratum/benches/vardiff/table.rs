@@ -1,14 +1,14 @@
-//! How the figures are printed.
+//! Prints the results table.
 
 use crate::figures::Figures;
 use crate::ours::Ours;
 use crate::rules::{Ckpool, Miningcore, Nomp};
 use crate::simulation::Rule;
 
-/// Workers per figure.
+/// Number of simulated workers per measurement.
 const WORKERS: u64 = 400;
 
-/// Prints all rules at one target.
+/// Prints the results of all rules for one target interval.
 pub(crate) fn print(target_s: f64, seed: u64) {
     println!(
         "\ntarget {target_s:>2} s    {:>9} {:>6} {:>6} {:>8} {:>9} {:>9} {:>9}",

@@ -1,4 +1,4 @@
-//! The part of the bans that speaks with the cluster: proposing this node's, following all.
+//! Replicates bans: proposes this node's bans and applies those in the ledger.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -18,12 +18,11 @@ use super::ledger_bans::LedgerBans;
 use crate::abuse::reputation::{Banned, Reputation};
 use crate::share::proposer::Proposer;
 
-/// How long a ban is proposed before it stays this node's alone.
+/// How long a ban is proposed before it is left as a local ban.
 const PROPOSE_PATIENCE: Duration = Duration::from_secs(10);
-/// Between two looks at what the ledger says of bans.
+/// Interval for polling the ledger's bans.
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Proposes bans and follows the ledger's.
 pub(crate) struct BanProposer {
     pub(super) bans: Arc<Bans>,
     pub(super) proposer: Proposer,
@@ -31,7 +30,7 @@ pub(crate) struct BanProposer {
 }
 
 impl BanProposer {
-    /// Runs until `stop`.
+    /// Runs until `stop` is cancelled.
     pub(crate) async fn run(self, stop: CancellationToken) {
         let must_look = AtomicBool::new(true);
         tokio::select! {
@@ -48,7 +47,7 @@ async fn propose(
     must_look: &AtomicBool,
 ) {
     while let Some(reputation) = queue.recv().await {
-        // It may have been lifted, or replaced by a broad ban, while it waited.
+        // The ban may have been lifted, or replaced by a broad ban, while it was queued.
         let Some(banned) = reputation.banned().filter(|banned| !banned.is_broad()) else {
             continue;
         };
@@ -67,7 +66,7 @@ async fn propose(
                     Ok(index) => reputation.note_stored(index),
                     Err(error) => tell(&error),
                 }
-                // It may have been lifted before this node noted that it was stored.
+                // The ban may have been lifted before this node marked it as stored.
                 must_look.store(true, Ordering::Relaxed);
             }
             Ok(outcome) => tracing::warn!(
@@ -86,7 +85,7 @@ async fn propose(
     }
 }
 
-/// Looks at the ledger's bans whenever they have changed.
+/// Applies the ledger's bans whenever they change.
 async fn follow(bans: &Bans, proposer: &Proposer, must_look: &AtomicBool) {
     let mut interval = tokio::time::interval(FOLLOW_INTERVAL);
     let mut seen = 0;
@@ -104,7 +103,7 @@ async fn follow(bans: &Bans, proposer: &Proposer, must_look: &AtomicBool) {
     }
 }
 
-/// The ledger's bans, when they have changed since `seen` or must be looked at anyway.
+/// Returns the ledger's bans if they have changed since `last_index`, or if `must_reload` is set.
 fn read(
     bans: &Bans,
     proposer: &Proposer,
@@ -131,7 +130,7 @@ fn tell(error: &ReadError) {
 }
 
 impl Bans {
-    /// Takes over what the ledger, last changed at `index`, says of bans.
+    /// Applies the ledger's bans, which last changed at `index`.
     fn follow(&self, in_ledger: &LedgerBans, index: u64) {
         let now_ms = self.now_ms();
         for reputation in self.reputations.all() {

@@ -1,16 +1,17 @@
-//! Bans by the ratio of bad shares: the worker first, its IP address last.
+//! Bans based on the ratio of invalid shares: first the worker, and as a last resort its IP
+//! address.
 //!
-//! What counts is what comes from one IP address under one name, since anybody can use anybody's
-//! name. If the ledger says that somebody else works under it, the ban is of that address alone, on
-//! this node alone; otherwise it is of the worker.
+//! Shares are counted per IP address and worker name, because anyone can use any name. If the
+//! ledger shows that someone else mines under that name, the ban applies only to that IP address
+//! and only on this node. Otherwise it applies to the worker.
 //!
-//! The decision is this node's, from what it saw of the worker itself. It takes effect here at
-//! once, whatever becomes of the proposal: a miner that wastes the verifiers' time must not profit
-//! from a lost quorum. The ban is then proposed, so that it holds on every node (promise P7); what
-//! other nodes have banned, or an operator has lifted, is followed in the ledger.
+//! Each node decides from its own observations. A ban takes effect locally at once, regardless of
+//! the proposal's outcome, so that a miner that wastes verifier time cannot benefit from a lost
+//! quorum. It is then proposed, so that it applies on every node (guarantee P7). Other nodes' bans,
+//! and bans that an operator lifts, are picked up from the ledger.
 //!
-//! Proposals go one at a time out of a bounded queue, so that made-up workers cannot fill the log;
-//! what does not fit stays a ban of this node alone.
+//! Proposals are sent one at a time from a bounded queue, so that fake workers cannot flood the
+//! log. A ban that does not fit in the queue stays local.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -31,19 +32,19 @@ use crate::dialect::refusal::{Refusal, RefusalKind};
 use crate::metrics::{Metrics, level};
 use crate::share::proposer::Proposer;
 
-/// Bans that wait to be proposed.
+/// Maximum number of bans waiting to be proposed.
 const QUEUE_MAX: usize = 1_024;
-/// How a connection ends whose worker is banned.
+/// Close reason for the connection of a banned worker.
 pub(crate) const BANNED: &str = "banned";
 
-/// Over how many seconds the ledger's estimate of a worker's speed goes, at most.
+/// Maximum window of the ledger's hashrate estimate for a worker.
 const HASHRATE_SECONDS: u128 = 600;
 
-/// Labels of the metrics.
+/// Metric labels.
 pub(super) const WORKER: &str = "worker";
 pub(super) const ADDRESS: &str = "ip";
 
-/// What this node knows of bans.
+/// This node's ban state.
 pub(crate) struct Bans {
     config: BanConfig,
     pub(super) clock: Arc<dyn Clock>,
@@ -55,7 +56,8 @@ pub(crate) struct Bans {
 }
 
 impl Bans {
-    /// Must be called within a tokio runtime; the proposer does its part once it is run.
+    /// Creates the ban state and its proposer, which the caller must run. Must be called within a
+    /// tokio runtime.
     pub(crate) fn new(
         config: BanConfig,
         blocked_addresses: Arc<BlockedAddresses>,
@@ -76,7 +78,7 @@ impl Bans {
         (bans, ban_proposer)
     }
 
-    /// What a worker is told that is banned: by this node, or as the ledger says.
+    /// Returns the error response for a worker that is banned locally or in the ledger.
     pub(crate) fn refusal(
         &self,
         reputation: &Reputation,
@@ -98,12 +100,12 @@ impl Bans {
         Some(refusal.and_close(BANNED))
     }
 
-    /// The time by which bans end.
+    /// Returns the current time of the clock by which bans expire.
     pub(crate) fn now_ms(&self) -> u64 {
         self.clock.now_ms()
     }
 
-    /// What a miner is told of a ban.
+    /// Formats the ban message for the miner.
     pub(crate) fn sentence(&self, reputation: &Reputation, banned: &Banned) -> String {
         let left_ms = banned.until_ms.saturating_sub(self.clock.now_ms());
         let worker = &reputation.worker;
@@ -129,12 +131,11 @@ impl Bans {
         self.blocked_addresses.good_arrived(client.visitor.remote.ip(), &client.presence);
     }
 
-    /// A connection is gone.
     pub(crate) fn note_left(&self, client: &Client) {
         self.blocked_addresses.good_left(client.visitor.remote.ip(), &client.presence);
     }
 
-    /// Counts a bad share; what the miner is told besides when it was one too many.
+    /// Counts an invalid share. Returns the ban message if this share triggered a ban.
     pub(crate) fn note_bad(&self, client: &Client, reason: RejectReason) -> Option<String> {
         let reputation = client.reputation.get()?;
         if !is_bad(reason) {
@@ -168,8 +169,9 @@ impl Bans {
         Some(self.sentence(reputation, &banned))
     }
 
-    /// Whether the name may be somebody else's: the ledger knows the worker, and most of its work of
-    /// late did not come from where the bad shares do. Otherwise anybody could have anybody banned.
+    /// Returns whether someone else may be using the worker's name: the ledger knows the worker,
+    /// and most of its recent work came from a different source than the invalid shares. Without
+    /// this check, anyone could get any worker banned.
     fn is_borrowed(&self, reputation: &Reputation, counts: Counts) -> bool {
         let worker = cluster::read(&*self.cluster, |state| {
             LedgerView::new(state).worker(&reputation.address, &reputation.worker)
@@ -220,7 +222,8 @@ impl Bans {
         self.tell_of_address(is_refused, ip);
     }
 
-    /// A connection that never got authorized ended for `reason`.
+    /// Records that an unauthorized connection closed for `reason`, counting it if it sent
+    /// malformed data.
     pub(crate) fn note_garbage(&self, ip: IpAddr, reason: &'static str) {
         if matches!(reason, "malformed" | "oversized" | "binary" | "chatty" | "tls") {
             let is_refused = self.blocked_addresses.garbage(ip);
@@ -236,7 +239,7 @@ impl Bans {
         }
     }
 
-    /// Forgets what is over, and counts what is not; to be called now and then.
+    /// Removes expired entries and updates the ban gauges. Call this periodically.
     pub(crate) fn forget(&self) {
         let now_ms = self.clock.now_ms();
         self.reputations.forget(now_ms);
@@ -250,7 +253,7 @@ impl Bans {
     }
 }
 
-/// Shares that are the miner's own fault. What else is refused says nothing about the miner.
+/// Returns whether a rejection is the miner's fault. Other rejections do not count against it.
 fn is_bad(reason: RejectReason) -> bool {
     match reason {
         RejectReason::Malformed | RejectReason::Duplicate | RejectReason::LowDifficulty => true,
@@ -263,7 +266,7 @@ fn is_bad(reason: RejectReason) -> bool {
     }
 }
 
-/// A moment for people.
+/// Formats a timestamp as RFC 3339.
 fn utc(time_ms: u64) -> String {
     let seconds = i64::try_from(time_ms / 1_000).ok();
     let moment =

@@ -1,11 +1,11 @@
-//! IP addresses that bring nothing but trouble: the last step, after their workers.
+//! Blocks abusive IP addresses, as the last step after banning their workers.
 //!
-//! An address may stand for a farm or a whole provider. So it is refused only when several of its
-//! workers were banned, or many of its connections brought garbage, and when it has fewer miners
-//! whose shares were accepted than that. It is refused new connections, for a limited time, by
-//! this node alone; miners that are connected stay.
+//! One address may represent a farm or a whole provider. It is therefore blocked only if several of
+//! its workers were banned or many of its connections sent malformed data, and these outnumber its
+//! miners with accepted shares. A block is temporary, local to this node, and affects only new
+//! connections.
 //!
-//! Hosts of IPv6 get a /64 each, which counts as one address.
+//! An IPv6 host gets a /64, which counts as one address.
 
 use std::collections::{BTreeSet, HashMap};
 use std::net::{IpAddr, Ipv6Addr};
@@ -18,35 +18,35 @@ use tokio::time::Instant;
 use crate::abuse::give_back;
 use crate::config::BanConfig;
 
-/// Most addresses that something is remembered of; further ones are not, until others are
-/// forgotten.
+/// Maximum number of tracked addresses. Further ones are ignored until entries expire.
 const ADDRESSES_MAX: usize = 65_536;
 
-/// Banned workers of one address that are told apart: more good miners than that outweigh them.
+/// Maximum number of distinct banned workers tracked per address. An address with that many good
+/// miners always outweighs them.
 const WORKERS_KEPT: usize = 64;
 
-/// What an address is refused for.
+/// Reasons for a block.
 pub(crate) const OF_WORKERS: &str = "several of its workers were banned";
 pub(crate) const OF_GARBAGE: &str = "too many of its connections sent malformed data";
 
-/// What was brought by each address, and the blocks that follow.
+/// The offences of each IP address, and the resulting blocks.
 pub(crate) struct BlockedAddresses {
     config: BanConfig,
     table: Mutex<HashMap<IpAddr, Record>>,
-    /// Connections of each address that had a share accepted.
+    /// Number of connections per address that have had a share accepted.
     good: Mutex<HashMap<IpAddr, usize>>,
 }
 
 struct Record {
-    /// Offences are remembered for one window from the first one on.
+    /// Offences are counted for one window, starting at the first.
     remembered_until: Instant,
-    /// By a hash of their names.
+    /// Hashes of the banned workers' names.
     workers: BTreeSet<u64>,
     garbage: usize,
     refused: Option<BlockedAddress>,
 }
 
-/// An address that is refused.
+/// A block of an IP address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct BlockedAddress {
     pub(crate) until: Instant,
@@ -58,8 +58,7 @@ impl BlockedAddresses {
         Self { config, table: Mutex::default(), good: Mutex::default() }
     }
 
-    /// Notes that a worker was banned for what came from this address; returns whether the
-    /// address is refused from now on.
+    /// Records that a worker was banned for shares from `ip`. Returns whether this caused a block.
     pub(crate) fn worker_banned(&self, ip: IpAddr, address: &str, worker: &str) -> bool {
         let limit = self.config.workers_per_ip;
         self.count_offence(source_of(ip), |record| {
@@ -70,8 +69,8 @@ impl BlockedAddresses {
         })
     }
 
-    /// Notes a connection that sent garbage before it was authorized; returns whether the address
-    /// is refused from now on.
+    /// Records a connection that sent malformed data before authorization. Returns whether this
+    /// caused a block.
     pub(crate) fn garbage(&self, ip: IpAddr) -> bool {
         let limit = self.config.garbage_per_ip;
         self.count_offence(source_of(ip), |record| {
@@ -110,13 +109,13 @@ impl BlockedAddresses {
         true
     }
 
-    /// Whether the address is refused now.
+    /// Returns the active block of `ip`, if any.
     pub(crate) fn blocked(&self, ip: IpAddr) -> Option<BlockedAddress> {
         let refused = self.table.lock().get(&source_of(ip))?.refused?;
         (Instant::now() < refused.until).then_some(refused)
     }
 
-    /// Every address that is refused now.
+    /// Returns all active blocks.
     pub(crate) fn all_blocked(&self) -> Vec<(IpAddr, BlockedAddress)> {
         let now = Instant::now();
         let table = self.table.lock();
@@ -124,7 +123,7 @@ impl BlockedAddresses {
         refused.filter(|(_, refused)| now < refused.until).collect()
     }
 
-    /// Lets an address in again; whether it was refused.
+    /// Unblocks `ip`, and returns whether it was blocked.
     pub(crate) fn lift(&self, ip: IpAddr) -> bool {
         let was_blocked = self.blocked(ip).is_some();
         if was_blocked {
@@ -133,7 +132,7 @@ impl BlockedAddresses {
         was_blocked
     }
 
-    /// A connection had a share accepted; only the first one counts.
+    /// Records an accepted share. Each connection is counted only once.
     pub(crate) fn good_arrived(&self, ip: IpAddr, presence: &Presence) {
         if presence.get() != Presence::NEW {
             return;
@@ -145,7 +144,7 @@ impl BlockedAddresses {
         }
     }
 
-    /// A connection is gone; its last shares may be accepted later.
+    /// Records a disconnect. Shares that are accepted afterwards do not count the connection again.
     pub(crate) fn good_left(&self, ip: IpAddr, presence: &Presence) {
         let mut good = self.good.lock();
         if presence.get() == Presence::GOOD {
@@ -154,7 +153,7 @@ impl BlockedAddresses {
         presence.set(Presence::LEFT);
     }
 
-    /// Forgets what is over; to be called now and then.
+    /// Removes expired records. Call this periodically.
     pub(crate) fn forget(&self) {
         let now = Instant::now();
         self.table.lock().retain(|_, record| match &record.refused {
@@ -164,7 +163,8 @@ impl BlockedAddresses {
     }
 }
 
-/// Whether a connection is counted as one of a good miner. Changes under the lock of the counts.
+/// Whether a connection is counted as a good miner. Changed only while holding the lock on the
+/// counts.
 #[derive(Debug, Default)]
 pub(crate) struct Presence(AtomicU8);
 
@@ -191,7 +191,7 @@ fn hash_of(address: &str, worker: &str) -> u64 {
     u64::from_be_bytes([a, b, c, d, e, f, g, h])
 }
 
-/// What counts as one address.
+/// Returns the key under which `ip` is tracked: the IPv4 address, or the IPv6 /64.
 pub(crate) fn source_of(ip: IpAddr) -> IpAddr {
     match ip.to_canonical() {
         IpAddr::V6(ip) => {

@@ -1,9 +1,8 @@
-//! How many connections there may be and how fast they may come: in all, from one IP address, and
-//! from one network.
+//! Limits on the number and rate of connections: in total, per IP address and per network.
 //!
-//! All of it is decided before a miner has said a word, so an address is all that is known. A farm
-//! behind one address reconnects as a whole after a fail-over; as many as may be open may
-//! therefore come at once, and only whoever comes again and again is slowed down.
+//! The limits apply before a miner has sent anything, so only its address is known. After a
+//! failover, a farm behind one address reconnects all at once. The allowed burst therefore equals
+//! the limit on open connections, and only repeated reconnects are throttled.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -23,38 +22,38 @@ use crate::abuse::give_back;
 use crate::config::StratumConfig;
 use crate::metrics::ByLabel;
 
-/// What counts as one network: hosts get such prefixes as a whole.
+/// Prefix length of one network. Hosts are assigned such prefixes as a whole.
 const NETWORK_BITS_V4: u8 = 24;
 const NETWORK_BITS_V6: u8 = 64;
-/// How many times as fast as one address all addresses of a network may come together.
+/// Connection rate limit of a network, as a multiple of the limit of one address.
 const NETWORK_RATE_FACTOR: u32 = 4;
 
-/// Requests without authorization for each connection that may come: two or three say who a miner
-/// is.
+/// Unauthorized requests allowed per new connection. A login takes two or three.
 const REQUESTS_PER_CONNECTION: u32 = 4;
 
-/// Part of all places that is left to connections that have not authorized yet.
+/// One in this many permits is reserved for connections that have not authorized yet.
 const HALL_PART: usize = 100;
-/// Most connections that were sent away and are not gone yet: they hold a socket without a place.
+/// Maximum number of evicted connections that are still closing. Each holds a socket without a
+/// permit.
 const LEAVING_MAX: usize = 1_024;
 
-/// How a connection ends that makes room, or is not let in.
+/// Disconnect reason for a connection that is evicted or rejected to free capacity.
 pub(crate) const SHED: &str = "shed";
-/// How a connection ends that comes or asks too fast.
+/// Disconnect reason for exceeding the rate limit on connections or requests.
 pub const TOO_FAST: &str = "too_fast";
-/// What whoever makes too many requests without being authorized is told.
+/// Error message for a client that sends too many unauthorized requests.
 pub const TOO_MANY_REQUESTS: &str =
     "too many unauthorized requests from this IP address or network, try again in a minute";
 
-/// What miners of a node are told that lets go of its work.
+/// Error message for the miners of a node that is being drained.
 pub(crate) const DRAINED: &str = "this node is being drained, use another node";
 
-/// Counts open connections, and those that came lately.
+/// Tracks open connections and the rate of new ones.
 pub(crate) struct ConnectionLimits {
     in_all: usize,
-    /// Beyond so many authorized connections only known workers are let in.
+    /// Above this many authorized connections, only known workers are admitted.
     for_all: usize,
-    /// Places that are left to connections that have not authorized yet.
+    /// Number of permits reserved for connections that have not authorized yet.
     hall: usize,
     per_ip: usize,
     per_network: usize,
@@ -63,9 +62,9 @@ pub(crate) struct ConnectionLimits {
     requests_of_ip: DefaultKeyedRateLimiter<IpAddr>,
     requests_of_network: DefaultKeyedRateLimiter<IpNet>,
     blocked_addresses: Arc<BlockedAddresses>,
-    /// Nobody is let in any more.
+    /// Whether all new connections are rejected.
     is_drained: AtomicBool,
-    /// By rank: connections that were sent away to make room.
+    /// Evicted connections, by rank.
     shed: ByLabel,
     open: Mutex<Open>,
 }
@@ -78,16 +77,16 @@ struct Open {
     by_network: HashMap<IpNet, usize>,
 }
 
-/// Why a connection is not taken; also the label of its metric.
+/// The reason why a connection is rejected; also used as a metric label.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Refused {
     NodeFull,
-    /// The node lets go of its work.
+    /// The node is being drained.
     Drained,
     AddressFull,
     NetworkFull,
     TooFast,
-    /// For what came from it before.
+    /// The address is blocked for earlier abuse.
     Banned {
         reason: &'static str,
         left_s: u64,
@@ -125,11 +124,11 @@ impl Refused {
     }
 }
 
-/// The place of one open connection, given back when it is dropped.
+/// The permit of one open connection, released on drop.
 pub struct Place {
     limits: Arc<ConnectionLimits>,
     ticket: Arc<Ticket>,
-    /// `None`: a proxy has not said yet whom it brings.
+    /// `None` until the proxy has reported the client's address.
     ip: Option<IpAddr>,
 }
 
@@ -160,24 +159,26 @@ impl ConnectionLimits {
         })
     }
 
-    /// Admits somebody who is not known yet; who has shown least makes room, if need be.
+    /// Admits a connection whose address is not known yet, evicting another one if necessary.
     ///
     /// # Errors
-    /// When there are too many in all, and all of them work.
+    ///
+    /// Fails if the node is full and no connection can be evicted.
     pub(crate) fn admit(self: &Arc<Self>) -> Result<Place, Refused> {
         self.take_place(&mut self.open.lock())
     }
 
-    /// Admits somebody from a known address.
+    /// Admits a connection from a known address.
     ///
     /// # Errors
-    /// When there are too many in all that work, or of the same address or network, when they come
-    /// too fast, or when the address is banned.
+    ///
+    /// Fails if the node is full and no connection can be evicted, if the address or its network
+    /// exceeds a connection or rate limit, or if the address is banned.
     pub(crate) fn admit_from(self: &Arc<Self>, ip: IpAddr) -> Result<Place, Refused> {
-        // The same host must not count twice for reaching a dual-stack socket both ways.
+        // A host that reaches a dual-stack socket over both IPv4 and IPv6 must count as one.
         let ip = ip.to_canonical();
         let mut open = self.open.lock();
-        // Nobody makes room for one who is not taken.
+        // Check first, so that a rejected connection causes no eviction.
         self.check(&open, ip)?;
         let mut place = self.take_place(&mut open)?;
         open.count(ip);
@@ -201,7 +202,7 @@ impl ConnectionLimits {
         Ok(Place { limits: self.clone(), ticket, ip: None })
     }
 
-    /// Whether somebody from this address may come.
+    /// Checks whether a new connection from `ip` is allowed.
     fn check(&self, open: &Open, ip: IpAddr) -> Result<(), Refused> {
         let network = network_of(ip);
         if self.is_drained.load(Ordering::Relaxed) {
@@ -224,17 +225,18 @@ impl ConnectionLimits {
         is_slow.then_some(()).ok_or(Refused::TooFast)
     }
 
-    /// Whether nobody is let in any more.
+    /// Sets whether all new connections are rejected.
     pub(crate) fn set_drained(&self, is_drained: bool) {
         self.is_drained.store(is_drained, Ordering::Relaxed);
     }
 
-    /// Connections with a place.
+    /// Returns the number of connections that hold a permit.
     pub(crate) fn open(&self) -> usize {
         self.open.lock().connections.taken()
     }
 
-    /// See [`Ticket::settle`]. One that has no place any more is about to be told so.
+    /// See [`Ticket::try_authorize`]. An evicted connection is unaffected, because it is about to
+    /// close.
     pub(crate) fn settle(&self, number: u64, is_known: bool) -> bool {
         let connections = &mut self.open.lock().connections;
         let may_stay = is_known || connections.authorized() < self.for_all;
@@ -249,15 +251,15 @@ impl ConnectionLimits {
         self.open.lock().connections.raise(number, rank);
     }
 
-    /// Whether somebody who is not authorized may make one more request. Each connection has a
-    /// bound of its own, which many short ones would get around.
+    /// Counts an unauthorized request from `ip` and returns whether it is allowed. Many short
+    /// connections would bypass the per-connection limit alone.
     pub(crate) fn may_ask(&self, ip: IpAddr) -> bool {
         let ip = ip.to_canonical();
         self.requests_of_ip.check_key(&ip).is_ok()
             && self.requests_of_network.check_key(&network_of(ip)).is_ok()
     }
 
-    /// Forgets addresses that have not come for long; to be called now and then.
+    /// Removes the state of addresses that have been idle for a long time. Call it periodically.
     pub(crate) fn forget_idle(&self) {
         self.rate_of_ip.retain_recent();
         self.rate_of_network.retain_recent();
@@ -267,11 +269,12 @@ impl ConnectionLimits {
 }
 
 impl Place {
-    /// Whose place it is; only the first call counts.
+    /// Assigns the permit to `ip`. Only the first call has an effect.
     ///
     /// # Errors
-    /// When there are too many of the same address or network, when they come too fast, or when
-    /// the address is banned.
+    ///
+    /// Fails if the address or its network exceeds a connection or rate limit, or if the address is
+    /// banned.
     pub(crate) fn claim(&mut self, ip: IpAddr) -> Result<(), Refused> {
         if self.ip.is_some() {
             return Ok(());
@@ -312,11 +315,12 @@ fn network_of(ip: IpAddr) -> IpNet {
         IpAddr::V4(_) => NETWORK_BITS_V4,
         IpAddr::V6(_) => NETWORK_BITS_V6,
     };
-    // Both lengths fit their kind of address.
+    // Both prefix lengths are valid for their address family.
     IpNet::new(ip, bits).map_or_else(|_| ip.into(), |network| network.trunc())
 }
 
-/// As many at once as may be open, then so many a minute; `each` of them counts so often.
+/// Creates a limiter that allows a burst of `open_max` and then `per_minute`, both scaled by
+/// `multiplier`.
 fn limiter<K>(per_minute: u32, open_max: usize, each: u32) -> DefaultKeyedRateLimiter<K>
 where
     K: Hash + Eq + Clone,

@@ -1,14 +1,13 @@
-//! Who keeps a place when there are too few.
+//! Chooses which connection to evict when the node is full.
 //!
-//! A connection's rank rises with what it has shown: nothing, a name, the name of a worker the
-//! ledger knows, an accepted share. When all places are taken, the next arrival gets one of the
-//! lowest rank: the oldest connection that has not even said who it is. Some places are always left
-//! to such connections, since everybody begins as one: when there are fewer, a worker makes room
-//! that has shown nothing but a name, new ones before known ones, again the oldest first. Whoever
-//! has had a share accepted on its connection is never sent away.
+//! A connection's rank rises as it logs in, logs in as a worker that the ledger knows, and gets a
+//! share accepted. When all permits are taken, a new connection evicts the oldest unauthorized one.
+//! Every connection starts unauthorized, so some permits are reserved for that rank. While the
+//! reserve is not filled, a worker without an accepted share is evicted instead: new workers before
+//! known ones, and the oldest first. A connection with an accepted share is never evicted.
 //!
-//! So a node can be filled by strangers, and those who come to work still get in; and a name that
-//! is known is worth less than work, since names are public.
+//! Real miners can therefore connect even if unauthorized connections fill the node. A known name
+//! ranks below an accepted share because names are public.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,23 +15,23 @@ use std::sync::Arc;
 use crate::abuse::connection_limits::ConnectionLimits;
 use crate::server::dismissal::Dismissal;
 
-/// What a connection has shown of itself.
+/// A connection's priority when the node is full.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rank {
-    /// Nothing yet.
+    /// Not logged in yet.
     Stranger,
-    /// Who it works for; the ledger has no work of this worker.
+    /// Logged in as a worker that has no work in the ledger.
     New,
-    /// The name of a worker the ledger knows.
+    /// Logged in as a worker that the ledger knows.
     Known,
-    /// An accepted share.
+    /// Has an accepted share.
     Working,
 }
 
 const RANKS: usize = 4;
 
 impl Rank {
-    /// The label of its metric.
+    /// Returns the metric label.
     pub(crate) fn label(self) -> &'static str {
         match self {
             Self::Stranger => "unauthorized",
@@ -42,7 +41,7 @@ impl Rank {
         }
     }
 
-    /// What one of it is told that makes room.
+    /// Returns the error message for an evicted connection of this rank.
     pub(crate) fn farewell(self) -> &'static str {
         match self {
             Self::Stranger => "the node is full and is closing its oldest unauthorized connection",
@@ -56,11 +55,11 @@ impl Rank {
     }
 }
 
-/// One connection's claim to its place.
+/// A connection's handle for raising its rank and for being evicted.
 pub(crate) struct Ticket {
     pub(crate) number: u64,
     limits: Arc<ConnectionLimits>,
-    /// Ends the connection.
+    /// Signals the connection to close.
     pub(crate) dismissal: Dismissal,
 }
 
@@ -69,13 +68,13 @@ impl Ticket {
         Arc::new(Self { number, limits, dismissal: Dismissal::default() })
     }
 
-    /// The connection has said whom it works for; `false` when it is a new worker and the last
-    /// places are kept for known ones.
+    /// Marks the connection as authorized. Returns `false` if the worker is new and the remaining
+    /// permits are reserved for known workers.
     pub(crate) fn settle(&self, is_known: bool) -> bool {
         self.limits.settle(self.number, is_known)
     }
 
-    /// The connection has had a share accepted.
+    /// Records that the connection has an accepted share.
     pub(crate) fn note_work(&self) {
         self.limits.raise(self.number, Rank::Working);
     }
@@ -85,12 +84,12 @@ impl Ticket {
 #[derive(Default)]
 pub(crate) struct ConnectionsByRank {
     by_rank: [BTreeMap<u64, Arc<Ticket>>; RANKS],
-    /// Sent away and not gone yet.
+    /// Number of evicted connections that have not closed yet.
     leaving: usize,
 }
 
 impl ConnectionsByRank {
-    /// Places that are taken.
+    /// Returns the number of permits in use.
     pub(crate) fn taken(&self) -> usize {
         self.by_rank.iter().map(BTreeMap::len).sum()
     }
@@ -99,7 +98,7 @@ impl ConnectionsByRank {
         self.leaving
     }
 
-    /// Places of those who have said whom they work for.
+    /// Returns the number of permits held by authorized connections.
     pub(crate) fn authorized(&self) -> usize {
         self.taken() - self.count(Rank::Stranger)
     }
@@ -108,12 +107,12 @@ impl ConnectionsByRank {
         self.by_rank[rank as usize].len()
     }
 
-    /// A connection begins.
+    /// Adds a new connection at the lowest rank.
     pub(crate) fn enter(&mut self, ticket: Arc<Ticket>) {
         self.by_rank[Rank::Stranger as usize].insert(ticket.number, ticket);
     }
 
-    /// A connection is gone.
+    /// Removes a closed connection.
     pub(crate) fn leave(&mut self, number: u64) {
         let had_place = self.by_rank.iter_mut().any(|rank| rank.remove(&number).is_some());
         if !had_place {
@@ -121,7 +120,7 @@ impl ConnectionsByRank {
         }
     }
 
-    /// Raises a connection; one of that rank or above stays where it is.
+    /// Raises a connection to `rank`, unless it already has that rank or a higher one.
     pub(crate) fn raise(&mut self, number: u64, rank: Rank) {
         let (lower, higher) = self.by_rank.split_at_mut(rank as usize);
         let found = lower.iter_mut().find_map(|rank| rank.remove(&number));
@@ -130,8 +129,8 @@ impl ConnectionsByRank {
         }
     }
 
-    /// Takes its place from whoever has shown least for longest, if anybody has to leave for an
-    /// arrival while `hall` places are left to strangers.
+    /// Evicts the oldest connection of the lowest rank, if any can be evicted. Unauthorized
+    /// connections are evicted last while there are fewer than `unauthorized_reserve` of them.
     pub(crate) fn evict(&mut self, hall: usize) -> Option<(Rank, Arc<Ticket>)> {
         let is_crowded = self.count(Rank::Stranger) >= hall;
         let ranks = match is_crowded {

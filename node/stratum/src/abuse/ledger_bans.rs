@@ -1,5 +1,6 @@
-//! Which of the ledger's bans applies to a miner: that of its worker, its address or its network.
-//! Of several, the one that expires last counts.
+//! Matches a miner against the ledger's bans of workers, addresses and networks.
+//!
+//! If several bans match, the one that expires last applies.
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -10,7 +11,7 @@ use raftpool_ledger::view::{Ban, BroadBan, LedgerView};
 
 use super::reputation::{Banned, Reputation, Scope};
 
-/// The ban that applies to one miner.
+/// Returns the ban that applies to one miner.
 pub(crate) fn look_up(
     view: &LedgerView<'_>,
     reputation: &Reputation,

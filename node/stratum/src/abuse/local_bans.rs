@@ -1,4 +1,4 @@
-//! Bans of this node alone: what an operator sees of them, and how they end before their time.
+//! Listing and lifting the bans that apply only on this node.
 
 use std::collections::HashSet;
 use std::net::IpAddr;
@@ -8,33 +8,30 @@ use tokio::time::Instant;
 use super::bans::{ADDRESS, Bans, WORKER};
 use super::reputation::{Banned, Scope};
 
-/// Somebody this node refuses, and no other node.
+/// A ban that applies only on this node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LocalBan {
-    /// Who.
     pub who: LocalBanOf,
-    /// Why.
     pub reason: String,
-    /// When it is over, in milliseconds since the Unix epoch.
+    /// Expiry time, in milliseconds since the Unix epoch.
     pub until_ms: u64,
 }
 
-/// Whom a ban of one node hits.
+/// The target of a local ban.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum LocalBanOf {
-    /// A worker that is not banned in the ledger (yet): there was no quorum, or no room.
+    /// A worker whose ban is not in the ledger (yet), for lack of a quorum or of space.
     Worker {
         /// The miner's address.
         address: String,
-        /// The worker's name.
         worker: String,
     },
-    /// An IP address, or a /64 of IPv6 by its first address.
+    /// An IP address, or an IPv6 /64 represented by its first address.
     Ip(IpAddr),
 }
 
 impl Bans {
-    /// What is banned here and nowhere else.
+    /// Returns the bans that apply only on this node.
     pub(crate) fn local(&self) -> Vec<LocalBan> {
         let (now_ms, now) = (self.clock.now_ms(), Instant::now());
         let mut seen = HashSet::new();
@@ -68,7 +65,7 @@ impl Bans {
         workers.chain(addresses).collect()
     }
 
-    /// Ends a ban of this node; whether there was one.
+    /// Lifts a local ban and returns whether it existed.
     pub(crate) fn lift(&self, who: &LocalBanOf) -> bool {
         let (is_lifted, kind) = match who {
             LocalBanOf::Worker { address, worker } => {

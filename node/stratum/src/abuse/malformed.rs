@@ -1,24 +1,24 @@
-//! How many lines or messages that mean nothing are borne from one connection.
+//! Limits the number of malformed lines or messages per connection.
 //!
-//! Rare ones are forgiven with time: a connection may live for weeks, and a proxy that sends a
-//! broken line now and then is not worth closing with all its miners.
+//! The count decays over time: a connection may live for weeks, and an occasional broken line from
+//! a proxy does not justify disconnecting all of its miners.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// How long it takes until one is forgiven.
+/// Time after which the count decreases by one.
 const FORGIVEN_AFTER: Duration = Duration::from_secs(60);
 
-/// What one connection has sent that means nothing.
+/// A decaying count of one connection's malformed lines.
 #[derive(Debug, Default)]
 pub struct MalformedLines {
-    /// When all are forgiven; `None`: there was none.
+    /// When the count reaches zero; `None` before the first malformed line.
     forgiven_at: Option<Instant>,
 }
 
 impl MalformedLines {
-    /// Notes one more; whether they are `max` now, so that it is the last.
+    /// Counts a malformed line and returns whether the count has reached `max`.
     pub fn note(&mut self, max: u32) -> bool {
         let now = Instant::now();
         let since = self.forgiven_at.map_or(now, |at| at.max(now));

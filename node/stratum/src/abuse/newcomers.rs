@@ -1,11 +1,11 @@
-//! What was refused to workers the ledger has no record of, so that their owners see why nothing
-//! counts although their miners run.
+//! Tracks the rejections of workers that are not in the ledger, so that their owners can see why a
+//! running miner earns nothing.
 //!
-//! Names are free, so nothing of this is replicated (promise P9): it is this node's memory alone,
-//! and lost with the process. It has bounds. Each IP address has room for some workers, of which
-//! the one that was silent longest makes room for the next; and addresses make room for each other
-//! in the same way. So whoever makes up names pushes out his own. When a worker has its first share
-//! accepted, what was refused to it before goes to the ledger as well (module `share::reports`).
+//! Names cost nothing to create, so this state is not replicated (guarantee P9). It is held in this
+//! node's memory and lost on exit. It is bounded: each IP address holds a limited number of
+//! workers, and both workers and addresses are evicted least recently used first. A client that
+//! invents names therefore evicts only its own entries. When a worker's first share is accepted,
+//! its earlier rejections are reported to the ledger (see `share::reports`).
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
@@ -17,36 +17,36 @@ use raftpool_ledger::command::RejectReason;
 use crate::dialect::refusal::Refusal;
 use crate::metrics::level;
 
-/// Most IP addresses of which something is remembered.
+/// Maximum number of IP addresses that are tracked.
 const SOURCES_MAX: usize = 1_024;
-/// Most workers of one IP address.
+/// Maximum number of workers per IP address.
 const WORKERS_MAX: usize = 32;
-/// How long a worker is remembered that is refused nothing more.
+/// How long a worker is kept after its last rejection.
 const REMEMBERED_MS: u64 = 24 * 60 * 60 * 1_000;
 
-/// Whom something was refused.
+/// Identifies a worker at one IP address.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Entry<'a> {
-    /// The IP address, or the first one of its network.
+    /// The IP address, or the first address of its network.
     pub(crate) source: IpAddr,
     pub(crate) address: &'a str,
     pub(crate) worker: &'a str,
 }
 
-/// What one node refused to one worker, and is in no ledger.
+/// One worker's rejections on this node that are not in the ledger.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RefusedWorker {
-    /// Name of the worker.
     pub worker: String,
-    /// When it was refused something first, in milliseconds since the Unix epoch.
+    /// Time of the first rejection, in milliseconds since the Unix epoch.
     pub first_at_ms: u64,
-    /// When it was refused something last, in milliseconds since the Unix epoch.
+    /// Time of the last rejection, in milliseconds since the Unix epoch.
     pub last_at_ms: u64,
-    /// Refused shares by reason; those of a worker that had one accepted are in the ledger.
+    /// Rejected shares by reason. Once the worker has an accepted share, these are in the ledger
+    /// instead.
     pub rejects: BTreeMap<RejectReason, u64>,
-    /// Refused logins by reason: one of a small set of words.
+    /// Rejected logins by reason label.
     pub logins: BTreeMap<&'static str, u64>,
-    /// What the miner was told last.
+    /// The last error message sent to the miner.
     pub last_words: String,
 }
 
@@ -55,7 +55,7 @@ struct Newcomer {
     refused: RefusedWorker,
 }
 
-/// The workers of one IP address; whom something was refused last stands last.
+/// The workers of one IP address, with the most recently rejected one last.
 #[derive(Default)]
 struct Source {
     used: u64,
@@ -65,25 +65,25 @@ struct Source {
 #[derive(Default)]
 struct Table {
     sources: HashMap<IpAddr, Source>,
-    /// The sources by when they were used.
+    /// The sources in order of last use.
     by_use: BTreeMap<u64, IpAddr>,
     uses: u64,
     workers: usize,
 }
 
-/// The memory.
+/// A bounded table of the rejections of new workers.
 pub(crate) struct Newcomers {
     table: Mutex<Table>,
     remembered: IntGauge,
 }
 
 impl Newcomers {
-    /// `remembered` is kept at the number of workers.
+    /// Creates an empty table. `gauge` tracks the number of workers in it.
     pub(crate) fn new(remembered: IntGauge) -> Self {
         Self { table: Mutex::default(), remembered }
     }
 
-    /// Notes a refused share.
+    /// Records a rejected share.
     pub(crate) fn note_reject(
         &self,
         entry: Entry<'_>,
@@ -96,7 +96,7 @@ impl Newcomers {
         });
     }
 
-    /// Notes a refused login.
+    /// Records a rejected login.
     pub(crate) fn note_login(&self, entry: Entry<'_>, refusal: &Refusal, now_ms: u64) {
         self.note(entry, &refusal.message, now_ms, |refused| {
             *refused.logins.entry(refusal.kind.label()).or_default() += 1;
@@ -132,7 +132,7 @@ impl Newcomers {
         self.remembered.set(level(table.workers));
     }
 
-    /// Forgets a worker, because the ledger knows it now; the shares it was refused.
+    /// Removes a worker that the ledger now knows, and returns its rejected share counts.
     pub(crate) fn take(&self, entry: Entry<'_>) -> BTreeMap<RejectReason, u64> {
         let mut table = self.table.lock();
         let Some(source) = table.sources.get_mut(&entry.source) else {
@@ -148,7 +148,7 @@ impl Newcomers {
         newcomer.refused.rejects
     }
 
-    /// What was refused to the workers of a miner, by name.
+    /// Returns the rejections of a miner's workers, sorted by worker name.
     pub(crate) fn of(&self, address: &str) -> Vec<RefusedWorker> {
         let mut found = BTreeMap::new();
         let table = self.table.lock();
@@ -162,7 +162,7 @@ impl Newcomers {
         found.into_values().collect()
     }
 
-    /// Forgets whom nothing was refused for long; to be called now and then.
+    /// Removes workers without a recent rejection. Call it periodically.
     pub(crate) fn forget(&self, now_ms: u64) {
         let mut table = self.table.lock();
         let sources: Vec<_> = table.sources.keys().copied().collect();
@@ -182,7 +182,7 @@ impl Newcomers {
 }
 
 impl Table {
-    /// The source, as the one that was used last.
+    /// Returns the entry for `ip`, creating it if necessary, and marks it as most recently used.
     fn source(&mut self, ip: IpAddr) -> &mut Source {
         if self.sources.len() >= SOURCES_MAX
             && !self.sources.contains_key(&ip)
@@ -227,7 +227,7 @@ impl Newcomer {
 }
 
 impl RefusedWorker {
-    /// The same worker from another IP address.
+    /// Adds these rejections to `sum`, which belongs to the same worker at another IP address.
     fn add_to(&self, sum: &mut RefusedWorker) {
         for (reason, count) in &self.rejects {
             *sum.rejects.entry(*reason).or_default() += count;

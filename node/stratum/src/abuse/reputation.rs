@@ -1,9 +1,8 @@
-//! How well a worker's shares have been lately: the ground of bans, and of who is served first.
+//! Tracks the recent share quality of each worker, which determines bans and verification priority.
 //!
-//! Only what is the miner's own fault counts. That a share was stale, that the pool was busy or
-//! had no quorum, or that a job of another node was not known, says nothing about the miner, so a
-//! failover never counts against anybody (promise P7, tried by
-//! `what_a_failover_brings_along_counts_against_nobody`).
+//! Only rejections that are the miner's fault count. Stale shares, overload, a missing quorum and
+//! unknown jobs of other nodes do not, so a failover never counts against a miner (guarantee P7,
+//! tested by `what_a_failover_brings_along_counts_against_nobody`).
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -14,18 +13,18 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// Parts of the window; it slides by one of them.
+/// Number of slots in the window, which slides one slot at a time.
 const SLOTS: usize = 10;
-/// Most reputations that are kept; further ones end with their connection.
+/// Maximum number of stored reputations. Any further one lasts only as long as its connection.
 const REPUTATIONS_MAX: usize = 200_000;
-/// How many times as many accepted as bad shares make a worker one to be trusted.
+/// Minimum ratio of accepted to bad shares for a worker to be trusted.
 const TRUSTED_FACTOR: u64 = 4;
 
-/// Counts of shares over a window that slides.
+/// Share counts over a sliding window.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Counts {
     pub(crate) accepted: u64,
-    /// Work of the accepted ones, in hashes.
+    /// Work of the accepted shares, in hashes.
     pub(crate) work: u64,
     pub(crate) bad: u64,
 }
@@ -44,7 +43,7 @@ struct Window {
 }
 
 impl Window {
-    /// Slides on to a slot, and returns the counts of the newest one.
+    /// Advances the window to `slot` and returns the counts of the newest slot.
     fn slide_to(&mut self, slot: u64) -> &mut Counts {
         let passed = slot.saturating_sub(self.newest);
         for step in 1..=passed.min(SLOTS as u64) {
@@ -69,12 +68,12 @@ fn place(slot: u64) -> usize {
     (slot % SLOTS as u64) as usize
 }
 
-/// Whom a ban applies to.
+/// The scope of a ban.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Scope {
-    /// A worker, wherever it connects from.
+    /// A worker, from any IP address.
     Worker,
-    /// What one IP address sends under a worker's name.
+    /// A worker name, when used from one IP address.
     WorkerAtSource,
     /// Every worker of a miner's address.
     Address,
@@ -82,39 +81,39 @@ pub(crate) enum Scope {
     Network,
 }
 
-/// A worker that is banned, as this node knows it.
+/// A worker's ban, as known to this node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Banned {
     pub(crate) reason: Arc<str>,
     pub(crate) since_ms: u64,
     pub(crate) until_ms: u64,
     pub(crate) scope: Scope,
-    /// Log index of the command that made the ban known to all nodes; `None` while only this node
-    /// knows of it.
+    /// Log index of the command that replicated the ban; `None` while the ban is local to this
+    /// node.
     pub(crate) stored_at: Option<u64>,
 }
 
 impl Banned {
-    /// Whether it is the ban of an address or a network, which only the ledger can have.
+    /// Returns whether the ban covers an address or a network. Such bans come only from the ledger.
     pub(crate) fn is_broad(&self) -> bool {
         matches!(self.scope, Scope::Address | Scope::Network)
     }
 }
 
-/// What comes from one IP address under one worker's name, over however many connections. Anybody
-/// can use anybody's name, so what another address sends says nothing about this one.
+/// The reputation of one worker name at one IP address, shared by all such connections. Anyone can
+/// use any name, so shares from other addresses do not affect it.
 #[derive(Debug)]
 pub(crate) struct Reputation {
     pub(crate) address: Arc<str>,
     pub(crate) worker: Arc<str>,
-    /// The IP address, or the first one of its network.
+    /// The IP address, or the first address of its network.
     pub(crate) source: IpAddr,
     window: Mutex<Window>,
     ban: watch::Sender<Option<Banned>>,
     clock: SlotClock,
 }
 
-/// Turns time into numbers of slots.
+/// Converts elapsed time to slot numbers.
 #[derive(Debug, Clone, Copy)]
 struct SlotClock {
     started: Instant,
@@ -136,7 +135,7 @@ impl Reputation {
         counts.work = counts.work.saturating_add(difficulty);
     }
 
-    /// Counts a bad share; returns the counts with it.
+    /// Counts a bad share and returns the updated counts.
     pub(crate) fn note_bad(&self) -> Counts {
         let mut window = self.window.lock();
         window.slide_to(self.clock.now()).bad += 1;
@@ -149,24 +148,24 @@ impl Reputation {
         window.sum()
     }
 
-    /// Whether nothing speaks against serving it before strangers.
+    /// Returns whether the worker has few enough bad shares to be served with priority.
     pub(crate) fn is_trusted(&self) -> bool {
         let Counts { accepted, bad, .. } = self.counts();
         bad.saturating_mul(TRUSTED_FACTOR) <= accepted
     }
 
-    /// The present ban, also one that is over and not forgotten yet.
+    /// Returns the current ban, which may have expired without being pruned yet.
     pub(crate) fn banned(&self) -> Option<Banned> {
         self.ban.borrow().clone()
     }
 
-    /// Whether somebody is being told of a ban now.
+    /// Subscribes to changes of the ban.
     pub(crate) fn subscribe(&self) -> watch::Receiver<Option<Banned>> {
         self.ban.subscribe()
     }
 
-    /// Bans the worker, unless it is; all its connections hear of it. What it did before is
-    /// forgotten: it is what the ban is for.
+    /// Bans the worker and notifies its connections; returns `false` if it was already banned. A
+    /// new ban resets the counts, so that the same shares are not punished twice.
     pub(crate) fn ban(&self, banned: Banned) -> bool {
         let is_new = self.ban.send_if_modified(|present| {
             let is_new = present.is_none();
@@ -181,7 +180,7 @@ impl Reputation {
         is_new
     }
 
-    /// Takes over what the ledger says of a ban.
+    /// Replaces the ban with the state from the ledger.
     pub(crate) fn replace_ban(&self, banned: Option<Banned>) {
         if banned.is_some() {
             *self.window.lock() = Window::default();
@@ -193,7 +192,7 @@ impl Reputation {
         });
     }
 
-    /// The ban is known to all nodes now.
+    /// Records the log index at which the ban was replicated.
     pub(crate) fn note_stored(&self, index: u64) {
         self.ban.send_if_modified(|present| {
             if let Some(banned) = present {
@@ -203,15 +202,15 @@ impl Reputation {
         });
     }
 
-    /// Whether there is anything to remember when no connection has it any more.
+    /// Returns whether the reputation must be kept after its last connection has closed.
     fn is_memorable(&self) -> bool {
-        // A broad ban covers any number of names, which would fill the table; logins find it in
-        // the ledger.
+        // A broad ban covers any number of names, which would fill the table. Logins find it in the
+        // ledger.
         self.banned().is_some_and(|banned| !banned.is_broad()) || self.counts().bad > 0
     }
 }
 
-/// The reputations of all workers this node has seen lately.
+/// The reputations of all workers that this node has seen recently.
 pub(crate) struct Reputations {
     known: Mutex<Known>,
     clock: SlotClock,
@@ -233,8 +232,8 @@ impl Reputations {
         Self { known: Mutex::default(), clock }
     }
 
-    /// The reputation of what comes from an IP address as a worker, which all these connections
-    /// share.
+    /// Returns the shared reputation of a worker at the IP address `source`, creating it if
+    /// necessary.
     pub(crate) fn of(&self, address: &str, worker: &str, source: IpAddr) -> Arc<Reputation> {
         let key: Key = (address.into(), worker.into());
         let mut guard = self.known.lock();
@@ -260,20 +259,20 @@ impl Reputations {
         reputation
     }
 
-    /// The reputations of a worker this node remembers.
+    /// Returns a worker's stored reputations, one per IP address.
     pub(crate) fn of_worker(&self, address: &str, worker: &str) -> Vec<Arc<Reputation>> {
         let key = (address.into(), worker.into());
         let known = self.known.lock();
         known.by_worker.get(&key).cloned().unwrap_or_default()
     }
 
-    /// Every reputation that is kept.
+    /// Returns all stored reputations.
     pub(crate) fn all(&self) -> Vec<Arc<Reputation>> {
         let known = self.known.lock();
         known.by_worker.values().flatten().cloned().collect()
     }
 
-    /// Forgets bans that are over, and whoever left without a bad share.
+    /// Removes expired bans, and disconnected workers without bad shares.
     pub(crate) fn forget(&self, now_ms: u64) {
         let mut known = self.known.lock();
         let mut count = 0;

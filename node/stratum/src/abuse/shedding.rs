@@ -1,8 +1,7 @@
-//! Whom a node that is nearly full still lets in: workers the ledger knows, before new ones.
+//! Load shedding: a node that is nearly full admits only workers that the ledger knows.
 //!
-//! A new worker is told so and can go to another node; one that has worked for the pool finds a
-//! place also while strangers come in crowds. Who has to leave when there is none is said in
-//! `eviction`.
+//! A new worker gets an error and can use another node, while a known worker can still connect
+//! during a flood of new ones. See `eviction` for the behavior of a full node.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -12,7 +11,7 @@ use crate::abuse::eviction::Ticket;
 use crate::dialect::refusal::{Refusal, RefusalKind};
 use crate::metrics::Metrics;
 
-/// Part of the verifiers' queue from which on only known workers are let in.
+/// Fraction of the verification queue above which only known workers are admitted.
 const BUSY_PARTS: (usize, usize) = (1, 2);
 
 const NEARLY_FULL: &str = "the node is nearly full and reserves its remaining connections for \
@@ -20,17 +19,18 @@ const NEARLY_FULL: &str = "the node is nearly full and reserves its remaining co
 const BUSY: &str = "the node is at its share verification limit and currently accepts only known \
     workers, use another node";
 
-/// Decides who is let in.
+/// Rejects new workers under load.
 pub(crate) struct Shedding {
-    /// How many shares wait for a verifier.
+    /// Number of shares that are waiting for verification.
     pub(crate) load: Arc<AtomicUsize>,
-    /// Most shares that may wait for a verifier.
+    /// Capacity of the verification queue.
     pub(crate) queue_max: usize,
     pub(crate) metrics: Metrics,
 }
 
 impl Shedding {
-    /// What a worker is told that has to go elsewhere; otherwise it may keep its place.
+    /// Returns the rejection for a worker that must use another node. Otherwise marks its ticket as
+    /// authorized.
     pub(crate) fn refusal(&self, is_known: bool, ticket: &Ticket) -> Option<Refusal> {
         let (part, of) = BUSY_PARTS;
         let load = self.load.load(Ordering::Relaxed);

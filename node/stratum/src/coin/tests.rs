@@ -57,7 +57,7 @@ impl Miner {
         self.request(&format!("share {work}")).await
     }
 
-    /// Empty when the connection is closed.
+    /// Reads a line, which is empty if the connection is closed.
     async fn line(&mut self) -> String {
         let mut line = String::new();
         let read = tokio::time::timeout(Duration::from_secs(20), self.0.read_line(&mut line));

@@ -1,33 +1,32 @@
-//! What protocols of JSON lines have in common.
+//! Helpers shared by the JSON line protocols.
 
 use bytes::{BufMut, BytesMut};
 use serde::Serialize;
 use serde_json::value::RawValue;
 
-/// Longest id that is repeated; nothing that mines sends more than twenty digits.
+/// Maximum length of an ID that is echoed. No miner sends more than twenty digits.
 const ID_BYTES_MAX: usize = 256;
 
-/// A request's id, as the JSON text it was written in.
+/// A request ID, kept as its original JSON text.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RequestId(Box<str>);
 
 impl RequestId {
-    /// The id of what has none.
+    /// Returns the ID of a request that has none.
     pub fn null() -> Self {
         Self("null".into())
     }
 
-    /// The JSON text, to be repeated in the response.
+    /// Returns the JSON text to echo in the response.
     pub fn as_bytes(&self) -> &[u8] {
         self.0.as_bytes()
     }
 
-    /// Whether the request had no ID.
     pub fn is_null(&self) -> bool {
         &*self.0 == "null"
     }
 
-    /// Only what JSON-RPC allows as an id.
+    /// Parses an ID, accepting only the types that JSON-RPC allows.
     pub fn read(raw: Option<&RawValue>) -> Option<Self> {
         let Some(raw) = raw else {
             return Some(Self::null());
@@ -38,7 +37,7 @@ impl RequestId {
     }
 }
 
-/// What a miner's software calls itself, fit to be shown.
+/// Sanitizes the name of a miner's software for display.
 pub fn clean_agent(agent: &str) -> String {
     let is_shown = |c: &char| c.is_ascii_graphic() || *c == ' ';
     agent.chars().filter(is_shown).take(64).collect()
@@ -48,7 +47,7 @@ pub fn clean_agent(agent: &str) -> String {
 pub fn put_json(out: &mut BytesMut, value: &impl Serialize) {
     let start = out.len();
     if serde_json::to_writer((&mut *out).writer(), value).is_err() {
-        // Writing to memory cannot fail; if it ever does, the line must still be JSON.
+        // Writing to memory cannot fail, but if it does, the line must still be valid JSON.
         out.truncate(start);
         out.put_slice(b"null");
     }

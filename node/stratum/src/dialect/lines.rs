@@ -1,7 +1,7 @@
-//! Line framing over a byte stream, for every protocol that has one message in each line.
+//! Line framing over a byte stream, for every protocol that sends one message per line.
 //!
-//! Lines are text in UTF-8, but a miner on an old system writes the name of its rig in the letters of
-//! its own code page. Such a line is read byte by byte: the name is odd then, and the miner works.
+//! Lines are UTF-8, but miners on old systems encode the rig name in their local code page. Such a
+//! line is decoded byte by byte, which garbles the name but lets the miner work.
 
 use std::io;
 use std::sync::Arc;
@@ -20,33 +20,34 @@ use crate::dialect::paced_lines::{LinePacing, PacedLines};
 use crate::dialect::{Dialect, Next};
 use crate::server::proxy_header::{UNLISTED, is_header};
 
-/// First size of a read buffer: one request. It grows up to the line limit.
+/// Initial size of a read buffer, enough for one request. It grows up to the line limit.
 const READ_BYTES: usize = 512;
-/// A write buffer larger than this is given back after use.
+/// A write buffer larger than this is freed after use.
 const WRITE_BYTES_KEPT: usize = 4 * 1024;
 
-/// What was agreed on in one of the dialects. No I/O: lines go in, bytes to write come out.
+/// The session state of a line protocol. It performs no I/O: it consumes lines and produces bytes
+/// to write.
 pub trait LineSession<C: Coin>: Send {
-    /// Whether the miner said all that it needs for getting jobs.
+    /// Returns whether the miner has completed the handshake and can receive jobs.
     fn is_ready(&self) -> bool;
 
-    /// The session that takes this one's place, if the miner's first line belongs to another protocol.
+    /// Returns a replacement session if the miner's first line belongs to another protocol.
     fn detect(&self, _first_line: &str) -> Option<Box<dyn LineSession<C>>> {
         None
     }
 
-    /// Handles one line of the miner.
+    /// Handles one line from the miner.
     fn line(&mut self, line: &str, context: &Context<C>, out: &mut BytesMut) -> Next;
 
-    /// Writes the answer to a share.
+    /// Writes the response to a share.
     fn answer(&self, answer: Answer, out: &mut BytesMut);
 
     /// Writes a job. The first call follows the line that made the session ready, if there is a job, so a
     /// login response that contains the job can be written here.
     fn job(&mut self, job: &Arc<C::Job>, context: &Context<C>, out: &mut BytesMut);
 
-    /// Writes what the miner's owner is to be told besides; to be called behind jobs, before which
-    /// some miners take every line for an answer.
+    /// Writes remarks for the miner's owner. Called after jobs, because some miners treat every
+    /// earlier line as a response.
     fn remarks(&mut self, _out: &mut BytesMut) {}
 
     /// See [`Dialect::sends_job_on_retarget`].
@@ -62,51 +63,51 @@ pub trait LineSession<C: Coin>: Send {
     /// See [`Dialect::redirect`].
     fn redirect(&self, _context: &Context<C>, _out: &mut BytesMut) {}
 
-    /// Writes something the miner answers.
+    /// Writes a message that the miner responds to.
     fn ping(&self, out: &mut BytesMut);
 
-    /// Writes why the connection is going to be closed.
+    /// Writes the reason why the connection is about to be closed.
     fn last_word(&self, message: &str, out: &mut BytesMut);
 
-    /// The pace of lines, once the miner is known to lose those that arrive together.
+    /// Returns the line pacing, once the miner is known to drop lines that arrive together.
     fn pacing(&self) -> Option<LinePacing> {
         None
     }
 }
 
-/// A stream of lines and the session on it.
+/// A line stream and its session.
 pub(crate) struct Lines<C: Coin, S> {
     client: Arc<Client>,
     pub(crate) session: Box<dyn LineSession<C>>,
-    /// Whether the first line is still to come.
+    /// Whether no non-blank line has been received yet.
     is_first: bool,
     lines: Reader<S>,
     pub(crate) out: BytesMut,
-    /// For a miner that reads one line at a time.
+    /// Set for a miner that reads one line at a time.
     paced: Option<PacedLines>,
 }
 
-/// The lines of a stream.
+/// Splits a stream into lines.
 pub(crate) type Reader<S> = FramedRead<S, AnyDelimiterCodec>;
 
-/// Why there is no further line.
+/// The reason why no line could be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Unread {
     TooLong,
-    /// It has bytes that no text has.
+    /// The line is not text.
     Binary,
-    /// The connection is over.
+    /// The connection is closed.
     Ended,
 }
 
-/// Reads lines up to a length.
+/// Creates a reader for lines of at most `line_bytes_max` bytes.
 pub(crate) fn reader<S: AsyncRead>(stream: S, line_bytes_max: usize, at_once: usize) -> Reader<S> {
     let end = || b"\n".to_vec();
     let codec = AnyDelimiterCodec::new_with_max_length(end(), end(), line_bytes_max);
     FramedRead::with_capacity(stream, codec, at_once)
 }
 
-/// The next line without its end. Nothing is lost when it is not waited for to the end.
+/// Reads the next line, without its terminator. Cancel safe.
 pub(crate) async fn next_line<S: AsyncRead + Unpin>(
     lines: &mut Reader<S>,
 ) -> Result<String, Unread> {
@@ -121,7 +122,7 @@ fn text_of(line: &[u8]) -> Result<String, Unread> {
     if let Ok(text) = std::str::from_utf8(line) {
         return Ok(text.to_owned());
     }
-    // Anything but a whole message is no text of a miner.
+    // Accept invalid UTF-8 only if it looks like a complete message.
     let is_message =
         line.trim_ascii_start().starts_with(b"{") || line.windows(2).any(|pair| pair == b"~{");
     let is_whole = is_message && line.trim_ascii_end().ends_with(b"}");
@@ -149,7 +150,7 @@ impl<C: Coin, S: AsyncRead> Lines<C, S> {
         }
     }
 
-    /// Handles one line of the miner.
+    /// Handles one line from the miner.
     pub(crate) fn line(&mut self, line: &str, context: &Context<C>) -> Next {
         if self.is_first && !line.trim().is_empty() {
             self.is_first = false;

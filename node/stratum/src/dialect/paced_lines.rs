@@ -1,13 +1,11 @@
-//! Lines one at a time, for a miner that keeps the first line of each read and loses what came with
-//! it.
+//! Sends lines one at a time, for miners that keep the first line of each read and drop the rest.
 //!
-//! What is written waits here, and a line goes out when the one before it has had time to be read.
-//! Nobody sleeps for it: the connection's task is woken when the next line is due, and does everything
-//! else meanwhile. The newest job replaces one that still waits, so that little is ever kept.
+//! Lines are queued, and each is sent once the miner has had time to read the previous one. Pacing
+//! does not block: the connection task is woken when the next line is due, and handles other events
+//! meanwhile. A new job replaces a queued one, which keeps the queue small.
 //!
-//! Networks and busy machines bring lines together again all the same. Since the miner asks for the
-//! same number of bytes each time, lines are filled up with blanks to just that: a read then ends
-//! where a line does.
+//! Networks and busy machines can still coalesce lines. The miner always reads the same number of
+//! bytes, so lines are padded with spaces to that size, and every read ends at the end of a line.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -15,43 +13,45 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use tokio::time::Instant;
 
-/// Lines beside the job that wait one by one; beyond, they go out together, since nothing of what is
-/// said to a miner may take memory without bound.
+/// Maximum number of queued lines other than the job. Above it they are sent together, which bounds
+/// memory.
 const OTHERS_MAX: usize = 32;
 
-/// The pace for a miner that keeps only the first line of each read.
+/// Pacing parameters for a miner that keeps only the first line of each read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LinePacing {
-    /// Time in which it has read a line. It is woken by each, but all its threads hash.
+    /// Time that the miner needs to read a line. Each line wakes it, but all of its threads are
+    /// busy hashing.
     pub gap: Duration,
-    /// How many bytes it asks for at once, if lines may have blanks at their end.
+    /// The miner's read size, if lines may be padded with trailing spaces.
     pub read_bytes: Option<usize>,
 }
 
-/// Lines that wait for their turn.
+/// A queue of lines that are sent at a limited pace.
 pub(crate) struct PacedLines {
     pacing: LinePacing,
     next_at: Instant,
     job: Option<Waiting>,
-    /// The difficulty of the newest job once more, in case an earlier word of it was lost.
+    /// The newest job's difficulty line, to be repeated in case an earlier one was lost.
     again: Option<(u64, Bytes)>,
     others: VecDeque<Bytes>,
-    /// The newest difficulty the miner was told; 0 before the first.
+    /// The last difficulty sent to the miner; 0 before the first.
     told: u64,
-    /// Whether a job was written.
+    /// Whether any job has been written.
     has_job: bool,
-    /// Whether a job was written last, so that something else has its turn.
+    /// Whether the last line was a job, in which case another line goes next.
     is_others_turn: bool,
     is_turn_of_again: bool,
 }
 
-/// The newest job, as far as it is still to be written.
+/// The part of the newest job that has not been written yet.
 struct Waiting {
     difficulty: u64,
-    /// The line with it, where the dialect has one.
+    /// The difficulty line, if the protocol has one.
     told: Option<Bytes>,
-    /// Whether that goes before the job too: only when it rises. A share that is too easy counts
-    /// against the miner, one that is too hard does not.
+    /// Whether the difficulty line is also sent before the job, which is only necessary when the
+    /// difficulty rises. A share that is too easy counts against the miner, but one that is too
+    /// hard does not.
     is_told_before: bool,
     job: Bytes,
 }
@@ -71,7 +71,8 @@ impl PacedLines {
         }
     }
 
-    /// Takes a job: its line, after the one with its difficulty where the dialect has such.
+    /// Queues a job. `lines` holds the difficulty line, if the protocol has one, and then the job
+    /// line.
     pub(crate) fn job(&mut self, difficulty: u64, mut lines: BytesMut) {
         let job = lines.split_off(first_line(&lines));
         let (told, job) = match job.is_empty() {
@@ -86,11 +87,11 @@ impl PacedLines {
         });
     }
 
-    /// Takes all other lines.
+    /// Queues lines other than jobs.
     pub(crate) fn others(&mut self, mut lines: BytesMut) {
         while !lines.is_empty() {
             let line = lines.split_to(first_line(&lines));
-            // Who a miner is, is answered as it always was.
+            // Login responses are not padded.
             self.others.push_back(match self.has_job {
                 true => self.fill_up(line),
                 false => line.freeze(),
@@ -109,13 +110,13 @@ impl PacedLines {
         line.freeze()
     }
 
-    /// When the next line is due; `None` when none waits.
+    /// Returns when the next line is due; `None` if the queue is empty.
     pub(crate) fn due(&self) -> Option<Instant> {
         let is_waiting = self.job.is_some() || self.again.is_some() || !self.others.is_empty();
         is_waiting.then_some(self.next_at)
     }
 
-    /// What is to be written now.
+    /// Returns the bytes to write now.
     pub(crate) fn next(&mut self, now: Instant) -> Option<Bytes> {
         if self.due()? > now {
             return None;
@@ -124,7 +125,7 @@ impl PacedLines {
         if self.others.len() > OTHERS_MAX {
             return Some(self.others.drain(..).flatten().collect());
         }
-        // Who a miner is, is answered before its first job.
+        // Login responses precede the first job.
         match self.is_others_turn || !self.has_job {
             true => self.next_other().or_else(|| self.next_of_job()),
             false => self.next_of_job().or_else(|| self.next_other()),
@@ -135,7 +136,7 @@ impl PacedLines {
         let mut waiting = self.job.take()?;
         if std::mem::take(&mut waiting.is_told_before) {
             let told = waiting.told.clone();
-            // Also when another job takes its place meanwhile: jobs that keep coming must get out.
+            // Set even if another job replaces this one, so that frequent jobs are still sent.
             self.told = waiting.difficulty;
             self.job = Some(waiting);
             return told;
@@ -158,7 +159,7 @@ impl PacedLines {
         Some(line)
     }
 
-    /// All that waits, for a connection that ends.
+    /// Drops the queued job and returns all other queued lines, for a connection that is closing.
     pub(crate) fn rest(&mut self) -> Bytes {
         (self.job, self.again) = (None, None);
         self.others.drain(..).flatten().collect()
@@ -181,7 +182,7 @@ mod tests {
         BytesMut::from(text)
     }
 
-    /// What is written until nothing waits any more, each when it is due.
+    /// Drains the queue, taking each line at its due time.
     fn written(paced: &mut PacedLines) -> Vec<String> {
         let mut written = Vec::new();
         while let Some(due) = paced.due() {

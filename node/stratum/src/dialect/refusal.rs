@@ -1,15 +1,15 @@
-//! What a miner is told that is refused something, whatever it speaks.
+//! Protocol-independent error responses to miners.
 
 use raftpool_ledger::command::RejectReason;
 
-/// Why something was refused, as the miner is told.
+/// An error response to a miner's request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refusal {
     /// The conventional Stratum error code.
     pub code: i32,
-    /// The text for the miner.
+    /// The message for the miner.
     pub message: String,
-    /// Why the connection is closed once this is said, when it is: one of a small set of words.
+    /// If set, the connection is closed after this response, with this metric label as the reason.
     pub closes: Option<&'static str>,
     /// Why a request other than a share was rejected.
     pub kind: RefusalKind,
@@ -34,22 +34,22 @@ impl Refusal {
         Self { code: 24, ..Self::other(message) }
     }
 
-    /// Sets the kind.
     pub fn of_kind(self, kind: RefusalKind) -> Self {
         Self { kind, ..self }
     }
 
-    /// Makes it the last word on its connection.
+    /// Closes the connection after this response.
     pub fn and_close(self, reason: &'static str) -> Self {
         Self { closes: Some(reason), ..self }
     }
 
-    /// Whether it is the miner who would have to change something.
+    /// Returns whether the miner has to change its login.
     pub fn is_unauthorized(&self) -> bool {
         self.code == 24
     }
 
-    /// The response to a rejected share. It counts nothing; see [`Context::reject`](crate::Context::reject).
+    /// Creates the response to a rejected share without counting it; see
+    /// [`Context::reject`](crate::Context::reject).
     pub fn of_share(reason: RejectReason, message: impl Into<String>) -> Self {
         let code = match reason {
             RejectReason::JobNotFound | RejectReason::Stale => 21,
@@ -65,16 +65,16 @@ impl Refusal {
     }
 }
 
-/// What kind of refusal it is: the label of a metric, and what the log says first. Shares have
-/// reasons of their own.
+/// The category of a rejection, used as a metric label and as the reason in the log. Shares have
+/// their own reasons.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum RefusalKind {
     /// None of the kinds below.
     #[default]
     Other,
-    /// The address is none, or none of this network.
+    /// The address is invalid or belongs to another network.
     Address,
-    /// The user name, the worker's or another part of a login is none.
+    /// The user name, the worker name or another part of the login is invalid.
     Login,
     /// The reward scheme is unknown or not offered.
     Scheme,
@@ -84,17 +84,17 @@ pub enum RefusalKind {
     Banned,
     /// The node reserves its capacity for known workers.
     Shed,
-    /// The pool is not set up, or cannot read its books.
+    /// The pool is not set up, or cannot read its ledger.
     Unavailable,
-    /// Authorized already, for something else.
+    /// The connection is already authorized with different parameters.
     Again,
     /// The miner does not support the coin's algorithm.
     Algorithm,
-    /// A line or message that means nothing.
+    /// A line or message is malformed.
     Malformed,
-    /// Something else came where the miner has to say who it is.
+    /// The miner sent something else where a login was expected.
     Handshake,
-    /// Too many requests without being authorized.
+    /// Too many unauthorized requests.
     TooMany,
 }
 

@@ -1,74 +1,74 @@
-//! What is known about a worker's speed, and how strongly it speaks against a difficulty.
+//! Statistical evidence that a difficulty does not match a worker's hashrate.
 //!
-//! Shares of a worker of constant speed are a Poisson process, so that all its past says is in
-//! two numbers: how many shares came, and how many would have come at a speed of one. The second,
-//! the exposure, is time over difficulty, summed up over the difficulties that were in force;
-//! hence what was seen before a change of the difficulty still counts after it.
+//! At a constant hashrate, shares form a Poisson process, so two numbers summarize the history: the
+//! number of shares received, and the number expected at a hashrate of one. The latter, the
+//! exposure, is time divided by difficulty, summed over the difficulties in force. Observations
+//! therefore remain valid after a difficulty change.
 //!
-//! The speed may change at any moment. So every stretch from some share until now is asked how
-//! well it fits the difficulty, by the ratio of likelihoods, and the one that fits worst is the
-//! finding. Long stretches see small errors, short ones see large errors at once, and there is
-//! no length to choose.
+//! The hashrate may change at any moment, so every period from a past share until now is tested
+//! against the difficulty with a likelihood ratio, and the worst fit is the finding. Long periods
+//! detect small errors and short ones detect large errors quickly, so there is no window length to
+//! tune.
 //!
-//! Old shares are merged into groups of 2, 4, 8 and so on, which bounds the memory to some 25
-//! groups, and loses little: nobody needs to know to the share where a long stretch began.
+//! Old shares are merged into groups of 2, 4, 8 and so on. This bounds memory to about 25 groups
+//! and loses little, because the exact start of a long period does not matter.
 
-/// Groups of the same number of shares; one more, and the oldest two become one.
+/// Maximum number of groups of the same size. Above it, the oldest two are merged.
 const GROUPS_OF_A_SIZE: usize = 3;
-/// Older shares are forgotten. More would make the steady state steadier and slow drifts slower
-/// to be seen; 512 shares give the speed to 4 %.
+/// Maximum number of shares that are kept. More would stabilize the steady state but delay the
+/// detection of slow drifts; 512 shares give the hashrate to within 4 %.
 const SHARES_MAX: u32 = 512;
-/// Exposure that is expected to bring so many shares is the least that counts: a burst right at
-/// the start must not divide by nothing.
+/// Lower bound on the expected number of shares, so that a burst at the very start does not divide
+/// by zero.
 const EXPECTED_MIN: f64 = 0.01;
 
-/// What was seen of a worker.
+/// The observed share history of a worker.
 #[derive(Debug, Default)]
 pub(crate) struct Evidence {
-    /// The oldest first, and the sizes never grow toward the newest.
+    /// Ordered from oldest to newest, with non-increasing sizes.
     groups: Vec<Group>,
     /// Exposure since the last share.
     waiting: f64,
 }
 
-/// Neighbouring shares, with the waits before them.
+/// Consecutive shares and the exposure that preceded each.
 #[derive(Debug, Clone, Copy)]
 struct Group {
     count: u32,
-    /// In units of shares of the difficulty that was in force.
+    /// Number of shares, in units of the difficulty that was in force.
     weight: f64,
     exposure: f64,
 }
 
-/// The stretch until now that speaks most strongly against a difficulty.
+/// The period up to now that is the strongest evidence against a difficulty.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Finding {
-    /// Shares that came in it.
+    /// Number of shares received in the period.
     pub(crate) shares: f64,
-    /// Shares that should have come.
+    /// Number of shares expected in the period.
     pub(crate) expected: f64,
-    /// How much likelier these shares are at the speed they show than at the one the difficulty
-    /// stands for, as a logarithm. A silence of five intervals has strength 5.
+    /// Log-likelihood ratio of the observed hashrate to the one that the difficulty implies. Five
+    /// intervals without a share have strength 5.
     pub(crate) strength: f64,
-    /// Groups before the stretch.
+    /// Number of groups before the period.
     older: usize,
 }
 
 impl Finding {
-    /// Whether the stretch reaches back to the first that is known.
+    /// Returns whether the period spans the entire stored history.
     pub(crate) fn is_everything(&self) -> bool {
         self.older == 0
     }
 
-    /// More shares came than should have.
+    /// Returns whether more shares arrived than expected.
     pub(crate) fn is_too_many(&self) -> bool {
         self.shares > self.expected
     }
 
-    /// The worker's speed over the one the difficulty stands for.
+    /// Returns the ratio of the observed hashrate to the one that the difficulty implies.
     ///
-    /// The half share makes up for stretches being chosen for what they show, and gives silence
-    /// a speed.
+    /// The half share corrects the bias from selecting the most extreme period, and gives a period
+    /// without shares a nonzero hashrate.
     pub(crate) fn ratio(&self) -> f64 {
         if self.is_too_many() {
             (self.shares - 0.5) / self.expected
@@ -79,17 +79,17 @@ impl Finding {
 }
 
 impl Evidence {
-    /// Time passed under a difficulty.
+    /// Records time elapsed at a difficulty.
     pub(crate) fn wait(&mut self, time_s: f64, difficulty: u64) {
         self.waiting += time_s / difficulty.max(1) as f64;
     }
 
-    /// The wait since the last share says nothing.
+    /// Discards the exposure since the last share.
     pub(crate) fn forget_wait(&mut self) {
         self.waiting = 0.0;
     }
 
-    /// A share came, of the given part of the difficulty in force.
+    /// Records a share; `weight` is its fraction of the difficulty in force.
     pub(crate) fn share(&mut self, weight: f64) {
         self.groups.push(Group { count: 1, weight, exposure: std::mem::take(&mut self.waiting) });
         self.merge();
@@ -98,13 +98,13 @@ impl Evidence {
         }
     }
 
-    /// Shares remembered.
+    /// Returns the number of stored shares.
     pub(crate) fn count(&self) -> u32 {
         self.groups.iter().map(|group| group.count).sum()
     }
 
-    /// What speaks most strongly against a difficulty at which a worker would send a share for
-    /// each `exposure_of_a_share`.
+    /// Returns the strongest evidence against a difficulty that implies one share per
+    /// `exposure_per_share`.
     pub(crate) fn strongest(&self, exposure_of_a_share: f64) -> Finding {
         let (mut shares, mut exposure) = (0.0, self.waiting);
         let mut strongest = finding(0.0, exposure / exposure_of_a_share, self.groups.len());
@@ -119,7 +119,7 @@ impl Evidence {
         strongest
     }
 
-    /// Forgets what was before a finding: the worker had another speed then.
+    /// Discards the history before a finding, when the worker had a different hashrate.
     pub(crate) fn forget_before(&mut self, finding: &Finding) {
         self.groups.drain(..finding.older);
     }

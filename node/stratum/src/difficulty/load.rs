@@ -1,38 +1,42 @@
-//! Keeps the rate of shares below what the node can verify (promise P11).
+//! Keeps the share rate below the node's verification capacity (guarantee P11).
 //!
-//! The node has one *shortest interval*: no session gets a job at which its shares would come more often.
-//! Sessions that are slower anyway keep their difficulty. The interval is computed from the sessions and
-//! not from the length of the queue, so it is right as soon as workers log in, and does not oscillate
-//! with the delay until jobs change. New workers' speeds are only guesses; how far off these are on the
-//! whole is measured, as the shares that come over the shares that are expected.
+//! The node has one *shortest interval*: no session gets a job whose shares would arrive more
+//! often. Slower sessions keep their difficulty. The interval is computed from the sessions rather
+//! than from the queue length, so it is correct as soon as workers log in, and does not oscillate
+//! with the delay until jobs change. The hashrates of new workers are only guesses; their aggregate
+//! error is measured as the ratio of received to expected shares.
 
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
-/// The part of the capacity to fill. The death of one node in three adds half again.
+/// Target fraction of the capacity. Losing one node in three increases the load by half.
 const UTILIZATION: f64 = 0.5;
-/// The interval rises at once when this much more is needed.
+/// The interval rises immediately when the required one exceeds it by this factor.
 const RISE: f64 = 1.1;
-/// It falls when no more than this part was needed for [`FALL_AFTER_S`].
+/// The interval falls when the required one has stayed below this fraction of it for
+/// [`FALL_AFTER_S`].
 const FALL: f64 = 0.75;
 const FALL_AFTER_S: f64 = 30.0;
-/// Most that one session adds to the measured error. A single fast one is raised by its own rule.
+/// Maximum share rate that one session contributes to the measured error. A single fast session is
+/// handled by its own vardiff.
 const SESSION_PER_S_MAX: f64 = 4.0;
-/// What remains of the measured error after a second, and the shares that speak for none.
+/// Per-second decay factor of the measured error, and the weight in shares of the prior that there
+/// is no error.
 const ERROR_MEMORY: f64 = 0.6;
 const ERROR_PRIOR_SHARES: f64 = 20.0;
-/// What remains of the measured capacity after a second, while it rests on so many hashes.
+/// Per-second decay factor of the measured capacity, and the number of hashes above which it
+/// applies.
 const CAPACITY_MEMORY: f64 = 0.9;
 const CAPACITY_HASHES_MIN: f64 = 200.0;
 
-/// What one session asks of the verifiers.
+/// One session's demand for verification.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Demand {
-    /// Shares a second without a shortest interval.
+    /// Shares per second without a shortest interval.
     pub(crate) wanted_per_s: f64,
-    /// Shares a second at the difficulty of its newest job.
+    /// Shares per second at the difficulty of the newest job.
     pub(crate) expected_per_s: f64,
-    /// Shares since it was last asked.
+    /// Number of shares since the last query.
     pub(crate) shares: u32,
 }
 
@@ -50,18 +54,20 @@ impl ShortestInterval {
     }
 }
 
-/// Decides the shortest interval.
+/// Computes the shortest interval.
 #[derive(Debug, Default)]
 pub(crate) struct Regulator {
     threads: f64,
-    /// Bounds what idle or lying sessions can do to the others.
+    /// Upper limit of the interval, which bounds the effect of idle or dishonest sessions on the
+    /// others.
     longest_s: f64,
     hashes: f64,
     hashing_s: f64,
     observed: f64,
     expected: f64,
     interval_s: f64,
-    /// For how long a shorter interval would have done, and the longest of those.
+    /// How long a shorter interval has been sufficient, and the longest interval required in that
+    /// time.
     slack: (f64, f64),
 }
 
@@ -70,7 +76,7 @@ impl Regulator {
         Self { threads: threads as f64, longest_s: longest.as_secs_f64(), ..Self::default() }
     }
 
-    /// Notes hashes and the time that they took by the clock, which includes waiting for a core.
+    /// Records hashes and their wall-clock time, which includes waiting for a core.
     pub(crate) fn note_hashes(&mut self, hashes: u64, took_s: f64) {
         if self.hashes > CAPACITY_HASHES_MIN {
             self.hashes *= CAPACITY_MEMORY;
@@ -80,12 +86,13 @@ impl Regulator {
         self.hashing_s += took_s;
     }
 
-    /// Shares a second that the node can verify; `None` before the first.
+    /// Returns the number of shares per second that the node can verify; `None` before the first
+    /// hash.
     pub(crate) fn capacity_per_s(&self) -> Option<f64> {
         (self.hashing_s > 0.0).then(|| self.threads * self.hashes / self.hashing_s)
     }
 
-    /// The interval for these sessions, about a second after the last call.
+    /// Computes the interval for these sessions. Call it about once per second.
     pub(crate) fn decide(&mut self, sessions: &[Demand], passed_s: f64) -> Duration {
         let error = self.error(sessions, passed_s);
         let budget_per_s = self.capacity_per_s().map(|all| all * UTILIZATION / error);
@@ -104,7 +111,8 @@ impl Regulator {
         Duration::from_secs_f64(self.interval_s)
     }
 
-    /// Shares that come over shares that are expected. Fewer than expected are no reason for more.
+    /// Returns the ratio of received to expected shares. It is at least 1, so that a shortfall does
+    /// not raise the budget.
     fn error(&mut self, sessions: &[Demand], passed_s: f64) -> f64 {
         let most = SESSION_PER_S_MAX * passed_s;
         self.observed *= ERROR_MEMORY;
@@ -117,7 +125,8 @@ impl Regulator {
     }
 }
 
-/// The shortest interval at which the sessions together stay within the budget; zero when they do anyway.
+/// Returns the shortest interval that keeps the sessions within the budget; zero if they already
+/// are.
 fn interval_within(budget_per_s: f64, sessions: &[Demand]) -> f64 {
     let mut rates: Vec<f64> = sessions.iter().map(|it| it.wanted_per_s).collect();
     rates.sort_unstable_by(f64::total_cmp);

@@ -1,27 +1,28 @@
-//! How hard a worker's shares should be.
+//! Variable difficulty: adjusts a worker's share difficulty to its hashrate.
 //!
-//! The difficulty moves only on evidence (module `evidence`): something was seen that is very
-//! much likelier at another speed than at the one the difficulty stands for. How much likelier is
-//! chosen so that a worker of constant speed is left alone for hours; a difficulty few shares
-//! speak for is given up sooner. A worker that sends nothing is looked at by a timer, since no
-//! share will ever come to lower it.
+//! The difficulty changes only on evidence (see `evidence`), that is, when the observed shares are
+//! far more likely at another hashrate than at the one that the difficulty implies. The threshold
+//! leaves a steady worker alone for hours, and is lower while few shares support the current
+//! difficulty. A timer checks workers that send nothing, since no share will arrive to lower their
+//! difficulty.
 //!
-//! The constants were chosen with the simulation in `benches/vardiff`, which compares this rule
-//! with those of ckpool, Miningcore and NOMP at targets of 5, 10 and 30 seconds. None of them is
-//! better by more than a fifth in any column but one: ckpool changes a steady worker's difficulty
-//! every 17 hours at 5 seconds and every four at 10, this rule every two. That is the price of
-//! seeing within a minute or two what ckpool sees after twenty or more; what luck alone brought is
-//! taken back as soon as it shows. Miningcore, the peer that is nearly as quick, makes 20 to 30
-//! changes an hour.
+//! The constants were chosen with the simulation in `benches/vardiff`, which compares this
+//! algorithm with those of ckpool, Miningcore and NOMP at targets of 5, 10 and 30 seconds. None of
+//! them is better by more than a fifth, except in one metric: ckpool changes a steady worker's
+//! difficulty every 17 hours at 5 seconds and every four hours at 10, and this algorithm every two
+//! hours. In exchange, it detects within a minute or two a change that takes ckpool twenty or more,
+//! and it reverts changes caused by chance as soon as the evidence shows them. Miningcore, which is
+//! nearly as fast, makes 20 to 30 changes per hour.
 //!
-//! A change holds from the next job on. Shares are always measured and paid by the difficulty their
-//! own job was sent with.
+//! A change takes effect with the next job. Shares are always checked and credited at the
+//! difficulty that their job was sent with.
 //!
-//! A node with more shares than it can verify gives every job a shortest interval (module `load`). That
-//! raises the job's difficulty and not the session's, which keeps standing for the worker's speed. The
-//! speed is estimated for a fixed difficulty as well, for this purpose alone.
+//! A node that receives more shares than it can verify imposes a shortest interval on every job
+//! (see `load`). This raises the job's difficulty but not the session's, which remains the estimate
+//! of the worker's hashrate. For this purpose alone, the hashrate is also estimated when the
+//! difficulty is fixed.
 //!
-//! The module is public for the simulation alone, which so runs the code of the server.
+//! The module is public only so that the simulation can run the server's code.
 
 use std::time::Duration;
 
@@ -30,36 +31,34 @@ use tokio::time::Instant;
 use crate::difficulty::evidence::Evidence;
 use crate::difficulty::load::Demand;
 
-/// Evidence counts when chance would bring it to one look in as many as there are target intervals
-/// in this time. As each look is at many stretches, a steady worker's difficulty really moves
-/// about every two hours.
+/// Sets the evidence threshold: the false alarm probability of one check is the target interval
+/// divided by this time. Each check tests many periods, so a steady worker's difficulty actually
+/// changes about every two hours.
 const FALSE_ALARM_S: f64 = 15.0 * 3_600.0;
-/// What counts while no share speaks for the difficulty: four intervals of silence, say, which
-/// chance brings to one start in 50.
+/// Evidence threshold while no share supports the difficulty. It equals four intervals without a
+/// share, which occurs by chance in one start in 50.
 const STRENGTH_AT_START: f64 = 4.0;
-/// Shares after which a difficulty is no longer taken for new.
+/// Number of shares after which the full evidence threshold applies.
 const SHARES_TO_SETTLE: f64 = 40.0;
-/// A rise is not decided upon a shorter stretch than this, in target intervals, unless nothing
-/// else is known: a connection that stalled delivers several shares at once.
+/// Minimum length, in target intervals, of a period that can cause a rise, unless it is the entire
+/// history. A stalled connection delivers several shares at once.
 const RISE_INTERVALS: f64 = 1.0;
-/// Target intervals without a share after which the timer looks, and then how often.
+/// Target intervals without a share before the first timer check, and between subsequent checks.
 const SILENT_INTERVALS: f64 = 4.0;
 const LOOK_INTERVALS: f64 = 0.5;
-/// Bounds of one step.
+/// Limits on the factor of one change.
 const STEP_DOWN: f64 = 1.0 / 8.0;
 const STEP_UP: f64 = 64.0;
-/// Intervals without a share after which a session no longer counts as load. Chance brings that to one
-/// honest worker in 400.
+/// Intervals without a share after which a session no longer counts as load. This happens by chance
+/// to one honest worker in 400.
 const IDLE_INTERVALS: f64 = 6.0;
 
-/// Bounds and aim.
+/// The target share interval and the difficulty bounds.
 #[derive(Debug, Clone, Copy)]
 pub struct Aim {
-    /// Time between two shares of the worker that is aimed at.
+    /// Target time between two shares of a worker.
     pub interval_ms: u64,
-    /// The lowest difficulty.
     pub minimum: u64,
-    /// The highest difficulty.
     pub maximum: u64,
 }
 
@@ -67,29 +66,29 @@ pub struct Aim {
 #[derive(Debug)]
 pub struct Vardiff {
     aim: Aim,
-    /// The difficulty at which the worker is estimated to send a share every `aim.interval_ms`.
+    /// The difficulty at which the worker is estimated to send a share every `target.interval_ms`.
     difficulty: u64,
-    /// What the miner has asked for.
+    /// The fixed difficulty that the miner requested.
     fixed: Option<u64>,
-    /// The newest job's shortest interval over `aim.interval_ms`; 1 at least.
+    /// The newest job's shortest interval divided by `target.interval_ms`; at least 1.
     stretch: f64,
     /// Shares since the last [`Self::demand`].
     new_shares: u32,
-    /// Whether the newest evidence is a share that nobody has verified.
+    /// Whether the newest evidence is an unverified share.
     is_unverified: bool,
-    /// Whether a job was sent since the last change; until then nothing new is decided.
+    /// Whether a job was sent since the last change. No further change is made until then.
     is_applied: bool,
-    /// Difficulty in force since the newest job. Where the network's is lower, jobs have that, and
-    /// several of their shares make up one of ours.
+    /// The difficulty in force since the newest job. If the network difficulty is lower, jobs use
+    /// that instead, and their shares count as fractions of a share.
     job_difficulty: Option<u64>,
     evidence: Evidence,
-    /// Until when the evidence has been told of the time that passed.
+    /// The time up to which elapsed time has been added to `evidence`.
     told: Instant,
     last_share: Instant,
 }
 
 impl Vardiff {
-    /// Starts at `difficulty`, brought into bounds, and stays there when it `is_fixed`.
+    /// Starts at `difficulty`, clamped to the bounds, and stays there if `is_fixed`.
     pub fn new(aim: Aim, difficulty: u64, is_fixed: bool, now: Instant) -> Self {
         let difficulty = difficulty.clamp(aim.minimum, aim.maximum);
         Self {
@@ -107,7 +106,7 @@ impl Vardiff {
         }
     }
 
-    /// The difficulty the next job should have on a node that is not overloaded.
+    /// Returns the difficulty for the next job on a node that is not overloaded.
     pub fn difficulty(&self) -> u64 {
         self.fixed.unwrap_or(self.difficulty)
     }
@@ -116,18 +115,19 @@ impl Vardiff {
         self.fixed.is_some()
     }
 
-    /// What the worker's next session should start with. Anybody can use a worker's name, so shares that
-    /// were not verified must not decide it.
+    /// Returns the difficulty to store for the worker's next session. Anyone can use a worker's
+    /// name, so unverified shares must not determine it.
     pub(crate) fn to_store(&self) -> Option<u64> {
         (!self.is_fixed() && !self.is_unverified).then_some(self.difficulty)
     }
 
-    /// A job with the present difficulty was sent.
+    /// Records that a job with the current difficulty was sent.
     pub fn applied(&mut self, now: Instant) {
         self.next_job(Duration::ZERO, now);
     }
 
-    /// The difficulty of a job that is being sent, at which shares come every `shortest` at most.
+    /// Returns the difficulty for a job that is being sent, raised so that shares are at least
+    /// `shortest` apart on average.
     pub(crate) fn next_job(&mut self, shortest: Duration, now: Instant) -> u64 {
         if self.job_difficulty.is_none() {
             self.last_share = now;
@@ -140,13 +140,14 @@ impl Vardiff {
         difficulty
     }
 
-    /// Whether a change of the estimate or of the node's load waits for the next job.
+    /// Returns whether a change of the estimate or of the node's load is waiting for the next job.
     pub(crate) fn is_outdated(&self, shortest: Duration) -> bool {
         let is_outdated = |sent| !self.is_applied || sent != self.under_load(shortest).0;
         self.job_difficulty.is_some_and(is_outdated)
     }
 
-    /// The difficulty at which shares come every `shortest` at most, and that time in target intervals.
+    /// Returns the difficulty at which shares are at least `shortest` apart on average, and
+    /// `shortest` in target intervals.
     fn under_load(&self, shortest: Duration) -> (u64, f64) {
         let stretch = match self.is_load_test() {
             true => 0.0,
@@ -156,13 +157,13 @@ impl Vardiff {
         (self.difficulty().max(floor), stretch)
     }
 
-    /// At difficulty 1 every hash is a share. Load generators rely on keeping it, and get it only where
-    /// the operator allows it.
+    /// At difficulty 1 every hash is a share. Load generators rely on keeping it, and get it only
+    /// if the operator allows it.
     fn is_load_test(&self) -> bool {
         self.fixed == Some(1)
     }
 
-    /// What this session asks of the verifiers; `None` when it is idle.
+    /// Returns this session's demand for verification; `None` if it is idle.
     pub(crate) fn demand(&mut self, now: Instant) -> Option<Demand> {
         let shares = std::mem::take(&mut self.new_shares);
         let is_idle = now - self.last_share > self.intervals(IDLE_INTERVALS);
@@ -175,14 +176,15 @@ impl Vardiff {
         })
     }
 
-    /// A share came that there was no room to verify. It counts as evidence all the same, or the workers
-    /// that cause an overload would never be raised; whoever lies only raises his own difficulty.
+    /// Records a share that could not be verified for lack of capacity. It still counts as
+    /// evidence, or the workers that cause an overload would never be raised. A dishonest miner
+    /// only raises its own difficulty.
     pub(crate) fn record_unverified(&mut self, share_difficulty: u64, now: Instant) {
         self.record(share_difficulty, now);
         self.is_unverified = true;
     }
 
-    /// A share was found valid at the difficulty of its job.
+    /// Records a share that meets the difficulty of its job.
     pub fn record(&mut self, share_difficulty: u64, now: Instant) {
         let Some(job_difficulty) = self.job_difficulty else {
             return;
@@ -191,22 +193,22 @@ impl Vardiff {
         self.last_share = now;
         self.new_shares = self.new_shares.saturating_add(1);
         self.is_unverified = false;
-        // Shares of the job before may still be under way after a change. Easier ones count for
-        // what they are worth; a harder one is only one share, and may be luck.
+        // Shares for the previous job may still arrive after a change. Easier ones count in
+        // proportion. A harder one counts as a single share, because it may be luck.
         let weight = share_difficulty as f64 / job_difficulty as f64;
         self.evidence.share(weight.min(1.0));
         self.adjust();
     }
 
-    /// The pool refused to look at a share. That says nothing about the worker: lowering it now
-    /// would bring more shares to a pool that has too many.
+    /// Records that the pool did not process a share. This is no evidence about the worker, and
+    /// lowering its difficulty would send more shares to an overloaded pool.
     pub(crate) fn hold(&mut self, now: Instant) {
         self.evidence.forget_wait();
         self.told = now;
         self.last_share = now;
     }
 
-    /// Looks at a worker that may be silent; returns whether the difficulty changed.
+    /// Checks a worker that may be idle, and returns whether the difficulty changed.
     pub fn tick(&mut self, now: Instant) -> bool {
         if now - self.last_share < self.intervals(SILENT_INTERVALS) {
             return false;
@@ -217,7 +219,7 @@ impl Vardiff {
         self.difficulty() != before
     }
 
-    /// When the worker will have been silent for long enough to look at it (again).
+    /// Returns when [`Self::tick`] should be called next.
     pub fn next_look(&self, now: Instant) -> Instant {
         let silent = self.last_share + self.intervals(SILENT_INTERVALS);
         if silent > now { silent } else { now + self.intervals(LOOK_INTERVALS) }
@@ -233,14 +235,14 @@ impl Vardiff {
 
     fn tell(&mut self, now: Instant) {
         let passed = now.saturating_duration_since(self.told);
-        // Before the first job a worker has nothing to find.
+        // A worker cannot find shares before its first job.
         if let Some(difficulty) = self.job_difficulty {
             self.evidence.wait(passed.as_secs_f64(), difficulty);
         }
         self.told = now;
     }
 
-    /// How strong evidence against the present difficulty has to be.
+    /// Returns the strength of evidence that is required to change the difficulty.
     fn strength_needed(&self) -> f64 {
         let settled = (FALSE_ALARM_S / self.interval_s()).ln().max(STRENGTH_AT_START);
         let share = (f64::from(self.evidence.count()) / SHARES_TO_SETTLE).min(1.0);
@@ -258,7 +260,7 @@ impl Vardiff {
             return;
         }
         let next = self.difficulty as f64 * finding.ratio().clamp(STEP_DOWN, STEP_UP);
-        // Converting to an integer saturates, and the bounds are integers.
+        // The cast to an integer saturates, and the bounds are integers.
         let next = (next as u64).clamp(self.aim.minimum, self.aim.maximum);
         if next != self.difficulty {
             self.difficulty = next;

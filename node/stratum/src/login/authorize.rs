@@ -1,7 +1,7 @@
-//! Who a miner is, where its shares are booked, and how hard they start.
+//! Authorizes a login and determines its account and starting difficulty.
 //!
-//! Promise P7, tried by `difficulty_continues_after_a_reconnect`: the difficulty a worker had is
-//! read from the replicated state, so that whichever node it comes to starts it right.
+//! A worker's last difficulty is read from the replicated state, so that it continues at that
+//! difficulty on any node (guarantee P7, tested by `difficulty_continues_after_a_reconnect`).
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -29,21 +29,21 @@ use crate::server::listener::{PortOptions, Protocol};
 
 const OTHER_ADDRESS: &str = "this connection is authorized for another address";
 
-/// What an authorized miner starts with.
+/// The initial session state of an authorized miner.
 #[derive(Debug)]
 pub struct Grant {
     pub(crate) account: Account,
     pub(crate) vardiff: Vardiff,
-    /// `None`: the ledger does not know the worker. 0: it knows no difficulty of it.
+    /// `None` if the ledger does not know the worker, and 0 if it has no difficulty for it.
     pub(crate) stored_difficulty: Option<u64>,
     pub(crate) pass: Pass,
     pub(crate) reputation: Arc<Reputation>,
-    /// What was taken otherwise than the miner wrote it: sentences for it.
+    /// Messages for the miner about login parameters that were adjusted or ignored.
     pub remarks: Vec<String>,
 }
 
 impl Grant {
-    /// Lets the miner, who has no account yet, work for it.
+    /// Authorizes `client`, which must not have an account yet.
     pub fn take_effect(self, client: &Client, protocol: Protocol) {
         let _ = client.protocol.set(protocol);
         client.is_known.store(self.stored_difficulty.is_some(), Ordering::Relaxed);
@@ -54,14 +54,15 @@ impl Grant {
             miner = &*self.account.address, worker = &*self.account.worker,
             stored_difficulty = self.stored_difficulty, "authorized"
         );
-        // Only the connection's own task sets them, and once; whoever has an account has a pass.
+        // Only the connection's own task sets these, once. The account is set last, so a client
+        // with an account always has credentials.
         let _ = client.pass.set(self.pass);
         let _ = client.reputation.set(self.reputation);
         let _ = client.account.set(self.account);
     }
 }
 
-/// Decides about authorize requests.
+/// Evaluates authorization requests.
 pub(crate) struct Authorizer {
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) payees: Arc<dyn Payees>,
@@ -73,11 +74,12 @@ pub(crate) struct Authorizer {
     pub(crate) newcomers: Arc<Newcomers>,
 }
 
-/// What is known of who asks, before it is decided whether there is work for it.
+/// The stored state that is relevant to a login.
 struct Known {
     settings: Settings,
     worker: Option<Worker>,
-    /// What is known of it under the name it had before names got marks; only if there is no other.
+    /// The worker's record under its legacy name, without a hash suffix. Set only if `worker` is
+    /// `None`.
     former: Option<Worker>,
     referral: Referral,
     pass: Pass,
@@ -85,8 +87,7 @@ struct Known {
 }
 
 impl Authorizer {
-    /// # Errors
-    /// What the miner is told.
+    /// Checks a login. The error is the response for the miner.
     pub(crate) fn authorize(
         &self,
         user: &str,
@@ -142,13 +143,15 @@ impl Authorizer {
         })
     }
 
-    /// Looks at an authorize request of a miner that is authorized already. Some proxies authorize
-    /// each of their workers; they share their connection's account, and nothing is granted anew.
-    /// So it needs no place, but what would be said in vain is refused. Returns what the miner is to
-    /// be told besides.
+    /// Checks another login on an authorized connection, and returns remarks for the miner.
+    ///
+    /// Some proxies authorize each of their workers. These share the connection's account, so
+    /// nothing new is granted and no permit is needed, but parameters that could not take effect
+    /// are rejected.
     ///
     /// # Errors
-    /// What the miner is told; its connection goes on as it was.
+    ///
+    /// Returns the response for the miner. The connection continues unchanged.
     pub(crate) fn authorize_again(
         &self,
         user: &str,
@@ -185,11 +188,12 @@ impl Authorizer {
         Ok(login.remarks)
     }
 
-    /// Looks at the user name a share came under, if it was one with an address. Returns what the
-    /// miner is to be told when that names another rig of its own.
+    /// Checks a share's user name, if it contains an address. Returns a remark for the miner if it
+    /// names another worker of the same address.
     ///
     /// # Errors
-    /// When it is somebody else's: nobody's work is booked to another.
+    ///
+    /// Fails if it names a different address, so that work is never credited to the wrong miner.
     pub(crate) fn check_sender(
         user: &str,
         present: &Account,
@@ -197,7 +201,7 @@ impl Authorizer {
     ) -> Result<Option<String>, &'static str> {
         let (user, _) = visitor.port_options.split_difficulty(user);
         let (_, user) = username::split_scheme(user);
-        // Whatever it sets its rig's name apart with, the address is its own.
+        // Accept any separator between the address and the worker name.
         let behind = user.strip_prefix(&*present.address);
         if behind.is_none_or(|behind| behind.starts_with(|c: char| c.is_ascii_alphanumeric())) {
             return Err(OTHER_ADDRESS);
@@ -226,9 +230,11 @@ impl Authorizer {
         Ok((login, address))
     }
 
-    /// Asks the books who somebody is, and refuses whose token or ban keeps them out.
+    /// Reads the worker's state from the ledger, and rejects the login for an invalid token or a
+    /// ban.
     fn look_up(&self, login: &Login, address: &str, visitor: &Visitor) -> Result<Known, Refusal> {
-        // Before the ledger is read, so that a ban is either read there or told to it later.
+        // Register before reading the ledger, so that a ban is either read there or applied to the
+        // reputation later.
         let source = source_of(visitor.remote.ip());
         let reputation = self.bans.reputations.of(address, &login.worker, source);
         let now_ms = self.bans.now_ms();
@@ -284,7 +290,7 @@ impl Authorizer {
     }
 }
 
-/// What a miner is told whose difficulty was beyond what the pool gives.
+/// Returns a remark if the requested difficulty is outside the pool's range.
 fn out_of_bounds(login: &Login, vardiff: &Vardiff) -> Option<String> {
     let (wanted, given) = (login.fixed_difficulty?, vardiff.difficulty());
     (wanted != given).then(|| {
@@ -295,7 +301,7 @@ fn out_of_bounds(login: &Login, vardiff: &Vardiff) -> Option<String> {
     })
 }
 
-/// What a miner is told that has several rigs on one connection.
+/// Returns the remark for a miner that uses several workers on one connection.
 fn one_rig(other: &str, present: &Account) -> String {
     let worker = &present.worker;
     format!(
@@ -304,8 +310,8 @@ fn one_rig(other: &str, present: &Account) -> String {
     )
 }
 
-/// A miner who names no scheme leaves it to the ledger, which knows what is preferred or usual
-/// when a share is booked.
+/// If the miner names no scheme, the ledger applies the preferred or default one when it credits a
+/// share.
 fn choose_scheme(wanted: Option<Scheme>, settings: &Settings) -> Result<Scheme, Refusal> {
     let Some(scheme) = wanted else {
         return Ok(Scheme::Unspecified);

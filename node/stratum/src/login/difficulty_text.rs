@@ -1,9 +1,9 @@
-//! Difficulties as people write them: `5000`, `5,000`, `5 000`, `5k`, `1.5 M`, `5e3`.
+//! Parses difficulties as people write them: `5000`, `5,000`, `5 000`, `5k`, `1.5 M`, `5e3`.
 
-/// Largest power of ten of an exponent: more does not fit the number.
+/// Maximum exponent; a larger power of ten overflows a `u64`.
 const EXPONENT_MAX: usize = 19;
 
-/// The whole part of the number; `None` when it is none, or beyond all bounds.
+/// Parses a number and returns its integer part; `None` if it is invalid or too large.
 pub fn read(text: &str) -> Option<u64> {
     let text: String =
         text.chars().filter(|c| !c.is_whitespace() && !"_'\u{2019}".contains(*c)).collect();
@@ -16,8 +16,8 @@ pub fn read(text: &str) -> Option<u64> {
     digits.parse().ok()
 }
 
-/// How much of a text that begins with a number belongs to it, where commas and blanks also set
-/// apart what has nothing to do with it.
+/// Returns the length of the number at the start of `text`. Commas and spaces may belong to the
+/// number or separate it from unrelated text.
 pub(crate) fn length(text: &str) -> usize {
     let is_end = |c: char| c == ',' || c == ';' || c.is_whitespace();
     let piece = |text: &str| text.find(is_end).unwrap_or(text.len());
@@ -61,8 +61,8 @@ fn exponent_of(unit: &str) -> Option<usize> {
     (exponent <= EXPONENT_MAX).then_some(exponent)
 }
 
-/// The digits before and behind the decimal sign. A comma before three digits sets thousands apart;
-/// a single dot never does.
+/// Returns the digits before and after the decimal separator. A comma followed by three digits
+/// separates thousands; a single dot never does.
 fn split(number: &str) -> Option<(String, &str)> {
     let are_thousands = |number: &str, mark: char| {
         let mut groups = number.split(mark);

@@ -1,9 +1,9 @@
-//! Who may mine to an address, and what becomes of those who keep being refused.
+//! Checks mining tokens and rate-limits rejected logins.
 //!
-//! Nobody guesses 256 random bits, so nothing here protects the tokens themselves. What is bounded
-//! is the noise: an IP address that is refused again and again is closed on at the first refusal,
-//! and no longer fills the log. A good token is let in all the same: miners behind one address
-//! must not suffer for each other. Hosts of IPv6 get a /64 each, which counts as one address.
+//! Tokens have 256 random bits and cannot be guessed, so the limits only bound the noise. Once an
+//! IP address exceeds the limit, its connections are closed at the first rejection and no longer
+//! fill the log. A valid token is still accepted, so that miners behind one address do not affect
+//! each other. An IPv6 /64 counts as one address, because each host gets one.
 
 use std::net::{IpAddr, SocketAddr};
 use std::num::NonZeroU32;
@@ -20,30 +20,30 @@ use crate::login::username::Login;
 use crate::metrics::Metrics;
 use crate::server::proxy_header::Problem;
 
-/// Refusals of one IP address in a minute, and at once, that are taken with patience.
+/// Rate per minute, and burst size, of the rejections that are tolerated from one IP address.
 const REFUSALS_PER_MINUTE_MAX: NonZeroU32 = NonZeroU32::new(30).expect("30 is not 0");
-/// Lines of the log in a minute about one proxy: all its miners have the same trouble.
+/// Maximum number of log lines per minute about one proxy. All of its miners have the same problem.
 const PROXY_LINES_PER_MINUTE_MAX: NonZeroU32 = NonZeroU32::MIN;
 
-/// What a connection was let in with. It is looked at again whenever tokens change.
+/// The credentials that a connection logged in with. They are rechecked whenever tokens change.
 #[derive(Debug, Default)]
 pub(crate) struct Pass {
-    /// The hash of its token; `None`: it gave none.
+    /// The hash of the token; `None` if the miner sent none.
     pub(crate) token_hash: Option<[u8; 32]>,
-    /// The name that it was let in by, if that is the one from before names got marks.
+    /// The worker's legacy name, without a hash suffix, if the token was accepted for that name.
     pub(crate) former_worker: Option<Box<str>>,
-    /// When the token ends; `None`: never.
+    /// When the token expires; `None` if it never does.
     pub(crate) expires_at_ms: Option<u64>,
-    /// Log index of the newest change of tokens that it was checked against.
+    /// Log index of the newest token change that the credentials were checked against.
     pub(crate) checked_index: AtomicU64,
 }
 
-/// Decides about tokens.
+/// Checks tokens, and counts and logs rejections.
 pub(crate) struct Gatekeeper {
     clock: Arc<dyn Clock>,
     metrics: Metrics,
     refusals: DefaultKeyedRateLimiter<IpAddr>,
-    /// Other refused requests, as far as they are worth a line of the log.
+    /// Limits the log lines about other rejected requests.
     requests: DefaultKeyedRateLimiter<IpAddr>,
     proxies: DefaultKeyedRateLimiter<IpAddr>,
 }
@@ -59,10 +59,8 @@ impl Gatekeeper {
         }
     }
 
-    /// Lets the miner of `login` through the gate of its address, as it was at `changed_index`.
-    ///
-    /// # Errors
-    /// What the miner is told.
+    /// Checks the token of `login` against its address's `gate`, as of `changed_index`. The error
+    /// is the response for the miner.
     pub(crate) fn admit(
         &self,
         login: &Login,
@@ -72,7 +70,7 @@ impl Gatekeeper {
         let now_ms = self.clock.now_ms();
         let admit = |worker: &str| gate.admit(worker, login.token_hash.as_ref(), now_ms);
         let admitted = admit(&login.worker);
-        // A token for one worker may have been made for the name that this one had then.
+        // A token for a single worker may have been created for the worker's legacy name.
         let former = match admitted {
             Err(TokenProblem::OtherWorker(_)) => login.former_worker.as_deref(),
             _ => None,
@@ -95,7 +93,7 @@ impl Gatekeeper {
         }
     }
 
-    /// Notes that somebody was not let in; returns whether that was once too often.
+    /// Counts and logs a rejected login. Returns whether its IP address has exceeded the limit.
     pub(crate) fn note_refusal(&self, remote: SocketAddr, refusal: &Refusal) -> bool {
         let (reason, detail) = (refusal.kind.label(), &*refusal.message);
         self.metrics.abuse.refusals.of(reason).inc();
@@ -108,7 +106,7 @@ impl Gatekeeper {
         !is_patient
     }
 
-    /// Notes that something else than authorizing or a share was refused.
+    /// Counts and logs a rejected request that is neither a login nor a share.
     pub(crate) fn note_refused_request(&self, remote: SocketAddr, kind: RefusalKind, detail: &str) {
         let reason = kind.label();
         self.metrics.abuse.refusals.of(reason).inc();
@@ -120,7 +118,7 @@ impl Gatekeeper {
         }
     }
 
-    /// Tells the operator what is wrong between a proxy and a listener.
+    /// Logs a configuration mismatch between a proxy and a listener.
     pub(crate) fn note_proxy(&self, proxy: SocketAddr, problem: &Problem) {
         let (reason, detail) = (problem.reason, problem.to_operator);
         if self.proxies.check_key(&source_of(proxy.ip())).is_ok() {
@@ -128,14 +126,14 @@ impl Gatekeeper {
         }
     }
 
-    /// Notes what a miner cannot be told in its dialect.
+    /// Logs a remark that the miner's protocol cannot deliver.
     pub(crate) fn note_remark(&self, remote: SocketAddr, remark: &str) {
         if self.requests.check_key(&source_of(remote.ip())).is_ok() {
             tracing::info!(%remote, remark, "a miner's login parameters were adjusted");
         }
     }
 
-    /// Forgets addresses that have not been refused for long; to be called now and then.
+    /// Removes the state of addresses without a recent rejection. Call it periodically.
     pub(crate) fn forget_idle(&self) {
         self.refusals.retain_recent();
         self.requests.retain_recent();

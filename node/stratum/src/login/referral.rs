@@ -1,5 +1,5 @@
-//! The referral code of a login. No code is a reason to reject a login: one that cannot be applied is
-//! left out.
+//! The referral code of a login. A code that cannot be applied is ignored and never causes the
+//! login to be rejected.
 
 use std::sync::Arc;
 
@@ -7,10 +7,10 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::incentives::LOGIN_REFERRALS_VERSION;
 use raftpool_ledger::view::LedgerView;
 
-/// Most characters that are kept of a code; valid codes are shorter.
+/// Maximum number of characters that are kept of a code; valid codes are shorter.
 const CHARS_MAX: usize = 32;
 
-/// What becomes of a login's code.
+/// The status of a login's referral code.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Referral {
     /// There is no code, or the address is already known. Miners keep the code in their
@@ -44,7 +44,7 @@ impl Referral {
     }
 }
 
-/// The code in an option such as `ref=CODE`, without regard to case and punctuation.
+/// Extracts the code from an option such as `ref=CODE`, ignoring case and punctuation.
 pub(crate) fn code_of_option(option: &str) -> Option<String> {
     let (key, value) = option.split_once('=')?;
     let letters = value.chars().filter(char::is_ascii_alphanumeric);
@@ -93,7 +93,8 @@ mod tests {
         }
     }
 
-    /// A pool in which the address `old` has mined and receives the commissions of [`CODE`].
+    /// Creates a pool in which the address `old` has mined and receives the commissions of
+    /// [`CODE`].
     fn pool(version: u32) -> MemoryState {
         let incentives = Incentives { referral_bps: 1_000, ..Incentives::default() };
         let referrer = SetReferrer { code: CODE.into(), payee: "old".into() };

@@ -1,11 +1,11 @@
-//! User names and passwords as miners type them.
+//! Parses the user names and passwords of miners.
 //!
-//! A user name is `address` or `solo:address`, then in any order `.worker` (or `/worker`) and `+difficulty`, and perhaps
-//! a mail address, which other pools want and nobody is shown. A password is a list of `key=value`
-//! parts and bare tokens; whatever means nothing, such as the customary `x`, is skipped. What would
-//! change how a miner is paid is never skipped: an unknown scheme is an error. A difficulty that
-//! cannot be read is left out with a word about it. A referral code is `ref=CODE` in the password, or
-//! `+ref=CODE` in the user name.
+//! A user name is `address` or `solo:address`, followed in any order by `.worker` (or `/worker`)
+//! and `+difficulty`. It may include an email address, which other pools request and this pool
+//! never displays. A password is a list of `key=value` parts and bare tokens; unknown parts, such
+//! as the customary `x`, are skipped. Options that affect how a miner is paid are never skipped, so
+//! an unknown scheme is an error. An invalid difficulty is ignored with a remark. A referral code
+//! is `ref=CODE` in the password, or `+ref=CODE` in the user name.
 
 use raftpool_ledger::command::Scheme;
 use raftpool_ledger::settings::scheme_of_name;
@@ -17,39 +17,40 @@ use crate::login::difficulty_text;
 use crate::login::referral::code_of_option;
 use crate::login::worker_name::{CHARS_MAX, former_name, without_mail, worker_name};
 
-/// Name of a worker whose miner gave none.
+/// The worker name of a miner that specifies none.
 pub const DEFAULT_WORKER: &str = "default";
 
-/// Most sentences about one login.
+/// Maximum number of remarks about one login.
 const REMARKS_MAX: usize = 3;
 
-/// What a miner said about itself, before any of it is checked against the chain or the ledger.
+/// A parsed login, not yet checked against the chain or the ledger.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Login {
-    /// Not yet checked.
+    /// Not yet validated.
     pub address: String,
     /// The worker's name as it is recorded.
     pub worker: String,
-    /// The name that the worker had before names got marks, when that is another one.
+    /// The worker's legacy name, without a hash suffix, if it differs from `worker`.
     pub(crate) former_worker: Option<String>,
-    /// The worker's difficulty, never adjusted.
+    /// A difficulty that is never adjusted.
     pub fixed_difficulty: Option<u64>,
-    /// Where adjusting starts.
+    /// The difficulty at which adjustment starts.
     pub starting_difficulty: Option<u64>,
-    /// The reward scheme that it asked for.
+    /// The requested reward scheme.
     pub scheme: Option<Scheme>,
-    /// The hash of its token; the token itself is not kept anywhere.
+    /// The hash of the token; the token itself is never stored.
     pub(crate) token_hash: Option<[u8; 32]>,
-    /// Not yet checked.
+    /// Not yet validated.
     pub referral_code: Option<String>,
-    /// What was taken otherwise than it was written: sentences for the miner.
+    /// Messages for the miner about parameters that were adjusted or ignored.
     pub remarks: Vec<String>,
 }
 
-/// Reads the parameters of an authorize request.
+/// Parses the parameters of an authorize request.
 ///
 /// # Errors
-/// A sentence for the miner, and what it is about.
+///
+/// Returns the kind of the error and a message for the miner.
 pub fn parse(
     user: &str,
     worker: Option<&str>,
@@ -80,14 +81,14 @@ pub fn parse(
     let written = suffixes.worker.unwrap_or(worker);
     login.name(written);
     if written.trim().is_empty() && former.is_some_and(|former| without_mail(former) != former) {
-        // A rig may be called like one, and its owner looks for it.
+        // The name may be a real rig name, so tell its owner where to find the rig.
         login.remark(format!(
             "worker names that look like email addresses are hidden: this rig appears as \
              \"{DEFAULT_WORKER}\""
         ));
     }
     login.remember(&former_name(former.unwrap_or(worker)));
-    // Names are shown to everybody.
+    // Worker names are public.
     if login.worker.split(['.', ':', '@']).any(|part| part.starts_with(TOKEN_PREFIX)) {
         let problem = "a token cannot be used as a worker name: use it as the password";
         return Err((RefusalKind::Login, problem.to_owned()));
@@ -95,7 +96,7 @@ pub fn parse(
     Ok(login)
 }
 
-/// The scheme in front of an address, as in `solo:ADDRESS`, and the rest of the user name.
+/// Splits off the scheme before an address, as in `solo:ADDRESS`, from the rest of the user name.
 pub fn split_scheme(user: &str) -> (Option<Scheme>, &str) {
     let prefixed = user.split_once(':').and_then(|(prefix, rest)| {
         let scheme = scheme_of_name(prefix.trim())?;
@@ -104,7 +105,7 @@ pub fn split_scheme(user: &str) -> (Option<Scheme>, &str) {
     prefixed.unwrap_or((None, user.trim_start()))
 }
 
-/// The user name without the number of xelis-pool's `ADDRESS.DIFFICULTY`, and that number.
+/// Splits off the difficulty from a user name in xelis-pool's format, `ADDRESS.DIFFICULTY`.
 pub(crate) fn split_dot_difficulty(user: &str) -> (&str, Option<u64>) {
     let split = user.split_once('.').and_then(|(address, digits)| {
         let digits = digits.trim_end();
@@ -115,23 +116,23 @@ pub(crate) fn split_dot_difficulty(user: &str) -> (&str, Option<u64>) {
     split.unwrap_or((user, None))
 }
 
-/// The address that a user name begins with, and what is behind it.
+/// Splits a user name into the leading address and the remainder.
 fn split_user(user: &str) -> (&str, &str) {
     let user = user.trim();
     let end = user.find(['.', '/', '+']).unwrap_or(user.len());
     (user[..end].trim_end(), &user[end..])
 }
 
-/// What stands behind the address.
+/// The parts of a user name that follow the address.
 struct Suffixes<'a> {
-    /// The first part that names one.
+    /// The first part that yields a worker name.
     worker: Option<&'a str>,
     /// The parts after a plus: difficulties and referral codes.
     options: Vec<&'a str>,
 }
 
 impl<'a> Suffixes<'a> {
-    /// `name_of` makes a worker's name of a part, or nothing.
+    /// `name_of` converts a part to a worker name, which may be empty.
     fn read(mut rest: &'a str, name_of: fn(&str) -> String) -> Self {
         let (mut worker, mut options) = (None, Vec::new());
         while let Some(mark) = rest.chars().next() {
@@ -161,7 +162,7 @@ impl Login {
         }
     }
 
-    /// Takes a name as it was written.
+    /// Sets the worker name from the miner's raw input.
     fn name(&mut self, written: &str) {
         self.worker = worker_name(written);
         if self.worker.is_empty() {
@@ -181,7 +182,7 @@ impl Login {
     }
 
     fn read_password(&mut self, password: &str) -> Result<(), String> {
-        // Blanks around an equals sign mean nothing.
+        // Ignore whitespace around an equals sign.
         let pairs: Vec<_> = password.split('=').map(str::trim).collect();
         let password = pairs.join("=");
         let mut rest = password.as_str();
@@ -194,8 +195,8 @@ impl Login {
         Ok(())
     }
 
-    /// Reads a part of a password; returns where it ends, if that is not its own end: a number may
-    /// have commas and blanks in it.
+    /// Parses one part of a password. Returns its end in `rest` if that may differ from the end of
+    /// `part`, because a number can contain commas and spaces.
     fn read_part(&mut self, part: &str, rest: &str) -> Result<Option<usize>, String> {
         let place = part.find('=').or_else(|| {
             let colon = part.find(':')?;
@@ -224,7 +225,7 @@ impl Login {
         }
         match &*key.trim().to_ascii_lowercase() {
             "scheme" => self.choose(read_scheme(value)?)?,
-            // Other pools have further modes under this key, which are not about the scheme.
+            // Other pools use this key for further modes that are unrelated to the scheme.
             "m" if scheme_of_name(value) == Some(Scheme::Solo) => self.choose(Scheme::Solo)?,
             "ref" => self.referral_code = code_of_option(part),
             "token" if !value.is_empty() => self.token_hash = Some(token_hash(value)),
@@ -244,7 +245,8 @@ impl Login {
         }
     }
 
-    /// A difficulty above 0. None and 0 ask for nothing; what cannot be read is remarked on.
+    /// Parses a difficulty. Returns `None` if it is empty, 0 or invalid, and adds a remark if it is
+    /// invalid.
     fn read_difficulty(&mut self, text: &str) -> Option<u64> {
         let difficulty = difficulty_text::read(text);
         if difficulty.is_none() && !text.trim().is_empty() {
@@ -257,7 +259,7 @@ impl Login {
     }
 }
 
-/// Which difficulty a part of a password asks for.
+/// The kind of difficulty that a password option sets.
 enum Asked {
     Fixed,
     Starting,
@@ -273,12 +275,12 @@ impl Asked {
     }
 }
 
-/// Whether a part of a password with this key asks for a difficulty.
+/// Returns whether a password option with this key sets a difficulty.
 pub fn is_difficulty(key: &str) -> bool {
     Asked::of(key).is_some()
 }
 
-/// What sets the parts of a password apart.
+/// Returns whether `c` separates the parts of a password.
 pub fn is_between_parts(c: char) -> bool {
     c == ',' || c == ';' || c.is_whitespace()
 }
@@ -290,7 +292,7 @@ fn read_scheme(text: &str) -> Result<Scheme, String> {
     })
 }
 
-/// What can be repeated to a miner of what it wrote.
+/// Truncates and sanitizes a miner's input so that it can be echoed.
 fn shorten(text: &str) -> String {
     text.chars().take(CHARS_MAX).filter(char::is_ascii_graphic).collect()
 }

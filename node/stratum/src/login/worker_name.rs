@@ -1,8 +1,9 @@
-//! The name under which a miner's rig is booked and shown to everybody.
+//! Normalizes rig names to the worker names that are recorded and displayed publicly.
 //!
-//! People name rigs in their own language, with signs, and at length; what is shown anywhere without
-//! escaping is less than that. A name that loses something gets a mark made of all of it, so that
-//! two rigs never share a record, a difficulty or a ban for looking alike afterwards.
+//! Rig names can be long and contain any script or punctuation, while worker names must be safe to
+//! display without escaping. A name that loses characters gets a suffix hashed from the full name,
+//! so that two rigs never share a record, a difficulty or a ban because they normalize to the same
+//! text.
 
 use std::borrow::Cow;
 
@@ -10,26 +11,27 @@ use raftpool_ledger::text::{is_hidden, is_of_worker};
 
 pub(crate) use raftpool_ledger::text::WORKER_CHARS_MAX as CHARS_MAX;
 
-/// What is read of a text; what is longer than that was not written by hand.
+/// Maximum number of input characters that are read. Longer input was not typed by hand.
 const TEXT_CHARS_MAX: usize = 512;
 
 const MARK_CHARS: usize = 6;
-/// Without those that are taken for each other.
+/// Omits characters that are easily confused.
 const MARK_ALPHABET: &[u8; 32] = b"23456789abcdefghijkmnpqrstuvwxyz";
 
-/// What ends the name of a rig where a mail address follows; a dot or a plus may do so as well.
+/// Separators between a rig name and an email address. A dot or a plus may also act as one.
 const SEPARATORS: &[char] = &['/', '\\', ',', ';', '|', ':', '#', '&', '?', '='];
-/// Ends of names in local networks, which no mail address has.
+/// Top-level domains of local networks, which never occur in email addresses.
 const LOCAL_DOMAINS: [&str; 6] = ["local", "localdomain", "lan", "home", "internal", "corp"];
 
-/// The name of a rig as its miner wrote it, in the form that is booked: at most 32 letters, digits
-/// and any of `-_.:@`. A name that consists of them is its own form; blanks and what nobody sees are
-/// left out; empty when there is nothing to tell a rig by. A mail address is no part of it.
+/// Normalizes a rig name to at most 32 letters, digits and any of `-_.:@`.
+///
+/// A name that already has this form is unchanged. Whitespace, invisible characters and email
+/// addresses are removed. The result is empty if nothing else remains.
 pub fn worker_name(written: &str) -> String {
     let seen = |c: &char| c.is_whitespace() || !is_hidden(*c);
     let written: String = written.chars().take(TEXT_CHARS_MAX).filter(seen).collect();
-    // Blanks, which addresses on the web write as a plus, set a mail address apart, but they may also
-    // stand in it.
+    // Whitespace, which URLs encode as a plus, can precede an email address but also occur within
+    // it, so strip addresses both before and after removing it.
     let is_blank = |c: char| c.is_whitespace() || c == '+';
     let written = without_mail(&written).replace(is_blank, "");
     let written = without_mail(&written);
@@ -47,15 +49,17 @@ pub fn worker_name(written: &str) -> String {
     format!("{kept}-{}", mark_of(written))
 }
 
-/// The form that names had before they got marks: workers of that time are known under it.
+/// Returns the legacy form of a name, without a hash suffix. Older workers are recorded under it.
 pub(crate) fn former_name(written: &str) -> String {
     let allowed = written.trim().chars().filter(is_allowed);
     allowed.take(CHARS_MAX).collect()
 }
 
-/// Leaves out mail addresses, with what sets them apart: other pools take them behind the name of
-/// the rig, and here everybody would read them. What begins with a separator, as behind the address
-/// that is paid, still does afterwards, unless nothing is left.
+/// Removes email addresses and their separators. Other pools accept an email address after the rig
+/// name, but here it would be public.
+///
+/// Text that begins with a separator, as it does after the payout address, still does afterwards,
+/// unless the result is empty.
 pub(crate) fn without_mail(text: &str) -> Cow<'_, str> {
     const SIGNS: [&str; 4] = ["@", "%40", "\u{ff20}", "\u{fe6b}"];
     if !SIGNS.iter().any(|sign| text.contains(sign)) {
@@ -71,7 +75,7 @@ pub(crate) fn without_mail(text: &str) -> Cow<'_, str> {
     rest.into()
 }
 
-/// Where the mail address with its sign at `at` lies, and the separator before it.
+/// Returns the range of the email address whose `@` is at `at`, including the preceding separator.
 fn mail_around(text: &str, at: usize) -> Option<std::ops::Range<usize>> {
     let is_of_domain = |c: char| c.is_alphanumeric() || c == '-' || c == '.';
     let behind = &text[at + 1..];
@@ -83,7 +87,7 @@ fn mail_around(text: &str, at: usize) -> Option<std::ops::Range<usize>> {
         return None;
     }
     let before = &text[..at];
-    // The first separator may be the one before the name of the rig.
+    // A separator at the very start may be the one before the rig name.
     let behind_name = |found: &usize| *found > 0;
     let is_separator = |c: char| c.is_whitespace() || SEPARATORS.contains(&c);
     let start = (before.rfind(is_separator).filter(behind_name))
@@ -97,7 +101,7 @@ fn is_allowed(c: &char) -> bool {
     is_of_worker(*c)
 }
 
-/// Thirty bits of a name: a miner's rigs differ in them.
+/// Returns a 30-bit hash of a name, which is enough to distinguish one miner's rigs.
 fn mark_of(name: &str) -> String {
     let hash = blake3::hash(name.as_bytes());
     let signs = hash.as_bytes().iter().take(MARK_CHARS);
@@ -116,7 +120,7 @@ mod tests {
             assert_eq!(worker_name(name), name);
             assert_eq!(former_name(name), name);
         }
-        // As the official proxy names itself, and as they are copied from pages.
+        // Names that the official proxy uses, and names pasted from web pages.
         for (written, name) in [
             ("rig v1.1.0", "rigv1.1.0"),
             ("rig+v1.1.0", "rigv1.1.0"),

@@ -1,4 +1,4 @@
-//! Taking connections: from the listening socket to a served session.
+//! Accepts connections and hands them to their protocol handler.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -16,12 +16,12 @@ use crate::server::listener::Encryption;
 use crate::server::proxy_header;
 use crate::shared::Shared;
 
-/// Pause after the system refused a connection, for instance for lack of file descriptors.
+/// Pause after a failed `accept`, for example for lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
-/// How long a last word may take.
+/// Timeout for sending the error to a rejected connection.
 const FAREWELL_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Takes the connections of one listener.
+/// Accepts the connections of one listener.
 #[derive(Clone)]
 pub(super) struct Accept {
     shared: Arc<Shared>,
@@ -52,7 +52,7 @@ impl Accept {
 
     fn take(&self, stream: TcpStream, remote: SocketAddr) {
         let limits = &self.shared.limits;
-        // A proxy brings many; each is counted once it is known who it is.
+        // A proxy carries many miners. Each is counted once its own address is known.
         let admitted = match self.port.listener.is_proxy(remote.ip()) {
             true => limits.admit(),
             false => limits.admit_from(remote.ip()),
@@ -68,7 +68,7 @@ impl Accept {
         }
     }
 
-    /// Tells somebody who is not taken why, in its own language where that can be afforded.
+    /// Sends the error to a rejected connection, over TLS if the rate limit allows a handshake.
     fn send_away(&self, stream: TcpStream, message: String) {
         let may_be_tls = self.port.listener.encryption != Encryption::Plain;
         let Some(leave) = may_be_tls.then(|| self.shared.farewells.begin()).flatten() else {
@@ -100,7 +100,7 @@ impl Accept {
         let mut arrived = match received {
             Ok(arrived) => arrived,
             Err(rejected) => {
-                // Behind a proxy it is not known yet whose connection this was.
+                // Behind a proxy, the client's address is not known yet.
                 if !self.port.listener.is_proxy(socket.ip()) {
                     self.shared.bans.note_garbage(socket.ip(), rejected.reason);
                 }
@@ -124,14 +124,14 @@ impl Accept {
             ticket: place.ticket().clone(),
         };
         let arrival = Arrival { stream: arrived.stream, visitor, place, hello_until };
-        // A new task, so that the memory of this one is not held for as long as the miner stays.
+        // Spawn a new task, so that this one's memory is not held for the life of the connection.
         let served = self.port.handler.clone().serve(arrival);
         self.shared.connections.spawn(served);
     }
 }
 
 impl Shared {
-    /// Notes the end of a connection that was never served.
+    /// Counts and logs a connection that closed before it was served.
     pub(crate) fn count_disconnect(&self, remote: SocketAddr, reason: &'static str) {
         if let Some(problem) = proxy_header::problem_of(reason) {
             self.gatekeeper.note_proxy(remote, problem);

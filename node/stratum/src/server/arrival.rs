@@ -1,8 +1,9 @@
-//! What lies between a connection and its first line: a proxy's word for whom it brings, and TLS.
+//! Connection setup before the first line: the PROXY header and the TLS handshake.
 //!
-//! Nothing here is trusted. A header is read to its own length and no further, a greeting is only
-//! looked at until it is told apart, and everything together must fit into the hello time-out;
-//! what does not costs one socket and one task (promise P9, tried by `tests/stratum/arrivals.rs`).
+//! All input here is untrusted. A header is read only up to its declared length, the first bytes
+//! are only peeked at to detect TLS, and the whole setup must finish within the hello timeout. A
+//! stalled connection costs one socket and one task (guarantee P9, tested by
+//! `tests/stratum/arrivals.rs`).
 
 use std::io;
 use std::net::SocketAddr;
@@ -20,52 +21,54 @@ use crate::coin::Handler;
 use crate::server::listener::{Encryption, Listener, PortOptions};
 use crate::server::proxy_header::{self, UNLISTED};
 
-/// A connection that is ready for lines. TLS is boxed: its state is far larger than a socket.
+/// An established connection. The TLS variant is boxed because its state is far larger than a
+/// socket.
 pub type Stream = Either<TcpStream, Box<TlsStream<TcpStream>>>;
 
-/// As many first bytes of a connection as tell what it begins with.
+/// Number of leading bytes that suffice to detect a PROXY header.
 const BEGIN_BYTES: usize = 12;
-/// First byte of a TLS handshake record (RFC 8446, 5.1); no line of text begins with it.
+/// First byte of a TLS handshake record (RFC 8446, 5.1). No line of text begins with it.
 const TLS_HANDSHAKE: u8 = 0x16;
 
-/// What a client is told in the middle of nothing: the fatal alert "access denied" (RFC 8446,
-/// 6.2), in a record of its own.
+/// A record with the fatal alert "access denied" (RFC 8446, 6.2), for rejecting a client without a
+/// handshake.
 const TLS_ACCESS_DENIED: [u8; 7] = [0x15, 3, 3, 0, 2, 2, 49];
-/// How long a miner may take to hang up that was told why it is not served. A socket closed over
-/// unread input would take back what was written last.
+/// How long to wait for a rejected miner to close the connection. Closing a socket with unread
+/// input would discard the error message.
 const GOODBYE_WAIT: Duration = Duration::from_millis(500);
-/// How long a connection that is not taken may take to show whether it speaks TLS.
+/// How long to wait for a rejected connection's first byte, which shows whether it uses TLS.
 const FIRST_BYTE_WAIT: Duration = Duration::from_millis(500);
 
-/// What miners are told when a node is stopped.
+/// Error message for miners when the node shuts down.
 pub(crate) const STOPPING: &str = "this node is shutting down, use another node";
 const WANTS_TLS: &str = "this port requires TLS";
 
-/// A listening address as its connections see it.
+/// A listener with the handler and TLS configuration for its connections.
 pub(crate) struct Port {
     pub(crate) listener: Listener,
     pub(crate) handler: Arc<dyn Handler>,
     pub(crate) port_options: Arc<PortOptions>,
-    /// `None`: it has no certificate.
+    /// `None` if there is no certificate.
     pub(crate) tls: Option<Arc<ServerConfig>>,
-    /// From the connection until the miner has said who it is, whatever is in between.
+    /// Maximum time from connecting to logging in, including the PROXY header and the TLS
+    /// handshake.
     pub(crate) hello: Duration,
 }
 
-/// Who has come.
+/// A connection that has completed its setup.
 pub(crate) struct Arrived {
     pub(crate) stream: Stream,
-    /// The miner's own address, not its proxy's.
+    /// The miner's own address, even behind a proxy.
     pub(crate) remote: SocketAddr,
     pub(crate) is_encrypted: bool,
 }
 
-/// Why a connection is closed before it is served.
+/// The reason why a connection is closed before it is served.
 #[derive(Debug)]
 pub(crate) struct Unready {
-    /// What its end is counted under: one of a small set of words.
+    /// The metric label of the disconnect.
     pub(crate) reason: &'static str,
-    /// What the miner is told, if there is anybody to tell.
+    /// The error message for the miner, if one can be sent.
     pub(crate) message: Option<String>,
 }
 
@@ -79,11 +82,11 @@ impl Unready {
     }
 }
 
-/// A connection that is to be closed before it is served.
+/// A connection that must be closed before it is served.
 pub(crate) struct Rejected {
-    /// What its end is counted under: one of a small set of words.
+    /// The metric label of the disconnect.
     pub(crate) reason: &'static str,
-    /// `None`: there is nobody to tell.
+    /// The stream and its error message; `None` if no message can be sent.
     to_tell: Option<(TcpStream, String)>,
 }
 
@@ -94,10 +97,7 @@ impl Rejected {
 }
 
 impl Port {
-    /// Gets a connection ready, unless something comes first that ends it.
-    ///
-    /// # Errors
-    /// Why it is to be closed, and whom to tell.
+    /// Reads the PROXY header and performs the TLS handshake, unless `interrupt` completes first.
     pub(crate) async fn receive(
         &self,
         mut stream: TcpStream,
@@ -119,7 +119,7 @@ impl Port {
             None => Stream::Left(stream),
             Some(config) => {
                 let accept = TlsAcceptor::from(config.clone()).accept(stream);
-                // Half-way there is no language to say anything in.
+                // No message can be sent in the middle of a handshake.
                 let accepted = tokio::select! {
                     accepted = accept => accepted,
                     unready = &mut ended => return Err(Rejected::silent(unready.reason)),
@@ -131,7 +131,7 @@ impl Port {
         Ok(Arrived { stream, remote, is_encrypted })
     }
 
-    /// Whom the connection brings, and whether it begins with TLS.
+    /// Returns the client's address and whether the connection begins with TLS.
     async fn look(
         &self,
         stream: &mut TcpStream,
@@ -156,7 +156,7 @@ impl Port {
         Ok((remote.unwrap_or(socket), is_encrypted))
     }
 
-    /// Tells somebody why it is not served.
+    /// Sends the error message, if any, to a rejected connection.
     pub(crate) async fn tell_rejected(&self, rejected: Rejected) {
         if let Some((stream, message)) = rejected.to_tell {
             let is_plain = rejected.reason == PLAIN_ON_TLS;
@@ -164,7 +164,8 @@ impl Port {
         }
     }
 
-    /// Tells somebody who has not said a word, or `is_plain`, why it is not served.
+    /// Sends an error to a client that has not sent anything, or that uses plain text if
+    /// `is_plain`.
     async fn tell(&self, mut stream: TcpStream, is_plain: bool, message: &str) {
         let words = self.unasked(is_plain, message);
         let _ = tokio::time::timeout(GOODBYE_WAIT, async {
@@ -181,14 +182,14 @@ impl Port {
         }
     }
 
-    /// Tells somebody who is not taken as much as takes no time: a fresh socket takes some bytes at
-    /// once, and if not, nobody waits for it.
+    /// Sends an error without waiting. A new socket normally accepts a few bytes immediately;
+    /// otherwise the error is dropped.
     pub(crate) fn tell_at_once(&self, stream: &TcpStream, message: &str) {
         let _: io::Result<usize> = stream.try_write(&self.unasked(false, message));
     }
 
-    /// Tells somebody who is not taken why, over TLS if it speaks that; may take as long as it is
-    /// waited for.
+    /// Sends an error to a rejected connection, over TLS if the client uses it. The caller must
+    /// apply a timeout.
     pub(crate) async fn send_away(&self, stream: TcpStream, message: &str) {
         let looked = tokio::time::timeout(FIRST_BYTE_WAIT, begins_with_tls(&stream)).await;
         let config = match (looked, &self.tls) {
@@ -208,7 +209,7 @@ impl Port {
 
 const PLAIN_ON_TLS: &str = "plain_on_tls";
 
-/// Says that nothing more is said, and waits for the other side to do the same.
+/// Shuts down the write half and waits for the peer to close.
 async fn hang_up(stream: &mut (impl AsyncRead + AsyncWrite + Unpin)) -> io::Result<()> {
     stream.shutdown().await?;
     let mut rest = [0; 256];
@@ -223,8 +224,8 @@ fn proxy_failure(reason: &'static str) -> Unready {
     }
 }
 
-/// What a handshake failed of. A client that does not trust the certificate says so in an alert,
-/// and is none that sends garbage.
+/// Returns the metric label of a failed handshake. A client that distrusts the certificate sends an
+/// alert, which does not count as garbage.
 fn tls_failure(error: &io::Error) -> &'static str {
     let cause = error.get_ref().and_then(|cause| cause.downcast_ref());
     match cause {
@@ -242,11 +243,13 @@ async fn begins_with_tls(stream: &TcpStream) -> Result<bool, &'static str> {
     }
 }
 
-/// Detects the PROXY header of a proxy that the listener does not list, for protocols without lines. Waits
-/// for the first bytes.
+/// Detects the PROXY header of a proxy that the listener does not list, for protocols without
+/// lines. Waits for the first bytes.
 ///
 /// # Errors
-/// The reason for [`Context::note_closed`](crate::Context::note_closed), if there is such a header.
+///
+/// Returns the reason for [`Context::note_closed`](crate::Context::note_closed) if there is such a
+/// header.
 pub async fn check_no_proxy_header(stream: &Stream) -> Result<(), &'static str> {
     match stream {
         Stream::Left(stream) if begins_with_proxy_header(stream).await => Err(UNLISTED.reason),
@@ -254,7 +257,8 @@ pub async fn check_no_proxy_header(stream: &Stream) -> Result<(), &'static str> 
     }
 }
 
-/// Whether a proxy introduces somebody here. Waits for the first bytes, which proxies send together.
+/// Returns whether the stream begins with a PROXY header. Waits for the first bytes, which proxies
+/// send together.
 async fn begins_with_proxy_header(stream: &TcpStream) -> bool {
     let mut begin = [0; BEGIN_BYTES];
     let seen = stream.peek(&mut begin).await.unwrap_or_default();

@@ -1,5 +1,5 @@
-//! The certificate miners see, followed when its files change. Connections made before a change
-//! keep what they began with.
+//! The server's TLS certificate, reloaded when its files change. Existing connections are
+//! unaffected by a reload.
 
 use std::fs;
 use std::hash::{DefaultHasher, Hasher};
@@ -18,43 +18,34 @@ use tokio_rustls::rustls::sign::{CertifiedKey, SigningKey};
 use tokio_rustls::rustls::{self, ServerConfig};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
-/// How often the files are looked at.
+/// How often the files are checked for changes.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A certificate cannot be used.
+/// The reason why a certificate cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum CertificateError {
-    /// A file could not be read.
     #[error("cannot read {}", path.display())]
     Read {
-        /// Which one.
         path: PathBuf,
-        /// What the system said.
         #[source]
         source: std::io::Error,
     },
-    /// A file does not hold what it should.
+    /// A file has invalid contents.
     #[error("{} contains no usable {what}: {problem}", path.display())]
     Unusable {
-        /// Which one.
         path: PathBuf,
-        /// What it should hold.
+        /// The expected contents.
         what: &'static str,
-        /// What was found instead.
         problem: String,
     },
-    /// The key is not the certificate's.
     #[error(
         "the key in {} does not match the certificate in {}",
         key.display(),
         certificate.display()
     )]
     Mismatch {
-        /// The certificate's file.
         certificate: PathBuf,
-        /// The key's file.
         key: PathBuf,
-        /// What the library said.
         #[source]
         source: rustls::Error,
     },
@@ -75,15 +66,16 @@ struct Material {
     stamp: Stamp,
 }
 
-/// Hashes of the files. Time and size would not tell that one was replaced: a renewed certificate is
-/// as long as the old one, and times are coarse, or fixed by whatever deploys the files.
+/// Hashes of the files. Size and modification time would miss a replacement: a renewed certificate
+/// has the same length, and timestamps are coarse or fixed by deployment tools.
 type Stamp = [Option<u64>; 2];
 
 impl ServerCertificate {
-    /// Reads a chain of certificates, the server's own first, and its key, both in PEM. Blocks.
+    /// Reads a PEM certificate chain, leaf first, and its PEM key. Blocks the thread.
     ///
     /// # Errors
-    /// When a file is missing or unusable, or they do not belong together.
+    ///
+    /// Fails if a file is missing or invalid, or if the key does not match the certificate.
     pub fn open(certificate: &Path, key: &Path) -> Result<Arc<Self>, CertificateError> {
         let material = Material::read(certificate, key)?;
         Ok(Arc::new(Self {
@@ -93,15 +85,16 @@ impl ServerCertificate {
         }))
     }
 
-    /// When the certificate expires, in milliseconds since the Unix epoch.
+    /// Returns the expiry time, in milliseconds since the Unix epoch.
     pub fn expires_at_ms(&self) -> u64 {
         self.current.load().expires_at_ms
     }
 
-    /// Takes up files that have changed; returns whether it did. Blocks.
+    /// Reloads the files if they have changed, and returns whether they had. Blocks the thread.
     ///
     /// # Errors
-    /// As [`ServerCertificate::open`]; the certificate in use stays in use then.
+    ///
+    /// Fails like [`ServerCertificate::open`], in which case the current certificate stays in use.
     pub fn reload(&self) -> Result<bool, CertificateError> {
         if stamp(&self.certificate, &self.key) == self.current.load().stamp {
             return Ok(false);
@@ -111,7 +104,7 @@ impl ServerCertificate {
         Ok(true)
     }
 
-    /// Looks at the files for ever.
+    /// Polls the files and reloads them on change. Never returns.
     pub(crate) async fn follow(self: Arc<Self>) {
         let mut interval = tokio::time::interval(POLL_INTERVAL);
         interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -126,7 +119,7 @@ impl ServerCertificate {
                     let expires_at_ms = self.expires_at_ms();
                     tracing::info!(expires_at_ms, "loaded a new stratum certificate");
                 }
-                // Once, because files are replaced one by one and soon fit again.
+                // Log only once: the files are replaced one at a time and will soon match again.
                 Ok(Err(error)) if !is_told => {
                     is_told = true;
                     let error = &error as &dyn std::error::Error;
@@ -137,7 +130,7 @@ impl ServerCertificate {
         }
     }
 
-    /// What a TLS listener needs: TLS 1.2 or newer, no certificate asked of the miner.
+    /// Returns the configuration for a TLS listener: TLS 1.2 or newer, without client certificates.
     pub(crate) fn server_config(self: &Arc<Self>) -> Result<Arc<ServerConfig>, rustls::Error> {
         #[expect(deprecated, reason = "ring is the only provider that is built")]
         let provider = Arc::new(ring::default_provider());
@@ -157,7 +150,7 @@ impl ResolvesServerCert for ServerCertificate {
 
 impl Material {
     fn read(certificate: &Path, key: &Path) -> Result<Self, CertificateError> {
-        // Before the files are read: a change in between is then seen by the next look.
+        // Hash the files before reading them, so that the next poll detects a change in between.
         let stamp = stamp(certificate, key);
         let unusable = |path: &Path, what, problem: String| CertificateError::Unusable {
             path: path.into(),
@@ -188,7 +181,7 @@ impl Material {
     }
 }
 
-/// The certificates in a PEM text, one at least, or what is wrong with it.
+/// Parses the certificates in a PEM file, which must contain at least one.
 fn read_chain(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
     let chain = chain.map_err(|error| error.to_string())?;

@@ -1,5 +1,5 @@
-//! Which connections work for which miner: asked for whenever somebody looks at a miner's page, so
-//! that going through all connections would cost too much.
+//! An index of connections by miner address. It is queried for every view of a miner's page, so
+//! scanning all connections would be too expensive.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -8,15 +8,15 @@ use parking_lot::Mutex;
 
 use crate::client::Client;
 
-/// By the number of the connection.
+/// Keyed by connection number.
 type Connections = BTreeMap<u64, Arc<Client>>;
 
-/// The connections of each miner that gets jobs.
+/// The connections that receive jobs, by miner address.
 #[derive(Default)]
 pub(crate) struct ConnectedWorkers(Mutex<HashMap<Arc<str>, Connections>>);
 
 impl ConnectedWorkers {
-    /// Lists a connection, which has an account, until the answer is dropped.
+    /// Lists an authorized connection until the returned guard is dropped.
     pub(crate) fn enter(self: &Arc<Self>, client: &Arc<Client>) -> Listed {
         if let Some(account) = client.account.get() {
             let mut connected_workers = self.0.lock();
@@ -26,7 +26,7 @@ impl ConnectedWorkers {
         Listed { connected_workers: self.clone(), client: client.clone() }
     }
 
-    /// The connections of a miner, in order of connecting.
+    /// Returns the connections of a miner, in connection order.
     pub(crate) fn of(&self, address: &str) -> Vec<Arc<Client>> {
         let connected_workers = self.0.lock();
         let of_address = connected_workers.get(address).into_iter().flatten();
@@ -34,7 +34,7 @@ impl ConnectedWorkers {
     }
 }
 
-/// A connection that is listed, until this is dropped.
+/// Removes a connection from the index on drop.
 pub(crate) struct Listed {
     connected_workers: Arc<ConnectedWorkers>,
     client: Arc<Client>,

@@ -1,8 +1,9 @@
-//! One task per connection: it has the dialect read and write, and keeps the timers.
+//! The per-connection task, which drives the protocol's reads and writes and runs the timers.
 //!
-//! Reading and writing take turns, so a miner that does not read is not read from either, and
-//! one that takes no bytes for a while is dropped; nobody else notices (promise P9, tried by
-//! `a_slow_reader_does_not_block_others`). Jobs are taken from a cell that holds the newest one.
+//! Reads and writes alternate, so a miner that stops reading is not read from either, and is
+//! disconnected after the write timeout without affecting others (guarantee P9, tested by
+//! `a_slow_reader_does_not_block_others`). Jobs come from a watch channel that holds only the
+//! newest one.
 
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -24,14 +25,14 @@ use crate::dialect::{Dialect, Next};
 use crate::server::arrival::STOPPING;
 use crate::server::connected_workers::Listed;
 
-/// Times of a connection.
+/// The timeouts and intervals of a connection.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Times {
     idle: Duration,
     ping: Duration,
     write: Duration,
     drain: Duration,
-    /// Between two requests of a stranger.
+    /// Minimum time between two requests on an unproven connection.
     stranger: Duration,
 }
 
@@ -47,16 +48,16 @@ impl Times {
     }
 }
 
-/// How much time's worth of requests a stranger may send at once.
+/// The burst that an unproven connection may send, as a duration at its request rate.
 const STRANGER_BURST: Duration = Duration::from_secs(5);
 
-/// Share intervals without input that an honest miner practically never has.
+/// Number of share intervals without input that an honest miner practically never reaches.
 const IDLE_INTERVALS: u32 = 20;
 
-/// How a connection ends whose node is drained or shut down.
+/// Disconnect reason when the node is drained or shut down.
 pub(crate) const DRAINED_REASON: &str = "drained";
 
-/// What wakes a connection's task.
+/// An event that wakes the connection task.
 enum Event<I> {
     Answer(Option<Answer>),
     Input(I),
@@ -64,11 +65,11 @@ enum Event<I> {
     Timer,
     Drain,
     Dismissed,
-    /// Its worker was banned, here or elsewhere.
+    /// The worker was banned, by this node or another.
     Banned,
 }
 
-/// A connection and everything only its task needs.
+/// The state that is private to a connection's task.
 pub(crate) struct Connection<C: Coin, D> {
     context: Arc<Context<C>>,
     client: Arc<Client>,
@@ -76,13 +77,13 @@ pub(crate) struct Connection<C: Coin, D> {
     answers: mpsc::UnboundedReceiver<Answer>,
     jobs: watch::Receiver<Option<Arc<C::Job>>>,
     times: Times,
-    /// `None` until it is authorized.
+    /// `None` until the connection is authorized.
     ban: Option<watch::Receiver<Option<Banned>>>,
-    /// `None` until it is ready.
+    /// `None` until the connection is ready.
     in_workers: Option<(Counted, Listed)>,
     hello_until: Instant,
     last_input: Instant,
-    /// When the next request is read, if that is later than now.
+    /// Earliest time at which the next request is read.
     read_from: Instant,
     next_ping: Instant,
     next_vardiff: Instant,
@@ -115,7 +116,7 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         }
     }
 
-    /// Serves the connection to its end and returns why it ended: one of a small set of words.
+    /// Serves the connection until it closes, and returns the reason as a metric label.
     pub(crate) async fn serve(mut self, drain: CancellationToken) -> &'static str {
         let reason = self.run(&drain).await.err().unwrap_or(DRAINED_REASON);
         let _ = tokio::time::timeout(self.times.write, self.dialect.close(reason)).await;
@@ -123,10 +124,11 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
     }
 
     async fn run(&mut self, drain: &CancellationToken) -> Result<(), &'static str> {
-        // In some dialects a miner is ready before its first word.
+        // In some protocols a miner is ready before it sends anything.
         self.welcome_if_ready();
         self.flush().await?;
-        // Kept from one event to the next: to wait for either anew takes locks that all connections share.
+        // Reused across events, because recreating either future takes locks that all connections
+        // share.
         let mut end = pin!(end_of(self.client.clone(), drain.child_token()));
         let mut timer = pin!(tokio::time::sleep_until(self.next_timer()));
         loop {
@@ -162,7 +164,8 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         }
     }
 
-    /// Answers before anything else, so that they cannot pile up behind what the miner sends.
+    /// Waits for the next event. Responses take priority over input, so that they cannot pile up
+    /// behind it.
     async fn next_event(
         &mut self,
         end: Pin<&mut impl Future<Output = Event<D::Input>>>,
@@ -189,8 +192,8 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         }
     }
 
-    /// Puts off reading from one that has not worked, or whose shares are bad, and that sends too
-    /// fast: each request costs an answer. Miners that work never notice.
+    /// Delays the next read if the connection has no accepted share or a bad reputation and sends
+    /// too fast, because each request costs a response. Working miners are unaffected.
     fn pace(&mut self) {
         if self.client.is_proven() {
             return;
@@ -219,7 +222,7 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         }
     }
 
-    /// Sends the newest job; returns whether there is one.
+    /// Sends the newest job and returns whether there was one.
     fn send_job(&mut self) -> bool {
         let Some(job) = self.jobs.borrow_and_update().clone() else {
             return false;
@@ -237,7 +240,8 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
             && !self.jobs.has_changed().unwrap_or(true)
     }
 
-    /// A miner that does not answer pings sends nothing between its shares.
+    /// Returns the idle timeout. It grows with the share interval, because a miner that ignores
+    /// pings sends nothing between shares.
     fn idle_max(&self) -> Duration {
         let interval = self.context.shared.shortest_interval.get();
         self.times.idle.max(interval * IDLE_INTERVALS)
@@ -292,7 +296,7 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         }
     }
 
-    /// Answers what is under way, says why the connection ends, and returns the word for it.
+    /// Responds to pending shares, sends the close message and returns the disconnect reason.
     async fn dismiss(&mut self) -> &'static str {
         let client = self.client.clone();
         let dismissed = client.dismissal().wait().await;
@@ -306,7 +310,8 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         dismissed.reason
     }
 
-    /// Answers what is under way, among it the share that was one too many, and says why it ends.
+    /// Responds to pending shares, including the one that caused the ban, and sends the ban
+    /// message.
     async fn banned(&mut self) -> Result<(), &'static str> {
         self.drain().await?;
         let banned = self.ban.as_ref().and_then(|ban| ban.borrow().clone());
@@ -318,7 +323,7 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         Err(BANNED)
     }
 
-    /// Answers what is under way, and says that this node will not be there any more.
+    /// Responds to pending shares and announces the shutdown.
     async fn stop(&mut self) -> Result<(), &'static str> {
         self.drain().await?;
         self.dialect.redirect(&self.context);
@@ -326,7 +331,7 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         self.flush().await
     }
 
-    /// Reads no more, but answers what is under way.
+    /// Stops reading and responds to pending shares.
     async fn drain(&mut self) -> Result<(), &'static str> {
         let until = Instant::now() + self.times.drain;
         while self.client.shares_in_flight() > 0 {
@@ -340,7 +345,7 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
     }
 }
 
-/// One in a gauge, until it is dropped: also when its task panics.
+/// Increments a gauge until it is dropped, even if its task panics.
 struct Counted(IntGauge);
 
 impl Counted {
@@ -356,25 +361,26 @@ impl Drop for Counted {
     }
 }
 
-/// From when on a stranger's requests are counted: the burst lies in the past, so that it is used
-/// up before anything waits.
+/// Returns the earliest time from which an unproven connection's requests are counted. It is in the
+/// past, so that reads are delayed only after the burst is used up.
 fn burst_ago() -> Instant {
     let now = Instant::now();
-    // Right after the machine's start there is no such past.
+    // The subtraction can underflow right after the machine boots.
     now.checked_sub(STRANGER_BURST).unwrap_or(now)
 }
 
-/// Reads, but not before its time. Nothing is lost when it is not waited for to the end.
+/// Reads the next input, but not before `at`. Cancel safe.
 async fn read_from<C: Coin, D: Dialect<C>>(at: Option<Instant>, dialect: &mut D) -> D::Input {
     match at {
         Some(at) => tokio::time::sleep_until(at).await,
-        // A buffer full of lines must not keep the thread from other connections (promise P9).
+        // A buffer full of lines must not starve the other connections on this thread (guarantee
+        // P9).
         None => tokio::task::coop::consume_budget().await,
     }
     dialect.read().await
 }
 
-/// Waits until the connection is told to end.
+/// Waits for a shutdown or a disconnect request.
 async fn end_of<I>(client: Arc<Client>, drain: CancellationToken) -> Event<I> {
     tokio::select! {
         biased;

@@ -1,35 +1,36 @@
-//! Ending a connection from outside of the task that serves it.
+//! Closing a connection from outside its task.
 
 use std::sync::OnceLock;
 
 use tokio::sync::Notify;
 
-/// Whether and why a connection shall end. The first reason counts.
+/// Signals a connection to close. The first request wins.
 #[derive(Debug, Default)]
 pub(crate) struct Dismissal {
     word: OnceLock<Dismissed>,
     told: Notify,
 }
 
-/// Why a connection shall end.
+/// The reason for closing a connection.
 #[derive(Debug)]
 pub(crate) struct Dismissed {
-    /// What its end is counted under: one of a small set of words.
+    /// The metric label of the disconnect.
     pub(crate) reason: &'static str,
-    /// What the miner is told.
+    /// The message for the miner.
     pub(crate) message: String,
 }
 
 impl Dismissal {
-    /// Has the connection answer what is under way, say why, and close. Returns at once.
+    /// Requests that the connection respond to pending shares, send `message` and close. Returns
+    /// immediately.
     pub(crate) fn dismiss(&self, reason: &'static str, message: String) {
         if self.word.set(Dismissed { reason, message }).is_ok() {
-            // The connection's task is the only one that waits; a permit is kept for it.
+            // The connection task is the only waiter, and `notify_one` stores a permit for it.
             self.told.notify_one();
         }
     }
 
-    /// Waits until the connection shall end. Nothing is lost when it is not waited for to the end.
+    /// Waits for a disconnect request. Cancel safe.
     pub(crate) async fn wait(&self) -> &Dismissed {
         loop {
             if let Some(word) = self.word.get() {

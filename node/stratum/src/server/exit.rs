@@ -1,4 +1,5 @@
-//! Letting miners go while the server goes on: for a node that is drained and may be used again.
+//! Disconnects miners without stopping the server, for a node that is drained and may be used
+//! again.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -12,43 +13,45 @@ use crate::client::Client;
 use crate::server::connection::DRAINED_REASON;
 use crate::shared::Shared;
 
-/// Between two looks at who is to go.
+/// Interval at which due connections are closed.
 const TICK: Duration = Duration::from_millis(50);
 
-/// The way out of a running server. It is to be given up before the server is shut down.
+/// A handle for draining a running server. It must be dropped before the server is shut down.
 #[derive(Clone)]
 pub struct MinersExit {
     shared: Arc<Shared>,
 }
 
 impl StratumServer {
-    /// The way out for miners.
     pub fn exit(&self) -> MinersExit {
         MinersExit { shared: self.shared.clone() }
     }
 }
 
 impl MinersExit {
-    /// From now on whoever comes is told to use another node. Miners that are connected go on.
+    /// Rejects new connections with a message to use another node. Existing connections continue.
     pub fn close(&self) {
         self.shared.limits.set_drained(true);
     }
 
-    /// Lets miners in again.
+    /// Accepts new connections again.
     pub fn open(&self) {
         self.shared.limits.set_drained(false);
     }
 
-    /// Open connections.
+    /// Returns the number of open connections.
     pub fn connections(&self) -> usize {
         self.shared.limits.open()
     }
 
-    /// Has every connection answer what is under way, say why, and close: one after the other,
-    /// evenly over a time, so that the other nodes are not stormed. Ends when all are gone, which
-    /// for the last ones takes as long as what they have under way.
+    /// Closes all connections, spread evenly across the duration `over` so that the other nodes are
+    /// not flooded.
     ///
-    /// A protocol that can redirect its miners does so in [`Dialect::redirect`](crate::Dialect::redirect).
+    /// Each connection first responds to its pending shares and sends the reason. Returns when all
+    /// have closed, which includes waiting for the pending shares of the last ones.
+    ///
+    /// A protocol that can redirect its miners does so in
+    /// [`Dialect::redirect`](crate::Dialect::redirect).
     pub async fn let_go(&self, over: Duration) {
         let started = Instant::now();
         let mut staying: VecDeque<_> = self.shared.clients_in_order().into();
@@ -66,7 +69,7 @@ impl MinersExit {
             if !staying.is_empty() {
                 continue;
             }
-            // Some were on their way in when the server closed.
+            // Some connections were still being set up when the drain began.
             for client in self.shared.clients_in_order() {
                 dismiss(&client);
             }
@@ -81,12 +84,12 @@ fn dismiss(client: &Client) {
     client.dismissal().dismiss(DRAINED_REASON, DRAINED.to_owned());
 }
 
-/// How many of `all` must have been told to go after some time.
+/// Returns how many of `total` connections are due to be closed after `elapsed`.
 fn due_of(all: usize, elapsed: Duration, over: Duration) -> usize {
     if elapsed >= over {
         return all;
     }
-    // The first one goes at once.
+    // The first connection is closed immediately.
     let part = elapsed.as_secs_f64() / over.as_secs_f64();
     ((all as f64 * part) as usize + 1).min(all)
 }

@@ -1,7 +1,7 @@
-//! How many of those who are not taken are told why in TLS.
+//! Limits TLS handshakes for rejected connections.
 //!
-//! Over TLS the first word costs a handshake, which is more than a connection may cost that was
-//! refused. So some are told with words, and in a storm the rest gets the alert that TLS has for it.
+//! Sending an error message over TLS requires a handshake, which is too expensive to perform for
+//! every rejected connection. Above the limits, clients get only a TLS alert.
 
 use std::num::NonZeroU32;
 use std::sync::Arc;
@@ -9,12 +9,12 @@ use std::sync::Arc;
 use governor::{DefaultDirectRateLimiter, Quota, RateLimiter};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// Farewells in a second, and at once.
+/// Maximum number of handshakes per second, and the burst size.
 const PER_SECOND_MAX: NonZeroU32 = NonZeroU32::new(20).expect("20 is not 0");
-/// Farewells under way: each holds a socket without a place.
+/// Maximum number of concurrent handshakes. Each holds a socket without a connection permit.
 const UNDER_WAY_MAX: usize = 32;
 
-/// Grants farewells.
+/// Limits the rate and concurrency of handshakes for rejected connections.
 pub(crate) struct Farewells {
     rate: DefaultDirectRateLimiter,
     under_way: Arc<Semaphore>,
@@ -30,7 +30,7 @@ impl Default for Farewells {
 }
 
 impl Farewells {
-    /// Leave for one farewell, which lasts until it is dropped.
+    /// Returns a permit for one handshake, which is released on drop.
     pub(super) fn begin(&self) -> Option<OwnedSemaphorePermit> {
         let permit = self.under_way.clone().try_acquire_owned().ok()?;
         self.rate.check().is_ok().then_some(permit)

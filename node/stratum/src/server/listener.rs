@@ -1,4 +1,4 @@
-//! Where miners connect, and what they get there.
+//! Listener addresses and their options.
 
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
@@ -6,38 +6,38 @@ use std::net::{IpAddr, SocketAddr};
 use ipnet::IpNet;
 use raftpool_ledger::command::Scheme;
 
-/// Whether a listener speaks TLS.
+/// Whether a listener uses TLS.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Encryption {
-    /// Never.
+    /// Plain text only.
     #[default]
     Plain,
-    /// Always.
+    /// TLS only.
     Tls,
-    /// As the miner begins: a TLS greeting, or a line of text.
+    /// TLS or plain text, detected from the miner's first byte.
     Both,
 }
 
-/// The name of a mining protocol. Each coin decides which ones it has and what they mean.
+/// The name of a mining protocol. Each coin defines its own protocols.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Protocol(&'static str);
 
 impl Protocol {
-    /// The coin's usual protocol of JSON lines.
+    /// The coin's default protocol of JSON lines.
     pub const STRATUM: Self = Self("stratum");
 
-    /// The protocol with this name, in lower case.
+    /// Creates the protocol with this name, which must be lower case.
     pub const fn new(name: &'static str) -> Self {
         Self(name)
     }
 
-    /// Its name as the API and the configuration spell it.
+    /// Returns the name used in the API and the configuration.
     pub fn name(self) -> &'static str {
         self.0
     }
 }
 
-/// Capitalized, as the log spells it.
+/// Formats the name capitalized, as it appears in the log.
 impl fmt::Debug for Protocol {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (first, rest) = self.0.split_at_checked(1).unwrap_or(("", self.0));
@@ -48,25 +48,24 @@ impl fmt::Debug for Protocol {
 /// One listening address.
 #[derive(Debug, Clone)]
 pub struct Listener {
-    /// Where to listen; port 0 takes a free one.
+    /// The address to bind; port 0 selects a free port.
     pub address: SocketAddr,
-    /// What is spoken on it.
     pub speaks: Protocol,
-    /// Whether it speaks TLS; anything but plain needs a certificate.
+    /// Any value other than `Plain` requires a certificate.
     pub encryption: Encryption,
-    /// Proxies that say in a PROXY protocol v2 header whom they bring. Who comes from one of these
-    /// networks must send it; nobody else is believed.
+    /// Networks of trusted proxies. Connections from them must begin with a PROXY protocol v2
+    /// header, and headers from elsewhere are not trusted.
     pub proxied_from: Vec<IpNet>,
-    /// Difficulty of a worker the ledger knows nothing about, instead of the pool's.
+    /// Overrides the pool's difficulty for workers that are not in the ledger.
     pub starting_difficulty: Option<u64>,
-    /// Scheme of a miner that names none, instead of the pool's.
+    /// Overrides the pool's scheme for miners that name none.
     pub default_scheme: Option<Scheme>,
-    /// Whether `ADDRESS.NUMBER` asks for a starting difficulty instead of naming a worker.
+    /// Whether `ADDRESS.NUMBER` sets a starting difficulty instead of a worker name.
     pub difficulty_after_dot: bool,
 }
 
 impl Listener {
-    /// Plain, from anywhere, with the pool's own options.
+    /// Creates a plain-text listener without proxies or overrides.
     pub fn plain(address: SocketAddr) -> Self {
         Self {
             address,
@@ -93,7 +92,7 @@ impl Listener {
     }
 }
 
-/// What a miner gets that asks for nothing, where its listener differs from the pool.
+/// A listener's overrides of the pool's login defaults.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct PortOptions {
     pub(crate) starting_difficulty: Option<u64>,
@@ -102,7 +101,7 @@ pub(crate) struct PortOptions {
 }
 
 impl PortOptions {
-    /// The user name without the starting difficulty that this listener reads after a dot.
+    /// Splits off the starting difficulty after a dot, if this listener supports that syntax.
     pub(crate) fn split_difficulty<'a>(&self, user: &'a str) -> (&'a str, Option<u64>) {
         match self.difficulty_after_dot {
             true => crate::login::username::split_dot_difficulty(user),

@@ -1,34 +1,33 @@
-//! The header in which a proxy says whom it brings
-//! (<https://www.haproxy.org/download/3.0/doc/proxy-protocol.txt>), and what is wrong when a proxy and
-//! this pool do not agree on it.
+//! Parses the PROXY protocol header (<https://www.haproxy.org/download/3.0/doc/proxy-protocol.txt>)
+//! and diagnoses misconfigured proxies.
 //!
-//! Only what a listener names as its proxies is believed. A header from elsewhere, or none, or an old
-//! one, is nearly always a proxy whose operator has forgotten one of two settings: its miners get no
-//! work, so it is written into the log, and never counted as garbage, for which all of them would be
-//! refused.
+//! Only the proxies that a listener lists are trusted. An unexpected, missing or version 1 header
+//! nearly always means that the operator forgot a setting on the proxy or on the pool. The proxy's
+//! miners then get no work, so the problem is logged. It never counts as garbage, which would block
+//! all of them.
 
 use std::net::SocketAddr;
 
 use ppp::v2::{Addresses, Command, Header, PROTOCOL_PREFIX};
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-/// Bytes of a header up to and including its length.
+/// Size of the fixed part of a header, including the length field.
 const PREFIX_BYTES: usize = 16;
-/// Longest rest of a header: addresses, and extensions such as a certificate's name.
+/// Maximum size of the remainder: addresses, and extensions such as a certificate's name.
 pub(crate) const REST_BYTES_MAX: usize = 2_048;
-/// How a header of version 1 begins, which is a line of text.
+/// Prefix of a version 1 header, which is a line of text.
 const VERSION_1: &[u8] = b"PROXY ";
-/// The first visible line of a header of version 2, when it is taken for text.
+/// The first non-blank line of a version 2 header, when it is read as text.
 const VERSION_2_LINE: &[u8] = b"\0";
 
-/// What is wrong between a proxy and a listener.
+/// A configuration mismatch between a proxy and a listener.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Problem {
-    /// What the connection's end is counted under.
+    /// The metric label of the disconnect.
     pub(crate) reason: &'static str,
-    /// For who waits behind the proxy.
+    /// The error message for the miner behind the proxy.
     pub(crate) to_miner: &'static str,
-    /// What to change.
+    /// The log message that explains the fix.
     pub(crate) to_operator: &'static str,
 }
 
@@ -50,7 +49,7 @@ const UNREADABLE: Problem = Problem {
     to_miner: "invalid PROXY protocol v2 header",
     to_operator: "a proxy sent an invalid PROXY protocol v2 header",
 };
-/// A header from somebody who is not believed.
+/// A header from an address that is not a trusted proxy.
 pub(crate) const UNLISTED: Problem = Problem {
     reason: "unlisted_proxy",
     to_miner: "received a PROXY protocol header from an address that is not configured as a proxy \
@@ -59,18 +58,19 @@ pub(crate) const UNLISTED: Problem = Problem {
         `proxied_from`: add the address if it is your proxy",
 };
 
-/// The problem that ended a connection, if it was one of these.
+/// Returns the problem that corresponds to a disconnect reason, if any.
 pub(crate) fn problem_of(reason: &str) -> Option<&'static Problem> {
     const ALL: [&Problem; 4] = [&MISSING, &OLD, &UNREADABLE, &UNLISTED];
     ALL.into_iter().find(|problem| problem.reason == reason)
 }
 
-/// Whether a connection begins with a header, by its first bytes or by its first line.
+/// Returns whether a connection's first bytes or first line belong to a PROXY header.
 pub(crate) fn is_header(begin: &[u8]) -> bool {
     begin.starts_with(VERSION_1) || begin.starts_with(PROTOCOL_PREFIX) || begin == VERSION_2_LINE
 }
 
-/// Reads the header and nothing after it. `None`: the proxy speaks for itself, as health checks do.
+/// Reads the header and nothing after it. Returns `None` for the proxy's own connections, such as
+/// health checks.
 pub(crate) async fn read(
     stream: &mut (impl AsyncRead + Unpin),
 ) -> Result<Option<SocketAddr>, &'static str> {
@@ -92,7 +92,7 @@ pub(crate) async fn read(
     proxied(&header)
 }
 
-/// Whom a complete header names.
+/// Returns the client address in a complete header.
 fn proxied(header: &[u8]) -> Result<Option<SocketAddr>, &'static str> {
     let header = Header::try_from(header).map_err(|_| UNREADABLE.reason)?;
     Ok(match (header.command, header.addresses) {

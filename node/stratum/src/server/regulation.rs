@@ -1,4 +1,5 @@
-//! Runs the regulator of [`crate::difficulty::load`] on the server's sessions, and exports what it sees.
+//! Runs the regulator of [`crate::difficulty::load`] on the server's sessions, and exports its
+//! metrics.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use crate::difficulty::load::{Demand, Regulator};
 use crate::shared::Shared;
 
 const TICK: Duration = Duration::from_secs(1);
-/// What remains of the shown utilization after a tick.
+/// Per-tick decay factor of the exported utilization.
 const UTILIZATION_MEMORY: f64 = 0.8;
 
 pub(super) struct Regulation {
@@ -19,7 +20,7 @@ pub(super) struct Regulation {
     regulator: Regulator,
     threads: usize,
     target: Duration,
-    /// Hashes and their time in seconds at the last tick.
+    /// Total number of hashes and their time in seconds, as of the last tick.
     hashed: (u64, f64),
 }
 
@@ -66,7 +67,8 @@ impl Regulation {
         utilization.set(busy + (utilization.get() - busy) * UTILIZATION_MEMORY);
     }
 
-    /// Workers with bad shares are left out: they are served last, and must not raise the others.
+    /// Excludes workers with bad shares: they are served last, and must not raise the difficulty of
+    /// others.
     fn demands(&self, now: Instant) -> Vec<Demand> {
         let clients: Vec<_> = self.shared.clients.lock().values().cloned().collect();
         let demands = clients.iter().filter_map(|client| {

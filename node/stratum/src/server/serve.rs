@@ -1,5 +1,4 @@
-//! A connection among all others: counted and visible for as long as it is served, whatever is
-//! spoken over it.
+//! Registers and counts a connection while it is served, regardless of its protocol.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -15,11 +14,11 @@ use crate::dialect::lines::{LineSession, Lines};
 use crate::server::connection::Connection;
 use crate::shared::Shared;
 
-/// How a connection ends whose task ends without saying why.
+/// Disconnect reason for a task that ends without reporting one.
 const PANICKED: &str = "panic";
 
 impl Shared {
-    /// Notes that a connection is not taken.
+    /// Counts and logs a rejected connection.
     pub(crate) fn count_refused(&self, remote: SocketAddr, refused: Refused) {
         self.metrics.connections_refused.of(refused.label()).inc();
         if matches!(refused, Refused::Banned { .. }) {
@@ -30,7 +29,7 @@ impl Shared {
 }
 
 impl<C: Coin> Context<C> {
-    /// Serves a connection of a line protocol to its end; `open` creates its session.
+    /// Serves a connection of a line protocol until it closes; `open` creates its session.
     pub async fn serve_lines(
         self: Arc<Self>,
         arrival: Arrival,
@@ -45,8 +44,8 @@ impl<C: Coin> Context<C> {
         self.serve(visitor, place, hello_until, lines).await;
     }
 
-    /// Serves one connection to its end; `open` creates the dialect of its miner, who has until
-    /// `hello_until` to log in.
+    /// Serves a connection until it closes; `open` creates its dialect. The miner must log in by
+    /// `hello_until`.
     pub async fn serve<D: Dialect<C>>(
         self: Arc<Self>,
         visitor: Visitor,
@@ -60,7 +59,7 @@ impl<C: Coin> Context<C> {
         let remote = visitor.remote;
         let (client, answers) = Client::new(number, visitor, shared.clock.now_ms());
         shared.clients.lock().insert(number, client.clone());
-        // Everything about the connection goes with its task, also when the task panics.
+        // The guard cleans up the connection's state even if the task panics.
         let mut guard = Registered {
             shared: shared.clone(),
             client: client.clone(),
@@ -79,7 +78,7 @@ impl<C: Coin> Context<C> {
 struct Registered {
     shared: Arc<Shared>,
     client: Arc<Client>,
-    /// Why the connection ends.
+    /// The metric label of the disconnect.
     reason: &'static str,
     _place: Place,
 }
@@ -109,7 +108,7 @@ mod tests {
     use crate::dialect::Next;
     use crate::testing::{self, TestCoin, TestJob};
 
-    /// A dialect that is ready at once and panics at its first input.
+    /// A dialect that is ready immediately and panics on its first input.
     struct Broken;
 
     impl Dialect<TestCoin> for Broken {

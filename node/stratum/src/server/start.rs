@@ -1,4 +1,4 @@
-//! Starting: the one place that knows all parts.
+//! Creates the server's components and wires them together.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -43,18 +43,19 @@ use crate::share::reports::Reports;
 use crate::share::verify::{Bounds, Task, Validator, Verifier, Verify};
 use crate::shared::Shared;
 
-/// Names this process among all processes of the cluster, ever.
+/// Uniquely identifies this process among all past and present processes of the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NodeIdentity {
-    /// The node, from 1; at most 2^32 - 1.
+    /// From 1 to 2^32 - 1.
     pub node_id: u64,
-    /// Counts the node's processes, from 1: it must rise with every start, since extra nonces and
-    /// batch ids are only unique within it.
+    /// Numbers the node's processes, from 1. It must increase with every start, because extra
+    /// nonces and batch IDs are unique only within an epoch.
     pub epoch: u64,
 }
 
 impl NodeIdentity {
-    /// Sets this process's job names apart from those of other nodes and earlier starts.
+    /// Returns a tag that distinguishes this process's job IDs from those of other nodes and
+    /// earlier starts.
     pub fn tag(self) -> u32 {
         let mut name = [0; 16];
         name[..8].copy_from_slice(&self.node_id.to_be_bytes());
@@ -65,15 +66,15 @@ impl NodeIdentity {
     }
 }
 
-/// What the server works with, whatever its coin.
+/// The coin-independent dependencies of the server.
 pub struct StratumParts {
-    /// Where shares and blocks are booked and workers looked up: the handle of the server's coin.
+    /// The cluster handle of the server's coin, for recording shares and blocks and looking up
+    /// workers.
     pub cluster: Arc<dyn Cluster>,
-    /// Wall clock, for the times in commands.
+    /// Wall clock for the timestamps in commands.
     pub clock: Arc<dyn Clock>,
-    /// Where metrics are registered. Each server needs a registry of its own.
+    /// Each server needs its own registry.
     pub registry: prometheus::Registry,
-    /// This process.
     pub identity: NodeIdentity,
 }
 
@@ -81,7 +82,9 @@ impl StratumServer {
     /// Binds the listeners and starts serving. Must be called within a tokio runtime.
     ///
     /// # Errors
-    /// When a setting cannot work, an address is taken, or threads or metrics are refused.
+    ///
+    /// Fails if a setting is invalid, an address is in use, or threads or metrics cannot be
+    /// created.
     pub async fn start<C: Coin>(
         config: StratumConfig,
         parts: StratumParts,
@@ -161,7 +164,7 @@ fn open_ports<C: Coin>(
     config.listeners.iter().map(port).collect()
 }
 
-/// Makes all parts and ties them together; the batcher and the proposer are still to be run.
+/// Creates and connects all components. The caller must run the batcher and the ban proposer.
 fn build<C: Coin>(
     config: &StratumConfig,
     parts: &StratumParts,

@@ -1,5 +1,5 @@
-//! Connections whose token has ended: after a change of tokens every connection is looked at
-//! again, and whoever would not be let in any more is told so and closed.
+//! Closes connections whose token has expired or was revoked. Every connection is rechecked after a
+//! token change.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -14,16 +14,16 @@ use tokio_util::sync::CancellationToken;
 use crate::client::Client;
 use crate::shared::Shared;
 
-/// How often it is asked whether tokens changed.
+/// How often the ledger is polled for token changes.
 const CHANGE_INTERVAL: Duration = Duration::from_millis(500);
-/// How often every connection is looked at anyway: tokens end by themselves, and a connection may
-/// have been authorized just before a change and become one just after.
+/// How often all connections are checked even without a change. Tokens expire, and a login may be
+/// authorized just before a change and take effect just after it.
 const LOOK_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Counted under this word when a connection ends.
+/// The metric label of these disconnects.
 const REASON: &str = "token";
 
-/// Closes connections whose token has ended, until the server drains.
+/// Closes connections whose token is no longer valid, until the server drains.
 pub(super) async fn watch(shared: Arc<Shared>, drain: CancellationToken) {
     let mut interval = tokio::time::interval(CHANGE_INTERVAL);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
@@ -34,7 +34,7 @@ pub(super) async fn watch(shared: Arc<Shared>, drain: CancellationToken) {
             () = drain.cancelled() => return,
             _ = interval.tick() => {}
         }
-        // A ledger that cannot be read stops the node elsewhere, and changes nothing here.
+        // An unreadable ledger stops the node elsewhere, so it needs no handling here.
         let Some(index) = changed_index(&shared) else {
             continue;
         };
@@ -57,7 +57,7 @@ fn changed_index(shared: &Shared) -> Option<u64> {
     cluster::read(cluster, |state| LedgerView::new(state).tokens_changed_index()).ok()
 }
 
-/// Looks at every connection once; tokens were last changed at `index` or later.
+/// Checks every connection once. Tokens were last changed at `index` or later.
 fn look(shared: &Shared, index: u64) {
     let now_ms = shared.clock.now_ms();
     let mut outdated: HashMap<Arc<str>, Vec<Arc<Client>>> = HashMap::new();
@@ -77,7 +77,7 @@ fn look(shared: &Shared, index: u64) {
     }
 }
 
-/// Asks the gate of one address about those who mine to it.
+/// Rechecks the tokens of the connections that mine to `address`.
 fn check(shared: &Shared, address: &str, clients: &[Arc<Client>], now_ms: u64) {
     let cluster = &*shared.cluster;
     let query = cluster::read(cluster, |state| {
@@ -85,7 +85,7 @@ fn check(shared: &Shared, address: &str, clients: &[Arc<Client>], now_ms: u64) {
         Ok((view.gate(address)?, view.tokens_changed_index()?))
     });
     let Ok((gate, index)) = query else {
-        // They stay outdated, so they are looked at again.
+        // The connections remain outdated, so the next pass checks them again.
         return;
     };
     for client in clients {

@@ -1,4 +1,4 @@
-//! What is done now and then for as long as the server runs.
+//! Periodic maintenance tasks of the server.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,12 +9,12 @@ use super::certificate::ServerCertificate;
 use crate::metrics::Metrics;
 use crate::shared::Shared;
 
-/// How often addresses that came long ago are forgotten.
+/// How often the state of idle addresses is pruned.
 const FORGET_INTERVAL: Duration = Duration::from_secs(10);
-/// How often the certificate's expiry is told anew.
+/// How often the certificate expiry metric is updated.
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Keeps the memory of who came bounded by who came lately.
+/// Prunes the state of idle clients, so that memory is bounded by recent activity.
 pub(super) async fn forget_idle(shared: Arc<Shared>, drain: CancellationToken) {
     let mut interval = tokio::time::interval(FORGET_INTERVAL);
     loop {
@@ -30,7 +30,7 @@ pub(super) async fn forget_idle(shared: Arc<Shared>, drain: CancellationToken) {
     }
 }
 
-/// Reads the certificate anew when it changes, and tells when it expires.
+/// Reloads the certificate when it changes, and exports its expiry time.
 pub(super) async fn follow_certificate(certificate: Arc<ServerCertificate>, metrics: Metrics) {
     let mut interval = tokio::time::interval(EXPIRY_INTERVAL);
     let follow = certificate.clone().follow();

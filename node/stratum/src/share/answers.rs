@@ -1,5 +1,5 @@
-//! The one place where shares are answered: counters, logs, metrics and the ledger's reports all
-//! agree because nobody else writes them.
+//! Produces all share responses. Counters, logs, metrics and ledger reports are updated only here,
+//! so they always agree.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -14,8 +14,8 @@ use crate::client::Client;
 use crate::dialect::refusal::Refusal;
 use crate::metrics::Metrics;
 
-/// Rejected shares of one connection that are logged at level "info"; beyond, only while they are
-/// fewer than the accepted ones.
+/// Number of rejected shares per connection that are logged at info level. Above it, they are
+/// logged at that level only while they do not outnumber the accepted shares.
 const LOGGED_REJECTS: u64 = 100;
 
 pub(super) const DUPLICATE: &str = "duplicate share";
@@ -34,17 +34,18 @@ macro_rules! log_reject {
     };
 }
 
-/// Gives the answers to shares.
+/// Accepts and rejects shares.
 pub(crate) struct Answers {
     pub(crate) metrics: Metrics,
     pub(crate) reports: Arc<Reports>,
     pub(crate) bans: Arc<Bans>,
-    /// How many heights old a job may be.
+    /// Maximum age of a job, in heights.
     pub(crate) grace_heights: u64,
 }
 
 impl Answers {
-    /// The share is committed and applied. Nothing else may call this (promise P1).
+    /// Accepts a share. Must be called only after the share is committed and applied (guarantee
+    /// P1).
     pub(crate) fn accept(&self, mut share: Share) {
         let client = &share.client;
         if client.accepted.fetch_add(1, Ordering::Relaxed) == 0 {
@@ -66,7 +67,7 @@ impl Answers {
         share.answer(Ok(()));
     }
 
-    /// The share is refused after the cheap checks.
+    /// Rejects a share that has passed the cheap checks.
     pub(crate) fn refuse(
         &self,
         mut share: Share,
@@ -81,8 +82,8 @@ impl Answers {
         share.answer(Err(refusal));
     }
 
-    /// Refuses a share for a job that is not known, or no longer, on its connection: one of another
-    /// node before a reconnect, mostly.
+    /// Rejects a share for a job that is unknown on its connection, usually one from another node
+    /// before a reconnect.
     pub(crate) fn unknown_job(&self, client: &Client) -> Refusal {
         self.refusal_without_fault(
             client,
@@ -92,8 +93,9 @@ impl Answers {
         )
     }
 
-    /// Refuses a share for a job that was sent and is forgotten: older than what the chain takes, or
-    /// one of too many. Nobody can say any more whether it was good, so it speaks against nobody.
+    /// Rejects a share for a job that was sent but has been dropped, because it is too old for the
+    /// chain or there were too many. The share can no longer be verified, so it does not count
+    /// toward a ban.
     pub(crate) fn too_old(&self, client: &Client, heights_late_min: u64) -> Refusal {
         self.metrics.stale_by_lateness.of(heights_late_min).inc();
         let message = format!(
@@ -103,14 +105,14 @@ impl Answers {
         self.refusal_without_fault(client, RejectReason::Stale, message)
     }
 
-    /// What a share beyond the grace is told.
+    /// Returns the error message for a share whose job is older than the grace period.
     pub(super) fn stale(&self, heights_late: u64) -> String {
         let grace_heights = self.grace_heights;
         format!("stale share: the job is {heights_late} blocks old, the limit is {grace_heights}")
     }
 
-    /// Books a refusal and words it; writing it is left to the caller. A share that was one bad
-    /// share too many is told so as well.
+    /// Records a rejection and returns the response for the caller to write. If the share triggers
+    /// a ban, the response says so.
     pub(crate) fn refusal(
         &self,
         client: &Client,
@@ -126,7 +128,7 @@ impl Answers {
         }
     }
 
-    /// The same for a share that does not speak against its miner.
+    /// Like [`Self::rejection`], but the share does not count toward a ban.
     pub(crate) fn refusal_without_fault(
         &self,
         client: &Client,
@@ -139,7 +141,7 @@ impl Answers {
         let now_ms = self.bans.now_ms();
         self.reports.count_reject(client, reason, &refusal.message, now_ms);
         self.metrics.shares.of(reject_reason_name(reason)).inc();
-        // A connection that sends nothing but rubbish must not flood the log with it.
+        // A connection that sends only invalid shares must not flood the log.
         let is_flood = rejected > LOGGED_REJECTS.max(client.accepted.load(Ordering::Relaxed));
         if is_flood || client.account.get().is_none() {
             log_reject!(debug, client, reason, refusal);
@@ -150,7 +152,7 @@ impl Answers {
     }
 }
 
-/// What a share below its job's difficulty is told.
+/// Returns the error message for a share below its job's difficulty.
 pub(crate) fn low_difficulty(difficulty: u64) -> String {
     format!("low difficulty share: the job requires difficulty {difficulty}")
 }

@@ -1,8 +1,9 @@
-//! A share that meets the block target: to the daemons first, into the books right after.
+//! Handles shares that meet the block target: submits the block to the daemons, then records it in
+//! the ledger.
 //!
-//! The block goes out before anything else happens, however late its job is. The block and the
-//! share that found it are then recorded in one log entry, proposed until it is stored; the ledger
-//! knows blocks by their hash, so doing it twice changes nothing.
+//! Submission comes first, regardless of the job's age. The block and its share are then recorded
+//! in one log entry, which is proposed until it is stored. The ledger identifies blocks by hash, so
+//! retries are idempotent.
 
 use std::fmt;
 use std::sync::Arc;
@@ -19,7 +20,7 @@ use super::Share;
 use super::answers::Answers;
 use super::proposer::{Proposer, Undecided};
 
-/// Shown in hexadecimal.
+/// Displays as hexadecimal.
 #[derive(Clone, Copy)]
 struct BlockHash([u8; 32]);
 
@@ -29,18 +30,18 @@ impl fmt::Display for BlockHash {
     }
 }
 
-/// The way of found blocks.
+/// Submits and records found blocks.
 pub(crate) struct FoundBlocks {
     pub(crate) proposer: Proposer,
     pub(crate) answers: Arc<Answers>,
     pub(crate) no_quorum_wait: Duration,
-    /// Verifier threads are not part of the runtime.
+    /// Needed because the verifier threads run outside the runtime.
     pub(crate) runtime: Handle,
     pub(crate) tasks: TaskTracker,
 }
 
 impl FoundBlocks {
-    /// Takes a share that meets the block target. Returns at once.
+    /// Starts submitting and recording a block. Returns immediately.
     pub(crate) fn found(self: &Arc<Self>, share: Share, block: FoundBlock) {
         let hash = BlockHash(block.hash);
         self.tasks.spawn_on(block.submission, &self.runtime);
@@ -60,8 +61,8 @@ impl FoundBlocks {
         self.tasks.spawn_on(async move { blocks.record(share, hash).await }, &self.runtime);
     }
 
-    /// The share is answered when the record is stored or the time for waiting is over; the
-    /// record itself is proposed for as long as it takes.
+    /// Proposes the block's record until it is stored. The share gets its response when the record
+    /// is stored or the quorum wait expires.
     async fn record(&self, share: Share, hash: BlockHash) {
         let Some(share_command) = share.command() else {
             return;

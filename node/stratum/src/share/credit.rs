@@ -1,13 +1,13 @@
-//! Verified shares become batches, batches become log entries, and only then are the shares
-//! answered.
+//! Batches verified shares into log entries, and responds to the shares once the outcome is known.
 //!
-//! Promise P1, tried by `nothing_is_accepted_before_it_is_committed`: a share is accepted after
-//! its batch is committed and applied, never earlier; and by
-//! `a_share_the_books_refused_is_never_accepted_because_the_answer_was_lost`: only if it was credited.
-//! Promise P2, tried by `a_batch_whose_answer_was_lost_is_credited_once`: a batch keeps its id
-//! through all attempts.
-//! Promise P6, tried by `without_a_quorum_shares_get_an_error_and_jobs_go_on`: without a quorum
-//! shares wait in a bounded queue for a bounded time, and then get an error that says so.
+//! - Guarantee P1: a share is accepted only after its batch is committed and applied (tested by
+//!   `nothing_is_accepted_before_it_is_committed`), and only if it was credited (tested by
+//!   `a_share_the_books_refused_is_never_accepted_because_the_answer_was_lost`).
+//! - Guarantee P2: a batch keeps its ID through all attempts (tested by
+//!   `a_batch_whose_answer_was_lost_is_credited_once`).
+//! - Guarantee P6: without a quorum, shares wait in a bounded queue for a bounded time, and then
+//!   get an error that names the cause (tested by
+//!   `without_a_quorum_shares_get_an_error_and_jobs_go_on`).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,30 +25,30 @@ use super::answers::Answers;
 use super::proposer::{Proposer, Undecided};
 use crate::metrics::level;
 
-/// How often reports without shares are sent.
+/// How often worker reports are sent when there are no shares.
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
-/// Reports of one batch.
+/// Maximum number of worker reports per batch.
 const BATCH_REPORTS_MAX: usize = 4_096;
 
-/// Workers from which on batches wait for [`Limits::crowd_linger`].
+/// Number of workers at which batches start to wait for [`BatchLimits::crowd_linger`].
 const CROWD_WORKERS: i64 = 100;
 
-/// What a share is told when nothing could be stored in time.
+/// Error message for a share that could not be stored in time.
 const NO_QUORUM: &str = "the pool's cluster has no quorum, the share may not count";
 
-/// Bounds of the batcher.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Limits {
     pub(crate) queue_max: usize,
     pub(crate) linger: Duration,
-    /// A commit costs a third of a hash. Among many workers, a longer wait lets shares share it.
+    /// A longer wait for nodes with many workers. It amortizes the commit, which costs a third of a
+    /// hash.
     pub(crate) crowd_linger: Option<Duration>,
     pub(crate) shares_max: usize,
     pub(crate) in_flight: usize,
     pub(crate) no_quorum_wait: Duration,
 }
 
-/// Makes the batches of one process.
+/// Collects the shares of one process into batches.
 pub(crate) struct Batcher {
     limits: Limits,
     proposer: Proposer,
@@ -59,7 +59,7 @@ pub(crate) struct Batcher {
 }
 
 impl Batcher {
-    /// The batcher, and where verified shares go in.
+    /// Creates the batcher and the sender for verified shares.
     pub(crate) fn new(
         limits: Limits,
         proposer: Proposer,
@@ -72,7 +72,8 @@ impl Batcher {
         (sender, batcher)
     }
 
-    /// Runs until `stop`, then books what is queued and waits for the last proposal.
+    /// Runs until `stop` is cancelled, then proposes the queued shares and waits for the last
+    /// proposal.
     pub(crate) async fn run(mut self, stop: CancellationToken) {
         let slots = Arc::new(Semaphore::new(self.limits.in_flight));
         let mut sequence = 0;
@@ -95,7 +96,7 @@ impl Batcher {
                 continue;
             }
             let shares = self.collect(first).await;
-            // The semaphore is never closed, so there is always a permit in the end.
+            // The semaphore is never closed, so a permit eventually becomes available.
             let Ok(slot) = slots.clone().acquire_owned().await else {
                 break;
             };
@@ -112,7 +113,7 @@ impl Batcher {
             return shares;
         }
         let deadline = Instant::now() + self.limits.linger;
-        // In one sleep: to be woken for each share costs more than to collect it.
+        // Sleep once, because waking up for each share costs more than collecting it.
         if let Some(linger) = self.limits.crowd_linger
             && self.answers.metrics.workers.get() >= CROWD_WORKERS
             && self.queue.len() < self.limits.shares_max
@@ -146,7 +147,7 @@ impl Batcher {
     }
 }
 
-/// One proposal with the shares that wait for it.
+/// One proposal and the shares that await its outcome.
 struct Batch {
     id: BatchId,
     shares: Vec<Share>,
@@ -188,7 +189,8 @@ impl Batch {
                 }
             }
             Outcome::AlreadyCredited => {
-                // An earlier answer was lost, and nobody can say any more which shares were refused.
+                // An earlier response was lost, so it is no longer known which shares were
+                // rejected.
                 count("already_credited");
                 self.give_up(answers, true);
             }
@@ -199,7 +201,7 @@ impl Batch {
                 self.shares.into_iter().for_each(|share| refuse_booked(answers, share, &rejection));
             }
             other => {
-                // No outcome of another command can come back for this one.
+                // Unreachable: the outcome of another command cannot be returned for this one.
                 count("rejected");
                 tracing::error!(batch = ?self.id, outcome = ?other, "unexpected outcome for a \
                     batch of shares");
@@ -233,7 +235,7 @@ impl Batch {
     }
 }
 
-/// The ledger has looked at the share and will never book it.
+/// Rejects a share that the ledger has permanently rejected.
 fn refuse_booked(answers: &Answers, share: Share, rejection: &raftpool_ledger::Rejection) {
     share.seen_shares().forget(share.key);
     let message = format!("the pool's ledger rejected the share: {rejection}");

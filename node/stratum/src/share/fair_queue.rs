@@ -1,34 +1,35 @@
-//! A bounded queue that is fair: whoever floods it pays for it himself.
+//! A bounded fair queue in which a flood mostly delays its own sender.
 //!
-//! Miners with work in the ledger and few bad shares are served before strangers, in turn by
-//! connection, once a share was accepted on that connection. All others are served in turn by IP
-//! address, and within an address by connection, because connections are free, and so are the
-//! names of known workers. Strangers get every fourth turn at least, so that a new miner is
-//! served also while the pool is busy. So a flood delays another one's only share by a few shares,
-//! and not by the length of the flood; that holds for block candidates as well, which nobody can
-//! know before they are hashed.
+//! Trusted miners, which have work in the ledger and few bad shares, are served first. A trusted
+//! connection with an accepted share gets its own turn. All other connections are served
+//! round-robin by IP address, and within an address by connection, because connections and the
+//! names of known workers cost nothing. Untrusted miners get at least every fourth turn, so that a
+//! new miner is served even while the pool is busy.
+//!
+//! A flood therefore delays another miner's single share by a few shares, not by the length of the
+//! flood. This includes block candidates, which cannot be recognized before they are hashed.
 
 use std::collections::{HashMap, VecDeque};
 use std::net::IpAddr;
 
 use crate::abuse::give_back;
 
-/// Turns of trusted miners in a row while others wait.
+/// Maximum number of consecutive turns for trusted miners while others wait.
 const TRUSTED_IN_A_ROW: u32 = 3;
 
-/// Whom an item is charged to.
+/// Identifies the sender of an item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Lane {
     pub(crate) connection: u64,
-    /// The IP address, or the first one of its network.
+    /// The IP address, or the first address of its network.
     pub(crate) source: IpAddr,
     /// Whether the miner is known and well-behaved.
     pub(crate) is_trusted: bool,
-    /// Whether its connection has had a share accepted.
+    /// Whether the connection has an accepted share.
     pub(crate) is_proven: bool,
 }
 
-/// Items of many lanes, taken in turn.
+/// A queue that serves its lanes round-robin.
 #[derive(Debug)]
 pub(crate) struct FairQueue<T> {
     trusted: Tier<T>,
@@ -39,16 +40,16 @@ pub(crate) struct FairQueue<T> {
     per_source_max: usize,
 }
 
-/// What became of a push.
+/// The result of a push.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Pushed<T> {
-    /// The item waits for its turn.
+    /// The item was queued.
     Queued,
-    /// The item waits, and this newest item of whoever has most had to make room.
+    /// The item was queued, and evicted this newest item of the longest lane.
     Displaced(T),
-    /// The queue is full and nobody has more in it: the item comes back.
+    /// The queue is full and no other lane is longer; the item is returned.
     Full(T),
-    /// The IP address has as many in it as it may: the item comes back.
+    /// The IP address has reached its limit; the item is returned.
     SourceFull(T),
 }
 
@@ -87,7 +88,7 @@ impl<T> FairQueue<T> {
         displaced.map_or(Pushed::Queued, Pushed::Displaced)
     }
 
-    /// Takes the oldest item of the lane whose turn it is.
+    /// Removes the oldest item of the next lane in turn.
     pub(crate) fn pop(&mut self) -> Option<T> {
         let is_strangers_turn = self.in_a_row >= TRUSTED_IN_A_ROW;
         let queued = match is_strangers_turn || self.trusted.items == 0 {
@@ -103,14 +104,14 @@ impl<T> FairQueue<T> {
 
     fn place_of(&mut self, lane: Lane) -> (&mut Tier<T>, Group) {
         match lane.is_trusted {
-            // A name is free, also one that is known; work is not.
+            // Anyone can use a known name, so only work earns a connection its own turn.
             true if lane.is_proven => (&mut self.trusted, Group::Connection(lane.connection)),
             true => (&mut self.trusted, Group::Source(lane.source)),
             false => (&mut self.strangers, Group::Source(lane.source)),
         }
     }
 
-    /// Takes out what has to go so that an item of `lane` can come in.
+    /// Evicts an item to make room for one from `lane`, if fairness allows it.
     fn make_room(&mut self, lane: Lane) -> Option<T> {
         let victim = match lane.is_trusted && self.strangers.items > 0 {
             true => self.strangers.pop_newest_of_longest(),
@@ -134,14 +135,14 @@ struct Queued<T> {
     item: T,
 }
 
-/// Who takes turns with whom.
+/// The unit of round-robin scheduling within a tier.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 enum Group {
     Connection(u64),
     Source(IpAddr),
 }
 
-/// Groups that take turns, and the connections that take turns within each.
+/// Two-level round-robin: between groups, and between the connections of each group.
 #[derive(Debug)]
 struct Tier<T> {
     groups: HashMap<Group, Lanes<T>>,
@@ -193,8 +194,8 @@ impl<T> Tier<T> {
         self.pop_newest(group, |lanes| lanes.longest().map(|(connection, _)| connection))
     }
 
-    /// Takes from whoever has at least two more than this lane, so that it has more also after the
-    /// exchange.
+    /// Evicts from a group or lane that has at least two more items than the caller's, so that it
+    /// is not the shorter one afterwards.
     fn pop_newest_unless_longest(&mut self, own: Group, connection: u64) -> Option<Queued<T>> {
         let longest = self.longest()?;
         let items = |group: &Group| self.groups.get(group).map_or(0, |lanes| lanes.items);

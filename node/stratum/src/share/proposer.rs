@@ -1,7 +1,7 @@
-//! Proposing a command until its fate is known, or until there is no more time.
+//! Proposes a command until its outcome is known or a deadline passes.
 //!
-//! The command is built once: every attempt carries the same ids, so an attempt that was stored
-//! although its answer was lost is not booked again (promise P2, tried by
+//! The command is built once, so every attempt carries the same IDs. An attempt that was stored
+//! although its response was lost is therefore not credited twice (guarantee P2, tested by
 //! `a_batch_whose_answer_was_lost_is_credited_once`).
 
 use std::sync::Arc;
@@ -16,18 +16,18 @@ use tokio::time::Instant;
 const BACKOFF_FIRST: Duration = Duration::from_millis(20);
 const BACKOFF_MAX: Duration = Duration::from_millis(500);
 
-/// Why there is no outcome.
+/// The reason why a proposal has no outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Undecided {
-    /// Certainly not stored, and never will be.
+    /// The command was not stored and never will be.
     NotStored,
-    /// It may be stored, now or later.
+    /// The command may have been stored, or may be stored later.
     Unknown,
-    /// This node has stopped for good; whether it is stored is not known.
+    /// This node has stopped permanently, and it is unknown whether the command was stored.
     Stopped,
 }
 
-/// The way into the replicated log.
+/// Proposes commands to the replicated log, with retries.
 #[derive(Clone)]
 pub(crate) struct Proposer {
     pub(crate) cluster: Arc<dyn Cluster>,
@@ -40,8 +40,8 @@ impl Proposer {
         compose(format!("node {}", self.node_id), self.clock.now_ms(), body)
     }
 
-    /// Proposes again and again until there is an outcome or `deadline` has passed; without one
-    /// it only gives up when the node has stopped.
+    /// Retries until there is an outcome or `deadline` has passed. Without a deadline, it fails
+    /// only if the node has stopped.
     pub(crate) async fn propose(
         &self,
         command: &Command,

@@ -1,8 +1,9 @@
-//! What the ledger is told about workers beside their shares: the difficulty to start them with
-//! next time, and how many of their shares were refused and why. Collected here, sent along with
-//! the next batch. Nothing is sent of workers the ledger does not know, so that strangers cannot
-//! fill it with names (promise P9); what they are refused is kept by `abuse::newcomers` until they
-//! have worked.
+//! Collects worker reports for the ledger, which are sent with the next batch: each worker's next
+//! starting difficulty, and its rejected shares by reason.
+//!
+//! Workers that the ledger does not know are not reported, so that an attacker cannot fill it with
+//! names (guarantee P9). Their rejections are kept by `abuse::new_workers` until they have an
+//! accepted share.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -16,13 +17,14 @@ use crate::abuse::newcomers::{Entry, Newcomers};
 use crate::client::Client;
 use crate::difficulty::vardiff::Vardiff;
 
-/// Workers that wait to be reported; beyond it new ones are skipped, counts are not money.
+/// Maximum number of workers with a pending report. Further workers are skipped, which is safe
+/// because reports do not affect balances.
 const PENDING_MAX: usize = 100_000;
 
 /// Address and worker.
 type Key = (Arc<str>, Arc<str>);
 
-/// Reports that wait for the next batch.
+/// The reports that are pending for the next batch.
 pub(crate) struct Reports {
     pub(crate) newcomers: Arc<Newcomers>,
     pending: Mutex<HashMap<Key, Pending>>,
@@ -39,7 +41,7 @@ impl Reports {
         Self { newcomers, pending: Mutex::default() }
     }
 
-    /// Counts a refused share; `words` is what its miner is told.
+    /// Counts a rejected share; `message` is the error sent to the miner.
     pub(crate) fn count_reject(
         &self,
         client: &Client,
@@ -56,7 +58,7 @@ impl Reports {
         }
     }
 
-    /// The ledger knows the worker from now on: what it was refused before goes there, too.
+    /// Reports the earlier rejections of a worker that has just become known to the ledger.
     pub(crate) fn adopt(&self, client: &Client) {
         let rejects = entry_of(client).map(|entry| self.newcomers.take(entry));
         let rejects = rejects.filter(|rejects| !rejects.is_empty());
@@ -69,8 +71,8 @@ impl Reports {
         }
     }
 
-    /// Notes the worker's difficulty if it changed. One a miner asked for is not stored: the
-    /// miner asks again.
+    /// Reports the worker's difficulty if it has changed. A fixed difficulty is not stored, because
+    /// the miner requests it again at each login.
     pub(crate) fn note_difficulty(&self, client: &Client) {
         let Some(difficulty) = client.vardiff.lock().as_ref().and_then(Vardiff::to_store) else {
             return;
@@ -100,7 +102,7 @@ impl Reports {
         self.pending.lock().is_empty()
     }
 
-    /// Takes up to `limit` reports.
+    /// Removes and returns up to `limit` reports.
     pub(crate) fn take(&self, limit: usize) -> Vec<WorkerReport> {
         let mut pending = self.pending.lock();
         let keys: Vec<_> = pending.keys().take(limit).cloned().collect();
@@ -117,7 +119,8 @@ impl Reports {
         keys.into_iter().filter_map(report).collect()
     }
 
-    /// Takes reports back whose batch is certainly not stored. What came in meanwhile is newer.
+    /// Requeues the reports of a batch that was definitely not stored. A difficulty reported in the
+    /// meantime takes precedence.
     pub(crate) fn put_back(&self, reports: Vec<WorkerReport>) {
         let mut pending = self.pending.lock();
         for report in reports {

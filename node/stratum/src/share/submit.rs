@@ -1,14 +1,14 @@
-//! From a submission to the verifiers: the cheap checks, before any hashing.
+//! The cheap checks on a submitted share, before any hashing.
 //!
-//! A share that was seen before is not hashed again. The key is a hash of the whole work, so nothing
-//! two different shares can have in common makes one look like the other. Only shares that something
-//! came of are remembered: one that was refused unseen (the pool was busy) may be sent again. Extra
-//! nonces are unique per connection, so there is no table across connections.
+//! A share that was seen before is not hashed again. Its key is a hash of the entire work, so two
+//! different shares are never confused. Only shares with a result are remembered: one that was
+//! rejected unverified, because the pool was busy, may be resubmitted. Extra nonces are unique per
+//! connection, so no table across connections is needed.
 //!
-//! Memory is bounded twice: jobs that are forgotten take their shares along, and when the table of
-//! accepted shares is full, further shares are refused unseen rather than an old one forgotten,
-//! which could then be credited twice. Shares that nothing came of yet are as few as a connection may
-//! have in flight.
+//! Memory is bounded in two ways. Dropping a job drops its shares. When the table of accepted
+//! shares is full, further shares are rejected unverified, because evicting an old one would allow
+//! it to be credited twice. Shares without a result are bounded by the connection's in-flight
+//! limit.
 
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -29,29 +29,29 @@ use crate::context::Context;
 use crate::dialect::json::RequestId;
 use crate::dialect::refusal::Refusal;
 
-/// Accepted shares remembered for one connection, over all jobs that are still known.
+/// Maximum number of accepted shares that are remembered per connection, over all current jobs.
 const CREDITED_MAX: usize = 65_536;
-/// Refused shares remembered: forgetting one only costs another hash.
+/// Maximum number of rejected shares that are remembered. Forgetting one only costs another hash.
 const REFUSED_MAX: usize = 1_024;
 
-/// A share as its dialect understood it: for a job that was sent to this miner.
+/// A parsed share for a job that was sent to this miner.
 pub struct SubmittedShare<C: Coin> {
-    /// What its answer is given with.
+    /// The request ID to use in the response.
     pub id: RequestId,
-    /// The job that it was found for.
     pub job: Arc<C::Job>,
-    /// What the miner hashed.
+    /// The input that the miner hashed.
     pub work: C::Work,
     /// The difficulty that this work was sent with. It must be fixed before the miner can know the hash.
     pub difficulty: u64,
 }
 
 impl<C: Coin> Context<C> {
-    /// Sends a share on its way.
+    /// Submits a share for verification. Its response is delivered through
+    /// [`Dialect::response`](crate::Dialect::response).
     ///
     /// # Errors
-    /// What the miner is told when the share fails a cheap check; otherwise its answer comes out
-    /// of [`Dialect::answer`](crate::Dialect::answer).
+    ///
+    /// Returns the response directly if the share fails a cheap check.
     pub fn submit(
         &self,
         client: &Arc<Client>,
@@ -68,7 +68,8 @@ impl<C: Coin> Context<C> {
             let is_under_way = seen_shares.is_under_way(key);
             let has_room = seen_shares.has_room();
             drop(seen_shares);
-            // Who still waits for answers may send a share again out of impatience.
+            // A miner that is still waiting for responses may resend a share, which is not its
+            // fault.
             if is_under_way
                 || result == Some(ShareResult::Credited) && client.shares_in_flight() > 0
             {
@@ -117,7 +118,7 @@ impl<C: Coin> Context<C> {
     }
 }
 
-/// Identifies one work of one connection.
+/// Identifies a share within one connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct ShareKey {
     job: u64,
@@ -130,19 +131,19 @@ impl ShareKey {
     }
 }
 
-/// What came of a share.
+/// The remembered result of a share.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ShareResult {
-    /// It is credited, or on its way to be.
+    /// The share is credited, or is being credited.
     Credited,
-    /// It was proposed, and whether it was stored is not known.
+    /// The share was proposed, and it is unknown whether it was stored.
     Uncertain,
-    /// It was refused for what it is.
+    /// The share itself is invalid or stale.
     Refused(RejectReason),
 }
 
 impl ShareResult {
-    /// The answer to a share that comes again.
+    /// Returns the reason and message for rejecting a resubmission of the share.
     fn repeated(
         self,
         difficulty: u64,
@@ -167,13 +168,13 @@ impl ShareResult {
     }
 }
 
-/// The shares of one connection that something came of.
+/// The results of one connection's shares.
 #[derive(Debug, Default)]
 pub(crate) struct SeenShares {
     by_job: BTreeMap<u64, HashMap<u128, ShareResult>>,
     /// Shares that are being verified.
     under_way: HashSet<ShareKey>,
-    /// Jobs below this one are forgotten.
+    /// Jobs with a lower number have been dropped.
     oldest_job: u64,
     credited: usize,
     refused: usize,
@@ -184,7 +185,7 @@ impl SeenShares {
         self.by_job.get(&key.job)?.get(&key.work).copied()
     }
 
-    /// A share is on its way.
+    /// Marks a share as in flight.
     pub(crate) fn begin(&mut self, key: ShareKey) {
         self.under_way.insert(key);
     }
@@ -193,12 +194,13 @@ impl SeenShares {
         self.under_way.contains(&key)
     }
 
-    /// Nobody looked at the share, so that it may be sent again.
+    /// Releases a share without a result, so that it may be resubmitted.
     pub(crate) fn let_go(&mut self, key: ShareKey) {
         self.under_way.remove(&key);
     }
 
-    /// A share was lost on its way: whether it counts is not known if it was credited before.
+    /// Releases a share that was dropped in the pipeline. If it was marked as credited, its result
+    /// becomes uncertain.
     pub(crate) fn lose(&mut self, key: ShareKey) {
         self.let_go(key);
         if self.find(key) == Some(ShareResult::Credited) {
@@ -206,13 +208,13 @@ impl SeenShares {
         }
     }
 
-    /// Whether another share could be remembered.
+    /// Returns whether another credited share can be remembered.
     pub(crate) fn has_room(&self) -> bool {
         self.credited < CREDITED_MAX
     }
 
-    /// Remembers a share as credited; `false` when it has a result already, or when its job was
-    /// forgotten meanwhile, so that nobody can tell any more.
+    /// Marks a share as credited. Returns `false` if it already has a result, or if its job has
+    /// been dropped, so that duplicates can no longer be detected.
     pub(crate) fn credit(&mut self, key: ShareKey) -> bool {
         self.let_go(key);
         if key.job < self.oldest_job {
@@ -226,8 +228,8 @@ impl SeenShares {
         true
     }
 
-    /// Remembers why a share was refused. The first result stays: of two copies that were under
-    /// way at once, one may be credited and the other be too late.
+    /// Remembers why a share was rejected. The first result is kept: of two copies in flight at
+    /// once, one may be credited and the other stale.
     pub(crate) fn refuse(&mut self, key: ShareKey, reason: RejectReason) {
         self.let_go(key);
         if key.job < self.oldest_job || self.refused >= REFUSED_MAX {
@@ -239,7 +241,7 @@ impl SeenShares {
         }
     }
 
-    /// A credited share is perhaps not stored.
+    /// Records that a credited share may not have been stored.
     pub(crate) fn doubt(&mut self, key: ShareKey) {
         let shares = self.by_job.get_mut(&key.job);
         if let Some(result) = shares.and_then(|shares| shares.get_mut(&key.work)) {
@@ -247,7 +249,7 @@ impl SeenShares {
         }
     }
 
-    /// A credited share is certainly not stored, and may be sent again.
+    /// Forgets a credited share that was definitely not stored, so that it may be resubmitted.
     pub(crate) fn forget(&mut self, key: ShareKey) {
         let shares = self.by_job.get_mut(&key.job);
         match shares.and_then(|shares| shares.remove(&key.work)) {
@@ -257,7 +259,7 @@ impl SeenShares {
         }
     }
 
-    /// Forgets the jobs before `oldest`, for which no share is taken any more.
+    /// Drops the jobs before `oldest`, for which shares are no longer accepted.
     pub(crate) fn forget_jobs_before(&mut self, oldest: u64) {
         self.oldest_job = self.oldest_job.max(oldest);
         while let Some(entry) = self.by_job.first_entry()

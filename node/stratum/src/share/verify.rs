@@ -1,9 +1,9 @@
-//! Hashing shares, and what a hash says about its share.
+//! Hashes shares and validates the results.
 //!
-//! The threads that hash are the pool's scarcest resource and its widest attack surface. They are
-//! threads of the operating system, each with its own hasher, apart from the network runtime.
-//! What they work on waits in a [`FairQueue`]; whoever fills it pays for it (promise P9, tried by
-//! `fair_queue` and by `a_flood_does_not_keep_others_from_their_answers`).
+//! The hashing threads are the pool's scarcest resource and its largest attack surface. They are OS
+//! threads outside the network runtime, each with its own hasher. Tasks wait in a [`FairQueue`], so
+//! a flood mostly delays its own sender (guarantee P9, tested in `fair_queue` and by
+//! `a_flood_does_not_keep_others_from_their_answers`).
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -27,35 +27,36 @@ const BUSY: &str = "the pool is busy, the share was not checked";
 const BUSY_FOR_ADDRESS: &str =
     "overloaded: too many pending shares from this IP address, this share was not checked";
 
-/// Creates what one thread does with each task. It runs on that thread, which thereby owns its hasher.
+/// Creates one thread's task handler. It is called on that thread, so that each thread owns its
+/// hasher.
 pub(crate) type Verify<T> = Arc<dyn Fn() -> Box<dyn FnMut(T)> + Send + Sync>;
 
-/// A share with what its coin needs to verify it.
+/// A share and the data that its coin needs to verify it.
 pub(crate) struct Task<C: Mining> {
     pub(crate) share: Share,
     pub(crate) job: Arc<C::Job>,
     pub(crate) work: C::Work,
 }
 
-/// Bounds of the queue.
+/// Limits of the verification queue.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Bounds {
-    /// Tasks in all.
+    /// Maximum total number of tasks.
     pub(crate) queue_max: usize,
-    /// Tasks of one IP address.
+    /// Maximum number of tasks per IP address.
     pub(crate) per_source_max: usize,
 }
 
-/// A bound of the queue that was reached.
+/// The queue limit that was reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Crowded {
-    /// The task would be one too many in all, or had to make room.
+    /// The queue is full, or the task was evicted.
     Node,
-    /// The task would be one too many of its IP address.
+    /// The task's IP address has reached its limit.
     Source,
 }
 
-/// The threads and their queue.
+/// The verifier threads and their queue.
 pub(crate) struct Verifier<T> {
     shared: Arc<Shared<T>>,
     threads: Mutex<Vec<JoinHandle<()>>>,
@@ -66,7 +67,7 @@ struct Shared<T> {
     wake: Condvar,
     verify: Verify<T>,
     metrics: Metrics,
-    /// Kept at the number of tasks that wait.
+    /// The number of queued tasks.
     load: Arc<AtomicUsize>,
 }
 
@@ -109,7 +110,7 @@ impl<T> Verifier<T> {
         Ok(verifier)
     }
 
-    /// Queues a task, or gives back the one there is no room for, which may be another one.
+    /// Queues a task. If there is no room, returns the rejected task, which may be an evicted one.
     pub(crate) fn push(&self, lane: Lane, task: T) -> Option<(T, Crowded)> {
         let pushed = {
             let mut state = self.shared.state.lock();
@@ -125,13 +126,13 @@ impl<T> Verifier<T> {
         }
     }
 
-    /// Lets the threads end once the queue is empty.
+    /// Signals the threads to exit once the queue is empty.
     pub(crate) fn stop(&self) {
         self.shared.state.lock().is_stopping = true;
         self.shared.wake.notify_all();
     }
 
-    /// Waits for the threads to end. Blocks.
+    /// Blocks until the threads have exited.
     pub(crate) fn join(&self) {
         for thread in self.threads.lock().drain(..) {
             if thread.join().is_err() {
@@ -153,7 +154,7 @@ impl<T> Shared<T> {
         while let Some((task, queued)) = self.next() {
             self.metrics.verification_wait.observe(queued.elapsed().as_secs_f64());
             if catch_unwind(AssertUnwindSafe(|| verify(task))).is_err() {
-                // A share must never take a verifier with it; dropping it has it answered.
+                // A share must never kill a verifier. Dropping the share sends its response.
                 tracing::error!("a verifier panicked on a share; the share was dropped");
                 verify = (self.verify)();
             }
@@ -180,18 +181,18 @@ impl<T> Shared<T> {
     }
 }
 
-/// Says what comes of shares. Runs on the verifier's threads; only hashing blocks.
+/// Determines the result of each share. Runs on the verifier threads, and blocks only for hashing.
 pub(crate) struct Validator<C> {
     pub(crate) answers: Arc<Answers>,
     pub(crate) credit: mpsc::Sender<Share>,
     pub(crate) blocks: Arc<FoundBlocks>,
     pub(crate) coin: Arc<C>,
-    /// False in load tests alone.
+    /// `false` only in load tests.
     pub(crate) checks_difficulty: bool,
 }
 
 impl<C: Mining> Validator<C> {
-    /// Hashes a share and sends it on.
+    /// Hashes a share and passes it to the next stage.
     pub(crate) fn verify(&self, hasher: &mut C::Hasher, task: Task<C>) {
         let (metrics, started) = (&self.answers.metrics, std::time::Instant::now());
         let hashed = C::hash(hasher, &task.job, &task.work);
@@ -211,8 +212,9 @@ impl<C: Mining> Validator<C> {
         }
     }
 
-    /// A block first, whatever else is wrong with it; then difficulty; then age. Garbage on an old
-    /// job costs as much to see through as any other, so its age must be no excuse for it.
+    /// Checks first for a block, regardless of other problems, then the difficulty, then the age.
+    /// Garbage for an old job is as expensive to verify as any other, so it must not pass as merely
+    /// stale.
     fn validate(&self, Task { share, job, work }: Task<C>, hash: &[u8; 32]) {
         if self.coin.is_block(&job, hash) {
             if let Some(share) = self.remember(share) {
@@ -235,7 +237,8 @@ impl<C: Mining> Validator<C> {
         self.trust(share, &job);
     }
 
-    /// Takes it that a share meets its difficulty: it was seen, or is believed for measuring.
+    /// Queues a share for crediting, unless it is stale. Its difficulty has been verified, or is
+    /// assumed in benchmarks.
     pub(crate) fn trust(&self, share: Share, job: &C::Job) {
         if share.heights_late > self.answers.grace_heights {
             let message = self.answers.stale(share.heights_late);
@@ -253,7 +256,7 @@ impl<C: Mining> Validator<C> {
         }
     }
 
-    /// Refuses a share the verifiers have no room for.
+    /// Rejects a share that does not fit into the verification queue.
     pub(crate) fn refuse_crowded(&self, share: Share, crowded: Crowded) {
         let (bound, message) = match crowded {
             Crowded::Node => ("node", BUSY),
@@ -266,17 +269,17 @@ impl<C: Mining> Validator<C> {
         self.answers.refuse(share, RejectReason::Overloaded, message);
     }
 
-    /// Refuses a share for what is no fault of its own, so that it may be sent again.
+    /// Rejects a share for a reason that is not its fault, so that it may be resubmitted.
     fn refuse_for_now(&self, share: Share, reason: RejectReason, message: &str) {
         share.seen_shares().let_go(share.key);
         share.client.hold_difficulty();
         self.answers.refuse(share, reason, message);
     }
 
-    /// Remembers the share as credited and counts it as evidence of its worker's speed; a duplicate
-    /// is refused instead.
+    /// Marks the share as credited and records it as evidence of the worker's hashrate. A duplicate
+    /// is rejected instead.
     fn remember(&self, mut share: Share) -> Option<Share> {
-        // How long the verifiers took says nothing about the quorum.
+        // Verification time must not count toward the quorum wait.
         share.waiting_since = Instant::now();
         let is_new = share.seen_shares().credit(share.key);
         if !is_new {
@@ -289,7 +292,8 @@ impl<C: Mining> Validator<C> {
         Some(share)
     }
 
-    /// The same share will get the same answer again, without being hashed again.
+    /// Rejects a share and remembers the reason, so that a resubmission is rejected without
+    /// hashing.
     fn refuse_for_good(&self, share: Share, reason: RejectReason, message: impl Into<String>) {
         share.seen_shares().refuse(share.key, reason);
         self.answers.refuse(share, reason, message);

@@ -1,7 +1,8 @@
-//! A coin with one job, whose works are numbers that achieve their own value as difficulty.
+//! A test coin with a single job. A share's work is a number, which is also the difficulty that it
+//! achieves.
 //!
-//! Its miners send `login USER` and `share NUMBER`. They receive `job DIFFICULTY`, `ok`, `error MESSAGE`
-//! and `reconnect`.
+//! Its miners send `login USER` and `share NUMBER`. They receive `job DIFFICULTY`, `ok`, `error
+//! MESSAGE` and `reconnect`.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,8 +1,8 @@
-//! Addresses: strict parsing, so that every accepted text can really be paid.
+//! XELIS addresses, parsed strictly so that every accepted address can be paid.
 //!
-//! The official parser lets some texts through that cannot be paid (a key that is no curve point)
-//! or that are second spellings of the same key (trailing bytes). One such payee would block its
-//! whole payout, so they are refused here, before any miner can authorize with them.
+//! The official parser accepts some addresses that cannot be paid (the key is not a curve point) or
+//! that are alternative encodings of the same key (trailing bytes). One such payee would block its
+//! entire payout, so they are rejected here, before a miner can log in with them.
 
 mod data;
 mod rebuild;
@@ -16,27 +16,27 @@ use serde_json::Value;
 
 use crate::network::Network;
 
-/// Bytes of an address: the key and one byte for the kind of address.
+/// Size of a plain address's payload: the key and one byte for the address kind.
 const PAYLOAD_SIZE: usize = 33;
 /// The kind byte of an address without attached data.
 const NORMAL: u8 = 0;
 /// The kind byte of an address that carries data for the receiver.
 const INTEGRATED: u8 = 1;
-/// The chain's own texts have no bech32 `1` but this between prefix and data.
+/// Replaces the bech32 separator `1` between prefix and data.
 const SEPARATOR: char = ':';
-/// Longest text that is looked at: far above a normal address, near the largest integrated one.
+/// Maximum input length: far above a plain address, and close to the largest integrated one.
 const TEXT_SIZE_MAX: usize = 2048;
 
-/// What encrypting its data adds to a transfer, in bytes: two handles, a tag and two lengths.
+/// Encryption overhead of a transfer's data, in bytes: two handles, a tag and two lengths.
 const ENCRYPTION_BYTES: usize = 69;
-/// Characters of a text that the key alone decides: the prefix, and 255 of its bits.
+/// Number of leading characters that depend only on the key: the prefix and 255 key bits.
 const KEY_CHARACTERS: usize = 4 + 51;
 
-/// Most bytes of [`Address::extra_data_bytes`] in one transaction.
+/// Maximum total of [`Address::extra_data_bytes`] in one transaction.
 pub const EXTRA_DATA_BYTES_MAX: usize = 32 * 1024;
 
-/// Canonical text of a valid Ristretto key on the right network, with the data of an integrated address
-/// if it is one. Its serde form is the text of a plain address.
+/// A canonical address with a valid Ristretto key for the expected network, and the attached data
+/// if it is an integrated address. Its serde form is the text of a plain address.
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Address {
     text: String,
@@ -46,11 +46,11 @@ pub struct Address {
 }
 
 impl Address {
-    /// Reads a plain address of `network`, such as one that blocks pay.
+    /// Parses a plain address of `network`, such as one that blocks pay.
     ///
     /// # Errors
     ///
-    /// As [`Address::parse_payee`], and for an integrated address.
+    /// Fails like [`Address::parse_payee`], and for an integrated address.
     pub fn parse(text: &str, network: Network) -> Result<Self, AddressError> {
         let address = Self::parse_payee(text, network)?;
         match address.is_integrated() {
@@ -59,12 +59,12 @@ impl Address {
         }
     }
 
-    /// Reads a plain or integrated address of `network`.
+    /// Parses a plain or integrated address of `network`.
     ///
     /// # Errors
     ///
-    /// Strict: no trailing bytes, canonical text (no blanks, lower case), a valid non-zero point, the
-    /// prefix of `network`.
+    /// Fails unless the text is canonical (lower case, without whitespace or trailing bytes), has
+    /// the prefix of `network`, and encodes a valid non-zero point.
     pub fn parse_payee(text: &str, network: Network) -> Result<Self, AddressError> {
         let (prefix, data) = split(text)?;
         if prefix != network.prefix() {
@@ -85,20 +85,21 @@ impl Address {
         Ok(address)
     }
 
-    /// The plain address of a public key.
+    /// Creates the plain address of a public key.
     ///
     /// # Errors
     ///
-    /// Fails when the bytes are no valid Ristretto point or all zero.
+    /// Fails if the key is all zeros or not a valid Ristretto point.
     pub fn from_key(key: [u8; 32], network: Network) -> Result<Self, AddressError> {
         Self::with_data(key, Vec::new(), network)
     }
 
-    /// The address of a public key with encoded data; a plain one when there is none.
+    /// Creates the address of a public key with encoded data, or a plain address if `data` is
+    /// empty.
     ///
     /// # Errors
     ///
-    /// As [`Address::from_key`], and when the data is invalid or too long.
+    /// Fails like [`Address::from_key`], and if the data is invalid or too long.
     pub fn with_data(key: [u8; 32], data: Vec<u8>, network: Network) -> Result<Self, AddressError> {
         if key == [0; 32] {
             return Err(AddressError::ZeroKey);
@@ -118,30 +119,32 @@ impl Address {
         let kind = if data.is_empty() { NORMAL } else { INTEGRATED };
         let payload = [&key[..], &[kind], &data].concat();
         let prefix = network.prefix();
-        // The checksum covers the prefix but not the separator, so only the separator is exchanged.
+        // The checksum covers the prefix but not the separator, so the separator can simply be
+        // replaced.
         let text = bech32::encode::<Bech32>(Hrp::parse_unchecked(prefix), &payload)
             .map_err(|_| AddressError::NotCanonical)?
             .replacen('1', ":", 1);
         Ok(Self { text, key, data })
     }
 
-    /// The integrated address of this key that the official wallet creates for `json`; none if that is
-    /// not valid data.
+    /// Returns the integrated address that the official wallet creates for this key and `json`;
+    /// `None` if `json` is not valid data.
     pub fn with_json(&self, json: &Value, network: Network) -> Option<Self> {
         Self::with_data(self.key, rebuild::encode(json)?, network).ok()
     }
 
-    /// Whether only one address of a key can have data that the wallet's history shows as `json`.
+    /// Returns whether only one address per key can have data that the wallet's history shows as
+    /// `json`.
     pub fn has_one_encoding(json: &Value) -> bool {
         rebuild::has_one_encoding(json)
     }
 
-    /// Checks that the official wallet can pay it. Parsing does not, because a ledger may hold a balance
-    /// for such an address.
+    /// Checks that the official wallet can pay this address. Parsing does not check this, because a
+    /// ledger may hold a balance for such an address.
     ///
     /// # Errors
     ///
-    /// When its data contains the 128-bit type, on which the wallet panics.
+    /// Fails if the data contains the 128-bit type, on which the wallet panics.
     pub fn check_payable(&self) -> Result<(), AddressError> {
         match data::has_u128(&self.data) {
             true => Err(AddressError::U128Data),
@@ -149,22 +152,22 @@ impl Address {
         }
     }
 
-    /// Whether it carries data for the receiver, such as an exchange's deposit id.
+    /// Returns whether the address carries data for the receiver, such as an exchange's deposit ID.
     pub fn is_integrated(&self) -> bool {
         !self.data.is_empty()
     }
 
-    /// Its encoded data; empty for a plain address.
+    /// Returns the encoded data, which is empty for a plain address.
     pub fn data(&self) -> &[u8] {
         &self.data
     }
 
-    /// Its data as the wallet's history shows it; none for a plain address.
+    /// Returns the data as the wallet's history shows it; `None` for a plain address.
     pub fn data_json(&self) -> Option<Value> {
         data::to_json(&self.data)
     }
 
-    /// The bytes that its data adds to a transaction.
+    /// Returns the number of bytes that the data adds to a transaction.
     pub fn extra_data_bytes(&self) -> usize {
         match self.data.len() {
             0 => 0,
@@ -172,22 +175,22 @@ impl Address {
         }
     }
 
-    /// The text that every address of this key begins with.
+    /// Returns the prefix that all addresses of this key share.
     pub fn key_prefix(&self) -> &str {
         &self.text[..KEY_CHARACTERS]
     }
 
-    /// The canonical text.
+    /// Returns the canonical text.
     pub fn as_str(&self) -> &str {
         &self.text
     }
 
-    /// The compressed Ristretto public key.
+    /// Returns the compressed Ristretto public key.
     pub fn public_key(&self) -> &[u8; 32] {
         &self.key
     }
 
-    /// Whether this address can be used on `network`. The test networks share one prefix.
+    /// Returns whether this address can be used on `network`. The test networks share one prefix.
     pub fn is_on(&self, network: Network) -> bool {
         self.text.starts_with(network.prefix())
     }
@@ -197,7 +200,7 @@ fn split(text: &str) -> Result<(&str, &str), AddressError> {
     if text.len() > TEXT_SIZE_MAX {
         return Err(AddressError::TooLong { max: TEXT_SIZE_MAX });
     }
-    // Blanks and invisible characters come along when an address is copied.
+    // Copying an address often picks up whitespace and invisible characters.
     if let Some(stray) = text.chars().find(|character| !character.is_ascii_graphic()) {
         return Err(AddressError::StrayCharacter(u32::from(stray)));
     }
@@ -208,9 +211,9 @@ fn split(text: &str) -> Result<(&str, &str), AddressError> {
     Ok((prefix, data))
 }
 
-/// The key, and the data of an integrated address.
+/// Decodes the key, and the data of an integrated address.
 fn decode(prefix: &str, text: &str) -> Result<([u8; 32], Vec<u8>), AddressError> {
-    // The bech32 decoder takes 1023 characters at most, and would report a wrong checksum.
+    // The bech32 decoder accepts at most 1023 characters, and would report a checksum error.
     if text.len() > 1000 {
         return Err(AddressError::DataTooLong);
     }
@@ -229,13 +232,12 @@ fn decode(prefix: &str, text: &str) -> Result<([u8; 32], Vec<u8>), AddressError>
     Ok((key, payload.split_off(PAYLOAD_SIZE)))
 }
 
-/// Why a text is no address the pool can pay.
+/// The reason why a string is not an address that the pool can pay.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AddressError {
-    /// No `xel:` or `xet:` at the start.
     #[error("the address has no prefix; it must start with xel: or xet:")]
     NoPrefix,
-    /// A blank, a letter of another script, or something that is not seen at all.
+    /// Whitespace, a non-ASCII letter or an invisible character.
     #[error("the address contains an invalid, possibly invisible character: U+{0:04X}")]
     StrayCharacter(u32),
     /// A prefix of another coin.
@@ -244,20 +246,19 @@ pub enum AddressError {
     /// The prefix of another network.
     #[error("the address starts with {prefix}:, but {network} addresses start with {expected}:")]
     WrongNetwork {
-        /// The prefix found.
         prefix: String,
-        /// The network asked for.
+        /// The expected network.
         network: Network,
-        /// Its prefix.
+        /// The prefix of the expected network.
         expected: &'static str,
     },
-    /// The official software refuses upper case too.
+    /// The official software also rejects upper case.
     #[error("the address must be in lower case")]
     UpperCase,
-    /// A character outside of the alphabet, a wrong checksum, or a prefix that was exchanged.
+    /// A character outside the alphabet, a wrong checksum or a replaced prefix.
     #[error("the address is mistyped: its checksum does not match")]
     Checksum,
-    /// An address with attached data where only a plain one will do.
+    /// An integrated address where a plain one is required.
     #[error("an integrated address cannot be used here")]
     Integrated,
     /// An integrated address with more data than the pool stores.
@@ -269,28 +270,26 @@ pub enum AddressError {
     /// An integrated address whose data contains the 128-bit type, whatever the value.
     #[error("the integrated address contains a 128-bit number, which the XELIS wallet cannot pay")]
     U128Data,
-    /// A kind of address that does not exist today.
+    /// An address kind that is not currently defined.
     #[error("the address has unknown type {0}")]
     UnknownKind(u8),
-    /// Too short or too long although the checksum fits.
+    /// The checksum is valid, but the payload has the wrong length.
     #[error("the address contains {bytes} bytes instead of 33")]
     WrongLength {
-        /// Bytes found.
         bytes: usize,
     },
-    /// Longer than any address.
     #[error("the address is longer than {max} characters")]
     TooLong {
         /// The limit, in bytes.
         max: usize,
     },
-    /// A second spelling of the same key.
+    /// An alternative encoding of a valid key.
     #[error("the address is not in canonical form")]
     NotCanonical,
-    /// Nobody could be paid there.
+    /// The key is not a curve point, so it cannot be paid.
     #[error("the address does not contain a valid public key")]
     NotAPoint,
-    /// The neutral element: nobody owns it.
+    /// The key is the identity element, which has no owner.
     #[error("the address contains an empty public key")]
     ZeroKey,
 }
@@ -314,7 +313,7 @@ impl Serialize for Address {
 }
 
 impl<'de> Deserialize<'de> for Address {
-    /// The network follows from the prefix; where it matters the caller checks [`Address::is_on`].
+    /// Infers the network from the prefix. Where it matters, the caller checks [`Address::is_on`].
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
         let network = if text.starts_with("xet:") { Network::Testnet } else { Network::Mainnet };

@@ -1,6 +1,6 @@
-//! Sending a block or transaction to several recipients, and making one answer of theirs.
+//! Sends a block or transaction to several recipients and combines their responses.
 //!
-//! Every send is a task of its own: it goes on when the caller has its answer, or gave up.
+//! Each send runs in its own task, which continues after the caller has returned or was cancelled.
 
 use std::{sync::Arc, time::Duration};
 
@@ -17,25 +17,24 @@ use crate::{
     header::BlockHeader,
 };
 
-/// Who gets what is sent: a daemon, or a list of them.
+/// The target of a broadcast: a daemon or a set of daemons.
 pub struct Recipient {
-    /// Where it goes.
     pub daemon: Arc<dyn Daemon>,
-    /// Whether its word counts before that of others: it was healthy when it was last looked at.
+    /// Whether the recipient was healthy at its last check. Its response then takes precedence.
     pub is_trusted: bool,
 }
 
-/// One recipient's answer.
+/// One recipient's response.
 struct Reply<A> {
     is_trusted: bool,
     answer: Result<A, ChainError>,
 }
 
-/// Sends a block to all. Accepted when anybody accepted, and then at once; otherwise an open
-/// outcome counts more than a refusal. `None`: there are no recipients.
+/// Sends a block to all recipients, and returns as soon as any of them accepts it. Otherwise an
+/// unknown outcome takes precedence over a rejection. Returns `None` if there are no recipients.
 ///
-/// The others wait up to `head_start` for the first recipient. `on_failure` gets the place of a
-/// recipient that failed, as long as the answer is not found.
+/// The other sends wait up to `head_start` for the first recipient. Until the result is determined,
+/// `on_failure` is called with the index of each recipient that fails.
 ///
 /// # Panics
 ///
@@ -56,10 +55,11 @@ pub async fn block(
     judge_block(send_to_all(recipients, head_start, send, is_enough, on_failure).await)
 }
 
-/// Sends a transaction to all. The answer of those who are trusted counts, and of several the one
-/// that asks for the most patience. `None`: there are no recipients.
+/// Sends a transaction to all recipients. Responses from trusted recipients take precedence, and
+/// among those the one that gives the most reason to keep waiting. Returns `None` if there are no
+/// recipients.
 ///
-/// `head_start` and `on_failure` are those of [`block`].
+/// See [`block`] for `head_start` and `on_failure`.
 ///
 /// # Panics
 ///
@@ -81,7 +81,7 @@ pub async fn transaction(
     judge_transaction(send_to_all(recipients, head_start, send, is_enough, on_failure).await)
 }
 
-/// Returns the answers up to the one that is enough, or all.
+/// Returns the responses up to the first decisive one, or all of them.
 async fn send_to_all<A: std::fmt::Debug + Send + 'static>(
     recipients: Vec<Recipient>,
     head_start: Duration,
@@ -100,12 +100,12 @@ async fn send_to_all<A: std::fmt::Debug + Send + 'static>(
         let mut go = go.clone();
         tokio::spawn(async move {
             if busy.is_none() && !head_start.is_zero() {
-                // Ends when the first one has its answer and drops its sender.
+                // Completes when the first recipient has responded and its sender is dropped.
                 let _ = time::timeout(head_start, go.changed()).await;
             }
             let answer = sending.await;
             drop(busy);
-            // Nobody listens any more once there was enough.
+            // The receiver is dropped after a decisive response.
             let _ = replies.send((place, Reply { is_trusted, answer })).await;
         });
     }
@@ -125,9 +125,9 @@ async fn send_to_all<A: std::fmt::Debug + Send + 'static>(
     collected
 }
 
-/// Accepted by anyone is accepted. A call with an open outcome may have been accepted, so it counts
-/// more than a refusal: a block that was refused by one daemon may still be stored by another. For
-/// the same reason a refusal that may pass counts more than a final one.
+/// Selects the overall response to a block. Any acceptance wins. A call with an unknown outcome
+/// outranks a rejection, because one daemon may store a block that another rejects. For the same
+/// reason, a temporary rejection outranks a permanent one.
 fn judge_block(
     replies: Vec<Reply<SubmitBlockAnswer>>,
 ) -> Option<Result<SubmitBlockAnswer, ChainError>> {
@@ -143,10 +143,12 @@ fn judge_block(
     replies.into_iter().min_by_key(rank).map(|reply| reply.answer)
 }
 
-/// The trusted are believed before others: a daemon that lags or hangs must not hide what a good one
-/// says. Among them the answer that asks for the most patience wins, because a refusal may lead to
-/// a further variant. A trusted one whose outcome is open counts as well; it is not trusted any
-/// more afterwards, so a repetition gets the answer of the others.
+/// Selects the overall response to a transaction.
+///
+/// Trusted recipients take precedence, so that a lagging or hung daemon cannot mask a healthy one.
+/// Among them, the response that gives the most reason to keep waiting wins, because a rejection
+/// may cause another variant to be signed. This includes an unknown outcome: that daemon then loses
+/// its trust, so a retry gets the response of the others.
 fn judge_transaction(
     replies: Vec<Reply<SubmitTransactionAnswer>>,
 ) -> Option<Result<SubmitTransactionAnswer, ChainError>> {

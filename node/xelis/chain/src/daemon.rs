@@ -1,5 +1,4 @@
-//! Daemons as traits: what everybody may ask, what miners need ([`MiningDaemon`]), and what payouts need
-//! ([`PayoutDaemon`]).
+//! Daemon traits: general chain queries, mining ([`MiningDaemon`]) and payouts ([`PayoutDaemon`]).
 
 mod mining;
 mod payouts;
@@ -16,73 +15,74 @@ pub trait Daemon: MiningDaemon + PayoutDaemon {}
 
 impl<T: MiningDaemon + PayoutDaemon> Daemon for T {}
 
-/// Tells what the chain looks like.
+/// Reads the state of the chain.
 pub trait ChainReader: Send + Sync + 'static {
-    /// For logs and errors.
+    /// Returns the name for logs and errors.
     fn name(&self) -> String;
 
-    /// The state of the chain as this daemon sees it.
+    /// Returns the state of the chain as this daemon sees it.
     fn info(&self) -> BoxFuture<'_, Result<ChainInfo, ChainError>>;
 
-    /// How far this daemon is behind its peers.
+    /// Returns how far this daemon is behind its peers.
     fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, ChainError>>;
 
-    /// A block by its hash. None: this daemon does not know the block (which is not "orphaned").
+    /// Returns a block by its hash. `None` means that this daemon does not know the block, not that
+    /// it is orphaned.
     fn block(&self, hash: Hash) -> BoxFuture<'_, Result<Option<ChainBlock>, ChainError>>;
 }
 
 /// The state of the chain as one daemon sees it (`get_info`).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ChainInfo {
-    /// The network the daemon is on.
     pub network: Network,
-    /// Greatest height of a block.
+    /// The greatest block height.
     pub height: u64,
-    /// Position of the last ordered block.
+    /// Topoheight of the last ordered block.
     pub topoheight: u64,
-    /// Blocks at or below this height keep their fate.
+    /// The status of blocks at or below this height is final.
     pub stable_height: u64,
-    /// Positions at or below this one keep their block.
+    /// The order at or below this topoheight is final.
     pub stable_topoheight: u64,
     /// Difficulty of the next block.
     pub difficulty: Difficulty,
     /// The last ordered block.
     pub top_block_hash: Hash,
-    /// Time aimed at between two blocks, in milliseconds.
+    /// Target block time, in milliseconds.
     pub block_time_target_ms: u64,
-    /// What the miner of the next block gets besides fees, in atomic units.
+    /// Miner reward of the next block, excluding fees, in atomic units.
     pub miner_reward_atomic: u64,
-    /// The first position whose block the daemon still has; None: it has all of them.
+    /// The lowest topoheight whose block the daemon still has; `None` if it is not pruned.
     pub pruned_topoheight: Option<u64>,
     /// Version of the daemon.
     pub version: String,
 }
 
-/// A block as a daemon sees it now.
+/// A block as a daemon currently sees it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ChainBlock {
-    /// Identity of the block.
     pub hash: Hash,
     /// Greatest height among its parents, plus one.
     pub height: u64,
-    /// Address the block pays, as the daemon spells it.
+    /// The address that the block pays, as formatted by the daemon.
     pub miner: String,
     /// Difficulty the block had to meet.
     pub difficulty: Difficulty,
-    /// The block's own time, in milliseconds since the Unix epoch.
+    /// The block's timestamp, in milliseconds since the Unix epoch.
     pub timestamp_ms: u64,
-    /// Present only while the block is ordered. Before stability it may come, go and change.
+    /// Present only while the block is ordered. It may appear, disappear or change until the block
+    /// is stable.
     pub ordered: Option<OrderedBlock>,
 }
 
-/// What an ordered block earns. Final once the block and its position are stable.
+/// The position and earnings of an ordered block. Final once the block and its position are stable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct OrderedBlock {
     /// Position in the order.
     pub topoheight: u64,
-    /// Reward of the miner without fees, in atomic units.
+    /// Miner reward excluding fees, in atomic units.
     pub miner_reward_atomic: u64,
-    /// Fees of the transactions this block executed, in atomic units; the miner gets them too.
+    /// Fees of the transactions that this block executed, in atomic units. They also go to the
+    /// miner.
     pub total_fees_atomic: u64,
 }
 
@@ -91,9 +91,9 @@ pub struct OrderedBlock {
 pub struct SyncStatus {
     /// The daemon's own topoheight.
     pub our_topoheight: u64,
-    /// What the peers have: their best claim, but no more than the median of the claims, because a
-    /// single peer may claim anything. None when P2P is off.
+    /// The best topoheight that a peer claims, capped at the median of the claims, because a single
+    /// peer may claim anything. `None` if P2P is disabled.
     pub best_topoheight: Option<u64>,
-    /// Connected peers.
+    /// Number of connected peers.
     pub peers: u64,
 }

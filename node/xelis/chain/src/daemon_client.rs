@@ -1,4 +1,4 @@
-//! One official daemon over JSON-RPC.
+//! A JSON-RPC client for one official daemon.
 
 use std::time::Duration;
 
@@ -29,14 +29,15 @@ use answer::{
 };
 use reward::LastReward;
 
-/// An account has one entry per transaction; more than these within the unstable blocks are a loop.
+/// Maximum number of steps in the walk to the stable nonce. An account has one entry per
+/// transaction, so more than this within the unstable blocks indicates a loop.
 const NONCE_STEPS_MAX: usize = 10_000;
 
-/// A reward said less than this ago is as good as a new one.
+/// A cached reward up to this age is used without a new request.
 const REWARD_FRESH: Duration = Duration::from_secs(10);
-/// A template waits no longer for its reward.
+/// Maximum time for which a template waits for its reward.
 const REWARD_DEADLINE: Duration = Duration::from_millis(250);
-/// An older reward is worth nothing: a fork may have changed it since.
+/// An older cached reward is discarded, because a fork may have changed it.
 const REWARD_AGE_MAX: Duration = Duration::from_secs(300);
 
 /// JSON-RPC over HTTP to one official daemon.
@@ -44,16 +45,16 @@ const REWARD_AGE_MAX: Duration = Duration::from_secs(300);
 pub struct DaemonClient {
     rpc: RpcClient,
     network: Network,
-    /// What the daemon last said that a block pays its miner.
+    /// The miner reward that the daemon last reported.
     reward: LastReward,
 }
 
 impl DaemonClient {
-    /// A client of the daemon at `url`; `timeout` is the deadline of every single request.
+    /// Creates a client for the daemon at `url`; `timeout` applies to each request.
     ///
     /// # Errors
     ///
-    /// Refuses URLs other than `http://host:port`; `https://` is not supported by this build.
+    /// Fails if the URL is invalid or TLS cannot be set up.
     pub fn new(url: &str, network: Network, timeout: Duration) -> Result<Self, ChainError> {
         Ok(Self {
             rpc: RpcClient::new("daemon", url, None, timeout)?,
@@ -75,8 +76,8 @@ impl DaemonClient {
         Ok(info)
     }
 
-    /// The reward that goes with a template. Whoever checks the daemon's health asks for it every
-    /// few seconds anyway; nobody waits for it longer than for a template that is late already.
+    /// Returns the miner reward for a template. Health checks refresh the cached value every few
+    /// seconds; otherwise the request has a short deadline, so that it does not delay the template.
     async fn reward_atomic(&self) -> u64 {
         if let Some(reward_atomic) = self.reward.known_for(REWARD_FRESH) {
             return reward_atomic;
@@ -89,7 +90,8 @@ impl DaemonClient {
 
     async fn read_sync_status(&self) -> Result<SyncStatus, ChainError> {
         match self.rpc.read("p2p_status", Value::Null, P2pAnswer::read).await {
-            // It has no parameters that could be wrong: the daemon has no peers to speak of.
+            // The method has no parameters that could be invalid, so the error means that P2P is
+            // disabled.
             Err(error) if refusal::is_judgement(&error) => Ok(SyncStatus {
                 our_topoheight: self.rpc.call("get_topoheight", Value::Null).await?,
                 best_topoheight: None,
@@ -112,7 +114,8 @@ impl DaemonClient {
             Ok(()) => Ok(SubmitBlockAnswer::Accepted),
             Err(error) if refusal::is_judgement(&error) => {
                 let (kind, message) = refusal::words(&error);
-                // The kind gets lost when the daemon wrapped the error; the chain has the answer.
+                // The error kind is lost when the daemon wraps the error, so look the block up
+                // instead.
                 let is_known = kind == "ALREADY_IN_CHAIN"
                     || kind == UNSPECIFIED
                         && matches!(self.read_block(header.block_hash()).await, Ok(Some(_)));
@@ -143,7 +146,7 @@ impl DaemonClient {
         self.rpc.read("get_blocks_range_by_topoheight", params, read).await
     }
 
-    /// The account's newest entry; None when it never had one.
+    /// Returns the account's newest nonce entry; `None` if it has never had one.
     async fn read_nonce(&self, account: &Address) -> Result<Option<NonceEntry>, ChainError> {
         let params = json!({"address": account.as_str()});
         let presence: Presence = self.rpc.call("has_nonce", params.clone()).await?;
@@ -154,8 +157,8 @@ impl DaemonClient {
         self.rpc.read("get_nonce", params, read).await
     }
 
-    /// `get_nonce_at_topoheight` answers only where the nonce changed, hence the walk from the top
-    /// from one change to the one before.
+    /// Walks back through the nonce changes from the top, because `get_nonce_at_topoheight`
+    /// succeeds only at topoheights where the nonce changed.
     async fn walk_to_stable_nonce(&self, account: &Address) -> Result<u64, ChainError> {
         let stable_topoheight = self.read_info().await?.stable_topoheight;
         let Some(mut entry) = self.read_nonce(account).await? else {
@@ -196,7 +199,7 @@ impl DaemonClient {
     }
 }
 
-/// Both submit methods answer `true` or an error.
+/// Both submit methods return `true` or an error.
 fn expect_true(answer: Value) -> Result<(), String> {
     if answer == json!(true) { Ok(()) } else { Err("expected true".to_owned()) }
 }

@@ -1,9 +1,9 @@
-//! A list of daemons that acts as one.
+//! Presents a list of daemons as a single daemon.
 //!
-//! Reads go to the first healthy daemon in configured order, so that consecutive facts come from
-//! the same view of the chain; on failure the next healthy one is asked. Blocks and transactions go
-//! to every daemon that is not on another network, healthy or not: one that lags may still pass
-//! them on.
+//! Reads go to the first healthy daemon in configured order, so that consecutive reads see the same
+//! view of the chain. On failure, the next healthy daemon is tried. Blocks and transactions go to
+//! every daemon that is not on another network, healthy or not, because a lagging daemon may still
+//! relay them.
 
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
@@ -31,28 +31,32 @@ use health::Board;
 pub use health::{DaemonHealth, HealthSettings};
 pub use peers::PeersNeeded;
 
-/// Templates whose source is remembered: far more than are mined on at the same time.
+/// Number of templates whose source is remembered, far more than are mined on at once.
 const SOURCES_MAX: usize = 64;
-/// The others are not kept waiting longer for the first daemon, which knows best what is sent.
+/// Maximum time for which the other daemons wait for the first one, which is the most likely to
+/// know the data that a submission depends on.
 const HEAD_START: Duration = Duration::from_millis(100);
 
-/// A list of daemons with health and failover: reads go to the first healthy one (configured order),
-/// blocks and transactions to all of them. Implements [`Daemon`]. A health task per daemon checks
-/// network, height progress and sync; a daemon of another network is never used.
+/// A list of daemons with health checks and failover. Implements [`Daemon`].
+///
+/// Reads go to the first healthy daemon in configured order, and blocks and transactions to all of
+/// them. One task per daemon checks its network, height and sync status. A daemon on another
+/// network is never used.
 pub struct DaemonSet {
     daemons: Vec<Arc<dyn Daemon>>,
     board: Arc<Board>,
-    /// Which daemon gave the template with this work hash: it surely knows the transactions.
+    /// The daemon that provided each template, by work hash. That daemon is sure to know the
+    /// template's transactions.
     sources: Mutex<VecDeque<(Hash, usize)>>,
-    /// Ends the health tasks with the set.
+    /// Aborts the health tasks when the set is dropped.
     _health_tasks: JoinSet<()>,
 }
 
 impl DaemonSet {
-    /// Starts the health tasks (they end when the last handle is dropped). The list must not be
-    /// empty: every call on an empty one fails with [`ChainError::NoHealthyDaemon`].
+    /// Creates the set and starts its health tasks, which end when the last handle is dropped.
     ///
-    /// Calls wait until every daemon was checked once.
+    /// Calls wait until every daemon has been checked once. If the list is empty, every call fails
+    /// with [`ChainError::NoHealthyDaemon`].
     ///
     /// # Panics
     ///
@@ -61,7 +65,7 @@ impl DaemonSet {
         Self::start_with(daemons, network, HealthSettings::on(network))
     }
 
-    /// As [`DaemonSet::start`], with other limits than the usual ones.
+    /// Like [`DaemonSet::start`], but with custom health settings.
     pub fn start_with(
         daemons: Vec<Arc<dyn Daemon>>,
         network: Network,
@@ -78,17 +82,19 @@ impl DaemonSet {
         Arc::new(Self { daemons, board, sources, _health_tasks: health_tasks })
     }
 
-    /// The daemons in configured order, as last seen.
+    /// Returns the last observed health of each daemon, in configured order.
     pub fn health(&self) -> Vec<DaemonHealth> {
         self.board.health()
     }
 
-    /// The daemons that are healthy now, in configured order, for decisions that want more than one opinion.
+    /// Returns the currently healthy daemons in configured order, for decisions that need
+    /// confirmation from several daemons.
     pub fn healthy_daemons(&self) -> Vec<Arc<dyn Daemon>> {
         self.board.healthy().into_iter().map(|index| self.daemons[index].clone()).collect()
     }
 
-    /// Asks the healthy daemons one after the other until one answers; tells which one did.
+    /// Tries the healthy daemons in order, and returns the first successful response with that
+    /// daemon's index.
     async fn read<'a, T>(
         &'a self,
         ask: impl Fn(&'a dyn Daemon) -> BoxFuture<'a, Result<T, ChainError>>,
@@ -119,7 +125,8 @@ impl DaemonSet {
         Ok(template)
     }
 
-    /// The daemons that may get a block or transaction, by number, the best one first.
+    /// Returns the indexes of the daemons that may receive a block or transaction, the preferred
+    /// one first.
     fn sending_order(&self, source: Option<usize>) -> Vec<usize> {
         let first = source.or(self.board.healthy().first().copied());
         let mut order = self.board.on_the_network();
@@ -185,7 +192,8 @@ impl MiningDaemon for DaemonSet {
         Box::pin(self.read_template(pool))
     }
 
-    /// Accepted when any daemon accepted. Otherwise an open outcome counts more than a refusal.
+    /// Returns `Accepted` if any daemon accepted. Otherwise an unknown outcome takes precedence
+    /// over a rejection.
     fn submit_block<'a>(
         &'a self,
         header: &'a BlockHeader,
@@ -214,7 +222,8 @@ impl PayoutDaemon for DaemonSet {
         Box::pin(async move { Ok(self.read(|daemon| daemon.stable_nonce(account)).await?.1) })
     }
 
-    /// The answer of the healthy daemons; of several the one that asks for the most patience.
+    /// Returns the response of the healthy daemons. If they differ, the one that gives the most
+    /// reason to keep waiting wins.
     fn submit_transaction<'a>(
         &'a self,
         tx: &'a [u8],

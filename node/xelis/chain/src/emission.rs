@@ -1,21 +1,21 @@
-//! The most a block can create for its miner, by the chain's own formula.
+//! An upper bound on a block's miner reward, from the chain's emission formula.
 //!
-//! A block creates `((supply that will ever exist - supply so far) >> 20) * block time / 180 s`, of
-//! which the developers get 5 % at least. It is most while nothing exists yet, so what lies above
-//! that is no reward of any block, whoever says so.
+//! A block creates `((maximum supply - current supply) >> 20) * block time / 180 s`, of which the
+//! developers get at least 5 %. The amount is largest at zero supply, so any reported reward above
+//! that is invalid.
 
-/// Atomic units that will ever exist.
 const MAXIMUM_SUPPLY_ATOMIC: u64 = 18_400_000 * 100_000_000;
 const EMISSION_SPEED_FACTOR: u32 = 20;
 const MILLISECONDS_PER_EMISSION_STEP: u64 = 180_000;
-/// The developers' smallest share.
+/// The developers' minimum share of a block's emission.
 const DEV_FEE_PERCENT_MIN: u64 = 5;
-/// Block times that have ever been aimed at; simulations of other paces keep the emission.
+/// The range of target block times that the chain has used. Simulations with other block times keep
+/// the same emission.
 const BLOCK_TIME_MS_MIN: u64 = 5_000;
 const BLOCK_TIME_MS_MAX: u64 = 15_000;
 
-/// Most atomic units that any block creates for its miner, fees not included, where blocks are
-/// aimed at every `block_time_ms` milliseconds.
+/// Returns the maximum miner reward of any block, in atomic units and excluding fees, for a target
+/// block time of `block_time_ms`.
 pub fn miner_reward_max_atomic(block_time_ms: u64) -> u64 {
     let block_time_ms = block_time_ms.clamp(BLOCK_TIME_MS_MIN, BLOCK_TIME_MS_MAX);
     let left = MAXIMUM_SUPPLY_ATOMIC >> EMISSION_SPEED_FACTOR;

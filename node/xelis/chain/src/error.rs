@@ -1,179 +1,144 @@
-//! What can go wrong between the pool and a daemon or wallet.
+//! Errors of calls to a daemon or wallet.
 
 use std::error::Error;
 
 use crate::network::Network;
 
-/// JSON-RPC code of a failure inside the daemon, which says nothing about the request.
+/// JSON-RPC code of an internal failure, which leaves the request's outcome unknown.
 const INTERNAL_ERROR: i64 = -32603;
 
-/// A call failed. Says which endpoint, which method, what came back.
+/// A failed call, with its endpoint, method and response.
 ///
-/// Endpoints read `daemon host:port` or `wallet host:port`; they never hold credentials.
+/// Endpoints have the form `daemon host:port` or `wallet host:port`, and never contain credentials.
 #[derive(Debug, thiserror::Error)]
 pub enum ChainError {
-    /// The configured URL cannot be used.
     #[error("invalid URL `{url}`: {problem}")]
     InvalidUrl {
         /// The URL, without credentials.
         url: String,
-        /// What is wrong with it.
         problem: String,
     },
-    /// The HTTP client could not be set up.
     #[error("cannot set up the HTTP client for {endpoint}")]
     ClientSetUp {
-        /// Who should have been called.
         endpoint: String,
-        /// Why not.
         #[source]
         source: Box<dyn std::error::Error + Send + Sync>,
     },
-    /// No connection, hence nothing was sent.
+    /// No connection was established, so nothing was sent.
     #[error("cannot reach {endpoint} to call {method}")]
     Unreachable {
-        /// Who was called.
         endpoint: String,
-        /// The RPC method.
         method: &'static str,
-        /// Why not.
         #[source]
         source: Box<dyn std::error::Error + Send + Sync>,
     },
     /// The deadline passed after the request may have been sent.
     #[error("{endpoint} did not respond to {method} within {timeout_ms} ms")]
     TimedOut {
-        /// Who was called.
         endpoint: String,
-        /// The RPC method.
         method: &'static str,
-        /// The deadline.
         timeout_ms: u64,
     },
     /// The connection broke after the request may have been sent.
     #[error("the connection to {endpoint} was lost during {method}")]
     ConnectionLost {
-        /// Who was called.
         endpoint: String,
-        /// The RPC method.
         method: &'static str,
-        /// How it broke.
         #[source]
         source: Box<dyn std::error::Error + Send + Sync>,
     },
-    /// Not the HTTP status of an RPC answer.
+    /// The HTTP status indicates a failure.
     #[error("{endpoint} responded to {method} with HTTP status {status}: {answer}")]
     HttpStatus {
-        /// Who was called.
         endpoint: String,
-        /// The RPC method.
         method: &'static str,
-        /// The status.
         status: u16,
-        /// What came back, shortened.
+        /// An excerpt of the response body.
         answer: String,
     },
-    /// The answer was cut off because nothing legitimate is that long.
+    /// The response exceeded the size limit, which no legitimate response does.
     #[error("{endpoint} responded to {method} with more than {limit_bytes} bytes")]
     AnswerTooLarge {
-        /// Who was called.
         endpoint: String,
-        /// The RPC method.
         method: &'static str,
-        /// The limit.
         limit_bytes: usize,
     },
-    /// The answer is not what the method promises.
+    /// The response does not match the method's contract.
     #[error("{endpoint} returned an unexpected response to {method} ({problem}): {answer}")]
     UnexpectedAnswer {
-        /// Who was called.
         endpoint: String,
-        /// The RPC method.
         method: &'static str,
-        /// What is wrong with it.
         problem: String,
-        /// What came back, shortened.
+        /// An excerpt of the response.
         answer: String,
     },
-    /// The endpoint understood and refused.
+    /// The endpoint returned a JSON-RPC error.
     #[error("{endpoint} rejected {method}: {message} ({kind}, {code})")]
     Rpc {
-        /// Who was called.
         endpoint: String,
-        /// The RPC method.
         method: &'static str,
         /// JSON-RPC error code.
         code: i64,
-        /// Name of the error, `UNSPECIFIED` when the endpoint gave none.
+        /// The error kind; `UNSPECIFIED` if the endpoint gave none.
         kind: String,
-        /// Text of the error, shortened.
+        /// An excerpt of the error message.
         message: String,
     },
-    /// The endpoint is on another network than the pool.
+    /// The endpoint is on a different network than the pool.
     #[error("{endpoint} is on {found}, but the pool is configured for {expected}")]
     WrongNetwork {
-        /// Who was called.
         endpoint: String,
-        /// The pool's network.
         expected: Network,
-        /// The endpoint's network.
         found: Network,
     },
-    /// No daemon of the list can be trusted or reached now.
+    /// No daemon of the set is currently healthy and reachable.
     #[error("no healthy daemon: {}", list_problems(.problems))]
     NoHealthyDaemon {
         /// Each daemon's name and problem, in configured order.
         problems: Vec<(String, String)>,
     },
-    /// Another node of the cluster was asked to ask its daemons; that failed there or on the way.
+    /// A call that was forwarded to another node's daemons failed, there or in transit.
     #[error("{endpoint} returned no response to {method}: {problem}")]
     OtherNode {
-        /// The node that was asked.
+        /// The node that the call was forwarded to.
         endpoint: String,
         /// The daemon's method.
         method: &'static str,
-        /// What went wrong, in words.
         problem: String,
-        /// Whether the call may nevertheless have been carried out.
+        /// Whether the call may nevertheless have been executed.
         is_ambiguous: bool,
     },
-    /// The wallet built a transaction whose bytes have another hash than it said.
+    /// The hash that the wallet reported does not match the transaction's bytes.
     #[error(
         "{endpoint} reported transaction hash {claimed}, but the transaction bytes hash to \
          {computed}"
     )]
     BuiltWrongHash {
-        /// The wallet.
         endpoint: String,
-        /// The wallet's word.
+        /// The hash that the wallet reported.
         claimed: crate::hash::Hash,
         /// BLAKE3 of the bytes.
         computed: crate::hash::Hash,
     },
-    /// The wallet built a transaction with another nonce than asked for.
+    /// The wallet built a transaction with a different nonce than requested.
     #[error("{endpoint} built a transaction with nonce {found} instead of {expected}")]
     BuiltWrongNonce {
-        /// The wallet.
         endpoint: String,
-        /// The nonce asked for.
         expected: u64,
-        /// The nonce built.
         found: u64,
     },
-    /// The wallet built a transaction of another account.
+    /// The wallet built a transaction for a different account.
     #[error("{endpoint} built a transaction that pays from {found} instead of {expected}")]
     BuiltWrongSource {
-        /// The wallet.
         endpoint: String,
         /// The wallet's address.
         expected: String,
-        /// The paying address.
+        /// The transaction's source address.
         found: String,
     },
-    /// The wallet built a transaction with other payees than asked for.
+    /// The wallet built a transaction with different payees than requested.
     #[error("{endpoint} built a transaction whose transfers differ from the request: {problem}")]
     BuiltWrongTransfers {
-        /// The wallet.
         endpoint: String,
         /// The first difference.
         problem: String,
@@ -181,14 +146,15 @@ pub enum ChainError {
 }
 
 impl ChainError {
-    /// Whether the call may nevertheless have been carried out (time-out, lost answer).
+    /// Returns whether the call may nevertheless have been executed, as after a timeout or a lost
+    /// response.
     pub fn is_ambiguous(&self) -> bool {
         match self {
             Self::TimedOut { .. }
             | Self::ConnectionLost { .. }
             | Self::AnswerTooLarge { .. }
             | Self::UnexpectedAnswer { .. } => true,
-            // A proxy or a crashing handler says 5xx after the call may have been passed on.
+            // A proxy or a crashing handler may return 5xx after the call was passed on.
             Self::HttpStatus { status, .. } => *status < 400 || *status >= 500,
             Self::Rpc { code, .. } => *code == INTERNAL_ERROR,
             Self::OtherNode { is_ambiguous, .. } => *is_ambiguous,
@@ -204,7 +170,7 @@ impl ChainError {
         }
     }
 
-    /// The error with everything that caused it, on one line.
+    /// Formats the error and its chain of causes on one line.
     pub fn with_causes(&self) -> String {
         let mut text = self.to_string();
         let mut source = self.source();

@@ -1,7 +1,7 @@
-//! The daemon's events over WebSocket, used as hints that the chain moved.
+//! Subscribes to the daemon's WebSocket events, as hints that the chain has advanced.
 //!
-//! Events get lost when a connection breaks, and a daemon may be slow to send them. So nothing is
-//! decided by them: they only say when it is worth asking.
+//! Events are lost when a connection breaks, and a daemon may send them late. They are therefore
+//! never authoritative, and only trigger a poll.
 
 use std::{
     sync::{
@@ -25,38 +25,38 @@ use tracing::{debug, info};
 
 use crate::rpc::endpoint::{Endpoint, authority};
 
-/// Events after which there is something new to mine on.
+/// Events that indicate a new block template.
 const EVENTS: [&str; 2] = ["new_block_template", "new_block"];
-/// Far above any event.
+/// Far above the size of any event.
 const MESSAGE_SIZE_MAX: usize = 4 * 1024 * 1024;
 const CONNECT_DEADLINE: Duration = Duration::from_secs(5);
-/// The daemon pings every 5 seconds; so much silence means that the connection is dead.
+/// The daemon pings every 5 seconds, so a connection that is idle for this long is dead.
 const SILENCE_MAX: Duration = Duration::from_secs(20);
 const RECONNECT_DELAY_MIN: Duration = Duration::from_millis(250);
 const RECONNECT_DELAY_MAX: Duration = Duration::from_secs(10);
 
-/// What the connections tell.
+/// State shared by all event connections.
 #[derive(Default)]
 pub(crate) struct Hints {
-    /// Something may have changed.
+    /// Notified when the chain may have changed.
     pub(crate) changed: Notify,
     connected: AtomicUsize,
 }
 
 impl Hints {
-    /// Whether a change would be noticed without asking for it.
+    /// Returns whether a change would be noticed without polling.
     pub(crate) fn is_any_connected(&self) -> bool {
         self.connected.load(Ordering::Relaxed) > 0
     }
 }
 
-/// Counts a connection for as long as it lives, also when its task is cut off.
+/// Counts a connection until it is dropped, even if its task is aborted.
 struct Connected<'a>(&'a Hints);
 
 impl<'a> Connected<'a> {
     fn new(hints: &'a Hints) -> Self {
         hints.connected.fetch_add(1, Ordering::Relaxed);
-        // What happened before the connection is worth asking for, too.
+        // Trigger a poll for changes that happened before the connection.
         hints.changed.notify_one();
         Self(hints)
     }
@@ -68,7 +68,7 @@ impl Drop for Connected<'_> {
     }
 }
 
-/// Follows one daemon's events, connecting again and again.
+/// Follows one daemon's events, reconnecting with backoff.
 pub(crate) async fn follow(endpoint: Endpoint, hints: Arc<Hints>) {
     let (url, mut delay) = (endpoint.websocket_url(), RECONNECT_DELAY_MIN);
     loop {
@@ -81,7 +81,7 @@ pub(crate) async fn follow(endpoint: Endpoint, hints: Arc<Hints>) {
     }
 }
 
-/// Why a connection ended or never was.
+/// The reason why a connection ended or could not be established.
 #[derive(Debug, thiserror::Error)]
 enum EventsError {
     #[error("no connection within {} seconds", CONNECT_DEADLINE.as_secs())]
@@ -136,7 +136,7 @@ async fn listen(
     info!(url = %endpoint.websocket_url(), "subscribed to daemon events");
     let _connected = Connected::new(hints);
     loop {
-        // Reading also answers the daemon's pings.
+        // Reading also responds to the daemon's pings.
         let next = time::timeout(SILENCE_MAX, socket.next()).await;
         match next.map_err(|_| EventsError::Silence)? {
             None => return Ok(()),
@@ -153,7 +153,7 @@ async fn listen(
     }
 }
 
-/// Notifications carry the name of their event; answers to the subscriptions do not.
+/// Notifications carry the name of their event; responses to subscription requests do not.
 fn is_event(text: &str) -> bool {
     let message: Result<Value, _> = serde_json::from_str(text);
     message.is_ok_and(|message| {

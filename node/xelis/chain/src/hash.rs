@@ -1,4 +1,4 @@
-//! The 32-byte identities of the chain: blocks, transactions and header work.
+//! The chain's 32-byte hashes of blocks, transactions and header work.
 
 use std::{fmt, str::FromStr};
 
@@ -6,12 +6,13 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use crate::header::CodecError;
 
-/// 32 bytes shown as lower-case hex: block hash, transaction hash, work hash. Its serde form is the hex string.
+/// A block, transaction or work hash. It is displayed and serialized as lower-case hex.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Hash(pub [u8; 32]);
 
 impl Hash {
-    /// BLAKE3 of the bytes: how the chain names blocks (of their 112-byte work) and transactions.
+    /// Returns the BLAKE3 hash of `bytes`. The chain uses it to identify blocks (by their 112-byte
+    /// work) and transactions.
     pub fn of(bytes: &[u8]) -> Self {
         Self(*blake3::hash(bytes).as_bytes())
     }

@@ -1,13 +1,13 @@
-//! Block headers as block templates carry them.
+//! Encoding and hashing of the block headers in block templates.
 
 use crate::{hash::Hash, work::MinerWork};
 
-/// Most parents a block may have.
+/// Maximum number of parents of a block.
 pub const TIPS_MAX: usize = 3;
-/// Bytes of a header without parents and transactions.
+/// Size of a header without parents and transactions, in bytes.
 pub const HEADER_SIZE_MIN: usize = 92;
 
-/// A block header as the daemon's templates carry it.
+/// A block header, as contained in the daemon's templates.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BlockHeader {
     /// Version of the block rules.
@@ -18,22 +18,24 @@ pub struct BlockHeader {
     pub timestamp_ms: u64,
     /// The miner's counter; may exceed 2^53.
     pub nonce: u64,
-    /// Free bytes that make the works of two connections differ.
+    /// Arbitrary bytes that make each connection's work unique.
     pub extra_nonce: [u8; 32],
-    /// Hashes of the parents, in the order the daemon demands; at most [`TIPS_MAX`], none twice.
+    /// Hashes of the parents, in the order that the daemon requires; at most [`TIPS_MAX`], without
+    /// duplicates.
     pub tips: Vec<Hash>,
     /// Hashes of the transactions.
     pub transactions: Vec<Hash>,
-    /// Whom the block pays: a compressed Ristretto public key.
+    /// The compressed Ristretto public key that the block pays.
     pub miner_key: [u8; 32],
 }
 
 impl BlockHeader {
-    /// Reads a header. Never panics, whatever the bytes.
+    /// Decodes a header. Never panics on any input.
     ///
     /// # Errors
     ///
-    /// Refuses truncated input, trailing bytes, more than [`TIPS_MAX`] parents and repeated parents.
+    /// Fails on truncated input, trailing bytes, more than [`TIPS_MAX`] parents and repeated
+    /// parents.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut reader = Reader { bytes, offset: 0 };
         let version = u8::from_be_bytes(reader.take("version")?);
@@ -69,11 +71,12 @@ impl BlockHeader {
         })
     }
 
-    /// The wire form.
+    /// Encodes the header in its wire format.
     ///
     /// # Panics
     ///
-    /// Panics on more than 255 tips or 65,535 transactions, which no decoded header has and which the wire cannot express.
+    /// Panics on more than 255 tips or 65,535 transactions, which the format cannot represent and
+    /// no decoded header has.
     pub fn encode(&self) -> Vec<u8> {
         let hashes = self.tips.len() + self.transactions.len();
         let mut bytes = Vec::with_capacity(HEADER_SIZE_MIN + 32 * hashes);
@@ -92,7 +95,8 @@ impl BlockHeader {
         bytes
     }
 
-    /// Identity of what a miner cannot change: version, height, tips and transactions.
+    /// Returns the hash of the fields that a miner cannot change: version, height, tips and
+    /// transactions.
     ///
     /// Timestamp, nonce, extra nonce and key are not covered, so one template serves every miner.
     pub fn work_hash(&self) -> Hash {
@@ -104,14 +108,14 @@ impl BlockHeader {
         Hash::of(&bytes)
     }
 
-    /// The block's identity on the chain.
+    /// Returns the hash that identifies the block on the chain.
     pub fn block_hash(&self) -> Hash {
         self.miner_work().block_hash()
     }
 
-    /// This header with timestamp, nonce, extra nonce and key of the work.
+    /// Returns a copy of this header with the timestamp, nonce, extra nonce and key of `work`.
     ///
-    /// The work hash is not compared: the caller picks the header by it.
+    /// The work hash is not checked, because the caller uses it to select the header.
     pub fn with_work(&self, work: &MinerWork) -> Self {
         Self {
             timestamp_ms: work.timestamp_ms,
@@ -122,7 +126,7 @@ impl BlockHeader {
         }
     }
 
-    /// The 112 bytes of this header that are hashed.
+    /// Returns the 112 bytes of this header that miners hash.
     pub fn miner_work(&self) -> MinerWork {
         MinerWork {
             work_hash: self.work_hash().0,
@@ -169,38 +173,33 @@ impl Reader<'_> {
     }
 }
 
-/// Why bytes or a text are no header or hash.
+/// The reason why a header or hash cannot be decoded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CodecError {
     /// The input ends within a field.
     #[error("the header is truncated after {bytes} bytes, in field `{field}`")]
     Truncated {
-        /// The field that is incomplete.
         field: &'static str,
         /// Length of the input.
         bytes: usize,
     },
-    /// The input goes on after the header.
+    /// The input continues after the header.
     #[error("{bytes} unexpected bytes follow the header")]
     TrailingBytes {
-        /// Number of the bytes left over.
+        /// Number of trailing bytes.
         bytes: usize,
     },
-    /// More parents than a block may have.
     #[error("the header has {count} tips; the limit is {max}")]
     TooManyTips {
-        /// Number of tips announced.
+        /// Number of tips that the header declares.
         count: usize,
-        /// The most that are allowed.
         max: usize,
     },
-    /// The same parent twice.
     #[error("the header lists the tip {tip} twice")]
     RepeatedTip {
-        /// The repeated parent.
         tip: Hash,
     },
-    /// Not 64 hex digits.
+    /// The input is not 64 hex digits.
     #[error("invalid hash: expected 64 hexadecimal digits, got a string of {chars} characters")]
     InvalidHash {
         /// Length of the text in characters.

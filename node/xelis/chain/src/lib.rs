@@ -1,6 +1,7 @@
-//! XELIS addresses, header and work codecs, the template feed, and clients for the daemon and wallet.
+//! XELIS addresses, header and work codecs, the template feed, and clients for the daemon and
+//! wallet.
 //!
-//! The crate has no knowledge of the ledger or of miners.
+//! The crate has no knowledge of the ledger or of miners. Start reading at the traits:
 //!
 //! | Item | Contents |
 //! |---|---|
@@ -8,15 +9,15 @@
 //! | `PayoutDaemon` | The trait for nonces, transactions and ordered blocks |
 //! | `Wallet` | The trait for building and signing transactions |
 //! | `daemon_set` | Presents a list of daemons as a single daemon |
-//! | `daemon_client::refusal` | Interprets error codes and kinds |
-//! | `daemon_client::look` | Determines the status of a block or transaction |
+//! | `daemon_client::rejection` | Interprets error codes and kinds |
+//! | `daemon_client::lookup` | Determines the status of a block or transaction |
 //!
 //! # Invariants
 //!
 //! - Addresses and responses are decoded strictly, and missing information is never guessed.
 //! - Decisions depend on structure and state, not on error text.
-//! - When daemons respond differently to a block or transaction, an unknown outcome takes precedence over
-//!   a rejection (`broadcast`).
+//! - When daemons respond differently to a block or transaction, an unknown outcome takes
+//!   precedence over a rejection (`broadcast`).
 //! - A call with an unknown outcome is marked as such ([`ChainError::is_ambiguous`]).
 //! - Events are hints, and polling is authoritative.
 //! - The wallet builds and signs transactions but never broadcasts them.
@@ -25,7 +26,7 @@
 
 use std::{future::Future, pin::Pin};
 
-// In reading order: what is on the chain, who tells it, how they are asked, how they are followed.
+// In reading order: chain data types, traits, RPC clients, and then failover and the template feed.
 mod network;
 
 mod hash;
@@ -84,5 +85,5 @@ pub use wallet::{BuiltTransaction, SpentTo, Transfer, Wallet, WalletSpend};
 pub use wallet_client::WalletClient;
 pub use work::MinerWork;
 
-/// A future behind a pointer, so that the traits can be used as objects.
+/// A boxed future, which keeps the traits dyn compatible.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;

@@ -1,25 +1,25 @@
-//! The networks of the coin and what tells them apart on the wire.
+//! The XELIS networks, with their names and address prefixes.
 
 use std::{fmt, str::FromStr};
 
 use serde::{Deserialize, Serialize};
 
-/// A XELIS network, spelled as the daemon's `get_info` spells it.
+/// A XELIS network, serialized as in the daemon's `get_info`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Network {
-    /// The network whose coins have a value.
+    /// The production network.
     Mainnet,
     /// The public test network.
     Testnet,
-    /// The public network on which releases are tried.
+    /// The public network on which releases are tested.
     Stagenet,
     /// A private network; every data directory has its own genesis block.
     Devnet,
 }
 
 impl Network {
-    /// Prefix of this network's addresses: `xel` on mainnet, `xet` on every other network.
+    /// Returns the address prefix: `xel` on mainnet and `xet` on every other network.
     pub fn prefix(self) -> &'static str {
         match self {
             Self::Mainnet => "xel",
@@ -39,7 +39,7 @@ impl fmt::Display for Network {
     }
 }
 
-/// The name is none of the four networks.
+/// The error for an unknown network name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("unknown network `{0}`: expected mainnet, testnet, stagenet or devnet")]
 pub struct UnknownNetwork(pub String);

@@ -1,7 +1,8 @@
-//! How fast the chain goes on, since it has a block every five seconds.
+//! Timing constants of the chain, since it moved to five-second blocks.
 
-/// Heights until a block is stable (`STABLE_LIMIT` of the daemon): later ones the chain refuses for good.
+/// Number of heights until a block is stable (the daemon's `STABLE_LIMIT`). The chain permanently
+/// rejects blocks that arrive later than that.
 pub const STABLE_HEIGHTS: u64 = 24;
 
-/// Time aimed at between two blocks, in milliseconds (`get_block_time_target_for_version`).
+/// Target block time, in milliseconds (`get_block_time_target_for_version`).
 pub const BLOCK_TIME_MS: u64 = 5_000;

@@ -1,7 +1,7 @@
-//! JSON-RPC 2.0 over HTTP, as the official daemon and wallet speak it.
+//! JSON-RPC 2.0 over HTTP, as implemented by the official daemon and wallet.
 //!
-//! Every call has a deadline and a limit for its answer, and every failure says whether the
-//! request may have been carried out. The HTTP status is 200 also for errors.
+//! Every call has a deadline and a response size limit, and every error indicates whether the
+//! request may have been executed. RPC errors also have HTTP status 200.
 
 use std::{
     fmt,
@@ -25,18 +25,19 @@ pub(crate) mod endpoint;
 
 use endpoint::Endpoint;
 
-/// Far above any legitimate answer: the largest is a transaction of 255 transfers, under 1 MiB.
+/// Far above any legitimate response. The largest is a transaction with 255 transfers, under 1 MiB.
 const ANSWER_SIZE_MAX: usize = 4 * 1024 * 1024;
-/// Characters of a foreign answer that go into errors and logs.
+/// Maximum number of characters of a response that are included in errors and logs.
 const EXCERPT_CHARS: usize = 200;
-/// Without an answer to the connection attempt by then, the host is taken for dead.
+/// A host that does not accept the connection within this time is considered down.
 const CONNECT_TIMEOUT_MAX: Duration = Duration::from_secs(5);
-/// Shorter than the idle time after which the daemon closes, so that no request meets a closing connection.
+/// Shorter than the daemon's idle timeout, so that no request is sent on a connection that is being
+/// closed.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
-/// What the official software calls an error whose kind got lost on the way.
+/// The official software's error kind for an error whose original kind was lost.
 pub(crate) const UNSPECIFIED: &str = "UNSPECIFIED";
 
-/// User name and password of HTTP Basic authentication. Has no `Debug` on purpose.
+/// Credentials for HTTP Basic authentication. Deliberately does not implement `Debug`.
 pub(crate) struct Credentials {
     pub(crate) username: String,
     pub(crate) password: String,
@@ -53,7 +54,7 @@ pub(crate) struct RpcClient {
 }
 
 impl RpcClient {
-    /// `role` is `daemon` or `wallet` and becomes part of every error.
+    /// Creates a client. `role` is `daemon` or `wallet`, and appears in every error.
     pub(crate) fn new(
         role: &str,
         url: &str,
@@ -80,9 +81,10 @@ impl RpcClient {
         let mut tcp = HttpConnector::new();
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
-        // Half of the deadline at most, so that a dead host is told apart from a silent one.
+        // At most half of the deadline, to distinguish an unreachable host from an unresponsive
+        // one.
         tcp.set_connect_timeout(Some(CONNECT_TIMEOUT_MAX.min(timeout / 2)));
-        // It knows neither proxies nor redirects, so nothing can send requests elsewhere.
+        // This client supports neither proxies nor redirects, so requests cannot be sent elsewhere.
         let http = Client::builder(TokioExecutor::new())
             .pool_timer(TokioTimer::new())
             .pool_idle_timeout(IDLE_TIMEOUT)
@@ -94,12 +96,12 @@ impl RpcClient {
         &self.endpoint
     }
 
-    /// Host and port.
+    /// Returns the host and port.
     pub(crate) fn authority(&self) -> String {
         endpoint::authority(&self.target.url)
     }
 
-    /// Calls a method and returns its result as it is. `Null` stands for no parameters.
+    /// Calls a method and deserializes its result. Pass `Null` for no parameters.
     pub(crate) async fn call<T: DeserializeOwned>(
         &self,
         method: &'static str,
@@ -108,7 +110,8 @@ impl RpcClient {
         self.read(method, params, |result: T| Ok(result)).await
     }
 
-    /// Calls a method and reads its result with `read`, whose error says what is wrong with it.
+    /// Calls a method and converts its result with `read`, whose error describes why the result is
+    /// invalid.
     pub(crate) async fn read<T: DeserializeOwned, R>(
         &self,
         method: &'static str,
@@ -126,7 +129,7 @@ impl RpcClient {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         let mut body = json!({"jsonrpc": "2.0", "id": id, "method": method});
         if !params.is_null() {
-            // Methods without parameters refuse even an empty object.
+            // Methods without parameters reject even an empty object.
             body["params"] = params;
         }
         let exchange = tokio::time::timeout(self.timeout, self.exchange(method, &body));
@@ -248,13 +251,13 @@ struct RpcError {
     message: String,
 }
 
-/// A network as daemons and wallets name it; older ones begin it with a capital.
+/// Parses a network name from a daemon or wallet. Older versions capitalize it.
 pub(crate) fn read_network(name: String) -> Result<Network, String> {
     let network = name.to_ascii_lowercase().parse::<Network>();
     network.map_err(|unknown| unknown.to_string())
 }
 
-/// Shortens foreign text and defuses its control characters, for errors and logs.
+/// Truncates untrusted text and replaces its control characters, for errors and logs.
 pub(crate) fn excerpt(text: &str) -> String {
     let mut shortened: String = text
         .chars()

@@ -1,10 +1,11 @@
-//! Signatures of addresses over texts, as the wallet's RPC method `sign_data` makes them.
+//! Text signatures by an address's key, as created by the wallet's RPC method `sign_data`.
 //!
-//! A Schnorr signature over Ristretto (`xelis_common/src/crypto/elgamal/signature.rs` of the official
-//! node). The base point is the second generator of Bulletproofs, `H`. A private key `x` has the
-//! public key `P = x^-1 * H`, and a signature `(s, e)` over a message `m` holds when
-//! `e = SHA3-512(P, m, s * H - e * P)`, reduced to a scalar. The message of a text is the wallet's
-//! encoding of a JSON string: kind "value" (0), kind "string" (1), its length in one byte, its bytes.
+//! The scheme is a Schnorr signature over Ristretto (`xelis_common/src/crypto/elgamal/signature.rs`
+//! in the official node). The base point is the second Bulletproofs generator, `H`. A private key
+//! `x` has the public key `P = x^-1 * H`, and a signature `(s, e)` over a message `m` is valid if
+//! `e = SHA3-512(P, m, s * H - e * P)`, reduced to a scalar. The message for a text is the wallet's
+//! encoding of a JSON string: kind "value" (0), kind "string" (1), the length in one byte, and the
+//! bytes.
 
 use std::sync::LazyLock;
 
@@ -15,9 +16,8 @@ use sha3::{Digest, Sha3_512};
 
 use crate::address::Address;
 
-/// Bytes of a signature.
 pub const SIGNATURE_BYTES: usize = 64;
-/// Longest text that the wallet's encoding can carry, in bytes.
+/// Maximum length of a text in the wallet's encoding, in bytes.
 pub const SIGNED_TEXT_BYTES_MAX: usize = 255;
 
 /// The second generator of Bulletproofs (`PedersenGens::default().B_blinding`).
@@ -26,24 +26,21 @@ static BASE: LazyLock<RistrettoPoint> = LazyLock::new(|| {
     RistrettoPoint::from_uniform_bytes(&digest.into())
 });
 
-/// Why a signature proves nothing.
+/// The reason why a signature is invalid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum SignatureError {
-    /// No wallet can have signed it.
+    /// The text is too long for a wallet to sign.
     #[error("the message is {0} bytes long; a wallet can sign at most {SIGNED_TEXT_BYTES_MAX}")]
     TextTooLong(usize),
-    /// The bytes are no pair of canonical scalars.
+    /// The bytes are not a pair of canonical scalars.
     #[error("it is not a XELIS wallet signature")]
     Malformed,
-    /// It is of another key or another text.
+    /// The signature is for a different key or text.
     #[error("it was created for a different message or by a different wallet")]
     Wrong,
 }
 
-/// Checks that the key of `address` has signed `text`.
-///
-/// # Errors
-/// When it has not, and as far as can be told, why.
+/// Verifies that the key of `address` has signed `text`.
 pub fn verify_text(
     address: &Address,
     text: &str,
@@ -52,7 +49,7 @@ pub fn verify_text(
     let message = message_of(text)?;
     let (s, e) = (scalar(&signature[..32])?, scalar(&signature[32..])?);
     let compressed = CompressedRistretto(*address.public_key());
-    // An address holds a valid point that is not the identity.
+    // An address always holds a valid point other than the identity.
     let key = compressed.decompress().ok_or(SignatureError::Malformed)?;
     let commitment = *BASE * s - key * e;
     match e == challenge(&compressed, &message, &commitment) {
@@ -61,7 +58,7 @@ pub fn verify_text(
     }
 }
 
-/// A wallet's private key. The pool has none: simulated wallets and tests do.
+/// A wallet's private key. Only simulated wallets and tests have one; the pool does not.
 #[derive(Clone)]
 pub struct SigningKey {
     secret: Scalar,
@@ -69,7 +66,7 @@ pub struct SigningKey {
 }
 
 impl SigningKey {
-    /// The key that 64 uniform bytes stand for.
+    /// Derives a key from 64 uniformly random bytes.
     #[must_use]
     pub fn from_uniform_bytes(bytes: &[u8; 64]) -> Self {
         let secret = Scalar::from_bytes_mod_order_wide(bytes);
@@ -77,17 +74,18 @@ impl SigningKey {
         Self { secret, public }
     }
 
-    /// Its public key, which an address stands for.
+    /// Returns the public key, as encoded in an address.
     #[must_use]
     pub fn public_key(&self) -> [u8; 32] {
         self.public.to_bytes()
     }
 
-    /// Signs a text. The random number is drawn from key and text, so that the same are signed the
-    /// same way and no two texts share one.
+    /// Signs a text. The nonce is derived from the key and the text, so signing is deterministic
+    /// and no two texts share a nonce.
     ///
     /// # Errors
-    /// When the text is longer than a wallet can sign.
+    ///
+    /// Fails if the text is longer than a wallet can sign.
     pub fn sign_text(&self, text: &str) -> Result<[u8; SIGNATURE_BYTES], SignatureError> {
         let message = message_of(text)?;
         let mut nonce = Sha3_512::new();
@@ -133,7 +131,7 @@ mod tests {
     use super::*;
     use crate::Network;
 
-    /// An exchange that was recorded with the official wallet: its address, what it signed, how.
+    /// An address, text and signature that were recorded with the official wallet.
     const ADDRESS: &str = "xet:hth3pjc4p7dppz7l7y6de6t02j37wy9frfc9yh603lh3v6hdhg8qq485q07";
     const TEXT: &str = "raftpool";
     const SIGNATURE: &str = "078118e2d8291ff6978af79919c705c37e88fa775e1793fe517170655c53a005\

@@ -1,4 +1,4 @@
-//! Follows the templates of the daemons, for everyone who makes jobs of them.
+//! Follows the daemons' block templates and publishes the newest one.
 
 use std::{sync::Arc, time::Duration};
 
@@ -16,23 +16,24 @@ use crate::{
     rpc::endpoint,
 };
 
-/// Without an event connection the chain is watched by asking this often.
+/// Polling interval while there is no event connection.
 const POLL_WITHOUT_EVENTS: Duration = Duration::from_secs(1);
-/// A lower template than the current one is believed when it came this many times in a row: once may
-/// be a daemon that lags, again and again the chain was rewound.
+/// Number of consecutive templates below the current height that are needed to accept one. A single
+/// one may come from a lagging daemon, but repeats mean that the chain was rewound.
 const LOWER_MAX: u32 = 3;
 
-/// Follows templates: WebSocket events (`new_block_template`, `new_block`) as hints, polling as the truth.
+/// Follows templates by polling, with WebSocket events (`new_block_template`, `new_block`) as
+/// hints.
 pub struct TemplateFeed;
 
 impl TemplateFeed {
-    /// Starts to follow. The receiver always holds the newest template (None until the first); the
-    /// feed lives until the last receiver is dropped.
+    /// Starts the feed, which runs until the last receiver is dropped. The receiver holds the
+    /// newest template, or `None` before the first.
     ///
-    /// There is a new value whenever there is something new to mine on, and at least after each
-    /// `poll`, with a fresh timestamp. An event address that cannot be used is logged, and polling
-    /// does its work. While no event connection is up, and while templates come from elsewhere than
-    /// the daemons of this node ([`MiningDaemon::reads_locally`]), the chain is looked at every second.
+    /// A template is published whenever the work changes, and at least every `poll` with a fresh
+    /// timestamp. An invalid event URL is logged and replaced by polling. The chain is polled every
+    /// second while no event connection is up, or while templates do not come from this node's
+    /// daemons ([`MiningDaemon::reads_locally`]).
     ///
     /// # Panics
     ///
@@ -57,7 +58,7 @@ async fn follow(
     newest: watch::Sender<Option<Arc<Template>>>,
 ) {
     let hints = Arc::new(Hints::default());
-    // Dropped, and thereby stopped, together with this future.
+    // The tasks are aborted when this future is dropped.
     let mut connections = JoinSet::new();
     for url in websocket_urls {
         match endpoint::Endpoint::parse(&url) {
@@ -78,7 +79,7 @@ struct Feed {
     daemons: Arc<dyn MiningDaemon>,
     pool: Address,
     newest: watch::Sender<Option<Arc<Template>>>,
-    /// Templates in a row that were lower than the newest one.
+    /// Number of consecutive templates with a lower height than the published one.
     lower: u32,
     is_failing: bool,
 }
@@ -94,9 +95,9 @@ impl Feed {
                 _ = ticks.tick() => false,
             };
             let is_due = published_at.is_none_or(|instant| instant.elapsed() >= poll);
-            // What did not come, or was not believed, is asked for again before the next event.
+            // Retry a failed request or an ignored template without waiting for the next event.
             let is_open = self.is_failing || self.lower > 0;
-            // A daemon that nobody reads from may well send events, but not those that matter.
+            // Events from a daemon that is not being read from are irrelevant.
             let is_told = hints.is_any_connected() && self.daemons.reads_locally();
             let is_worth_asking = hinted || is_due || is_open || !is_told;
             if is_worth_asking && self.refresh(is_due).await {
@@ -105,7 +106,7 @@ impl Feed {
         }
     }
 
-    /// Asks for a template; true when it was published.
+    /// Requests a template and returns whether it was published.
     async fn refresh(&mut self, is_due: bool) -> bool {
         match self.daemons.template(&self.pool).await {
             Ok(template) => {
@@ -123,7 +124,7 @@ impl Feed {
         }
     }
 
-    /// Publishes what is new, or due for a fresh timestamp.
+    /// Publishes a template if its work is new or a fresh timestamp is due.
     fn offer(&mut self, template: Template, is_due: bool) -> bool {
         let current = self.newest.borrow().clone();
         if let Some(current) = current {
@@ -131,7 +132,7 @@ impl Feed {
                 self.lower += 1;
                 return false;
             }
-            // A reward that became known does not make miners start over: it comes with the next
+            // A newly known reward does not restart the miners; it is published with the next
             // template.
             let is_same_work = template.work_hash == current.work_hash
                 && template.difficulty == current.difficulty

@@ -1,4 +1,4 @@
-//! Fake endpoints for the tests: recorded answers, and answers that go wrong in every way.
+//! Fake endpoints for tests, which replay recorded responses or inject faults.
 
 #[path = "../../../../tests/shared/clock.rs"]
 pub(crate) mod clock;
@@ -39,12 +39,12 @@ pub(crate) fn pool() -> Address {
     Address::parse(POOL, Network::Devnet).expect("a recorded address")
 }
 
-/// A fixed seed, which `PROPTEST_RNG_SEED` overrides.
+/// Returns a configuration with a fixed seed, which `PROPTEST_RNG_SEED` overrides.
 pub(crate) fn proptest_config() -> Config {
     Config { rng_seed: RngSeed::Fixed(7), ..Config::default() }
 }
 
-/// Fails unless the text, mostly that of an error, has this part.
+/// Asserts that `text`, usually an error, contains `part`.
 #[track_caller]
 pub(crate) fn assert_says(text: impl ToString, part: &str) {
     let text = text.to_string();
@@ -61,19 +61,19 @@ pub(crate) async fn eventually(what: &str, condition: impl Fn() -> bool) {
     soon(what, waiting).await;
 }
 
-/// Bounds a future, so that a test fails instead of hanging.
+/// Applies a timeout to a future, so that a test fails instead of hanging.
 pub(crate) async fn soon<T>(what: &str, future: impl Future<Output = T>) -> T {
     time::timeout(DEADLINE, future).await.unwrap_or_else(|_| panic!("took too long: {what}"))
 }
 
-/// How a fake endpoint answers.
+/// A fake endpoint's response.
 #[derive(Clone)]
 pub(crate) enum Reply {
-    /// A JSON-RPC answer; the request's id is filled in.
+    /// A JSON-RPC response; the request's ID is filled in.
     Rpc(Value),
-    /// A body as it is.
+    /// An HTTP status and a raw body.
     Raw(u16, Vec<u8>),
-    /// The request is read, and nothing ever comes back.
+    /// The request is read, but no response is sent.
     Never,
 }
 
@@ -118,7 +118,7 @@ impl FakeEndpoint {
         Self { url, shared, _server: server }
     }
 
-    /// Answers with these exchanges in their order; any other method is an error.
+    /// Starts an endpoint that replays these exchanges in order. Any other method gets an error.
     pub(crate) async fn replaying(exchanges: Vec<Exchange>) -> Self {
         let script = Mutex::new(VecDeque::from(exchanges));
         Self::start(move |request| match script.lock().pop_front() {
@@ -132,7 +132,7 @@ impl FakeEndpoint {
         self.shared.requests.lock().clone()
     }
 
-    /// The methods that were called, in their order.
+    /// Returns the methods that were called, in order.
     pub(crate) fn methods(&self) -> Vec<Value> {
         let requests = self.requests().into_iter();
         requests.map(|request| request["method"].clone()).collect()
@@ -142,7 +142,7 @@ impl FakeEndpoint {
         self.methods().iter().filter(|it| *it == method).count()
     }
 
-    /// Waits until the method was called more than so many times.
+    /// Waits until `method` has been called more than `count` times.
     pub(crate) async fn called_more_than(&self, count: usize, method: &str) {
         eventually(method, || self.count(method) > count).await;
     }
@@ -173,7 +173,7 @@ async fn handle(
     (StatusCode::from_u16(status).expect("a status"), body.into())
 }
 
-/// A port on which nobody listens, and which nobody else gets while the tests run.
+/// Returns the URL of a port that refuses connections and stays reserved while the tests run.
 pub(crate) fn refused_url() -> String {
     let socket = TcpSocket::new_v4().expect("a socket");
     let any = SocketAddr::from(([127, 0, 0, 1], 0));
@@ -182,7 +182,7 @@ pub(crate) fn refused_url() -> String {
     format!("http://{}", bound.local_addr().expect("bound"))
 }
 
-/// One recorded request with its answer.
+/// A recorded request and its response.
 #[derive(Clone, Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Exchange {
@@ -210,7 +210,7 @@ impl Exchange {
         }
     }
 
-    /// An exchange that was not recorded.
+    /// Creates an exchange that was not recorded.
     pub(crate) fn made_up(method: &str, reply: Value) -> Self {
         Self { request: json!({"method": method}), response: reply, ..Self::default() }
     }
@@ -229,33 +229,33 @@ pub(crate) fn exchanges_in(file: &str) -> impl Iterator<Item = Exchange> {
     file.lines().map(|line| serde_json::from_str(line).expect("a recorded exchange"))
 }
 
-/// All recorded calls of a method.
+/// Returns all recorded calls of a method.
 pub(crate) fn recorded_calls(method: &str) -> impl Iterator<Item = Exchange> {
     let all = recorded().into_iter();
     all.filter(move |exchange| exchange.method() == method)
 }
 
-/// The first recorded exchange with this endpoint, method and note.
+/// Returns the first recorded exchange with this endpoint, method and note.
 pub(crate) fn exchange(endpoint: &str, method: &str, note: &str) -> Exchange {
     recorded_calls(method)
         .find(|exchange| exchange.endpoint == endpoint && exchange.note == note)
         .unwrap_or_else(|| panic!("{endpoint} {method} ({note})"))
 }
 
-/// What a fake daemon says, changeable while it runs.
+/// The state of a fake daemon, which can be changed while it runs.
 #[derive(Clone)]
 pub(crate) struct DaemonState {
     pub(crate) network: Network,
     pub(crate) height: u64,
-    /// None: P2P is off.
+    /// `None` if P2P is disabled.
     pub(crate) peers_topoheight: Option<u64>,
-    /// Overrides every answer.
+    /// Overrides every response.
     pub(crate) trouble: Option<Reply>,
     pub(crate) submit: Reply,
     pub(crate) nonce: u64,
 }
 
-/// A daemon whose chain is one block per height.
+/// A fake daemon whose chain has one block per height.
 pub(crate) struct FakeDaemon {
     pub(crate) endpoint: FakeEndpoint,
     pub(crate) state: Arc<Mutex<DaemonState>>,

@@ -1,55 +1,60 @@
-//! What the pool needs from the wallet that owns its key.
+//! The interface to the wallet that holds the pool's key.
 
 use crate::{BoxFuture, address::Address, error::ChainError, hash::Hash};
 
-/// The wallet that owns the pool's key. It builds and signs; it never sends.
+/// The wallet that holds the pool's key. It builds and signs transactions, but never broadcasts
+/// them.
 pub trait Wallet: Send + Sync + 'static {
-    /// For logs and errors.
+    /// Returns the name for logs and errors.
     fn name(&self) -> String;
 
-    /// The wallet's own address, as text.
+    /// Returns the wallet's own address.
     fn address(&self) -> BoxFuture<'_, Result<String, ChainError>>;
 
-    /// Whether the wallet follows a daemon.
+    /// Returns whether the wallet is connected to a daemon.
     fn is_online(&self) -> BoxFuture<'_, Result<bool, ChainError>>;
 
-    /// Connects an offline wallet to a daemon again; the official one does not do so by itself.
+    /// Reconnects an offline wallet to a daemon. The official wallet does not do this by itself.
     fn reconnect(&self) -> BoxFuture<'_, Result<(), ChainError>>;
 
-    /// How far the wallet has followed the chain.
+    /// Returns the topoheight up to which the wallet has synced.
     fn topoheight(&self) -> BoxFuture<'_, Result<u64, ChainError>>;
 
-    /// Balance at the top the wallet has seen (not stable), in atomic units.
+    /// Returns the balance at the wallet's top, which is not stable, in atomic units.
     fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, ChainError>>;
 
-    /// The account's next nonce as the wallet has it. A reorganization does not lower it.
+    /// Returns the account's next nonce according to the wallet. A reorganization does not lower
+    /// it.
     fn nonce(&self) -> BoxFuture<'_, Result<u64, ChainError>>;
 
-    /// Makes the wallet read its balance and nonce again, and its history from a topoheight that it has
-    /// reached. It responds before it begins.
+    /// Makes the wallet reload its balance and nonce, and its history from a topoheight that it has
+    /// reached. The wallet responds before the rescan begins.
     fn rescan(&self, from_topoheight: u64) -> BoxFuture<'_, Result<(), ChainError>>;
 
-    /// The transactions of the wallet's account that it knows as executed, newest first: all that
-    /// used up `from_nonce` or a later nonce, as long as its history was not left out
-    /// (`--history-scan-mode none`) and is not being read now. Earlier ones may be among them.
+    /// Returns the account's transactions that the wallet knows as executed, newest first.
+    ///
+    /// The result includes all with a nonce of at least `from_nonce`, unless the history is
+    /// disabled (`--history-scan-mode none`) or is being rescanned. It may also include earlier
+    /// ones.
     fn spends(&self, from_nonce: u64) -> BoxFuture<'_, Result<Vec<WalletSpend>, ChainError>>;
 
-    /// What a transaction with these transfers would cost now, in atomic units: more than usual
-    /// while blocks are full.
+    /// Estimates the current fee for these transfers, in atomic units. It is higher while blocks
+    /// are full.
     fn estimate_fee_atomic<'a>(
         &'a self,
         transfers: &'a [Transfer],
     ) -> BoxFuture<'a, Result<u64, ChainError>>;
 
-    /// Makes the wallet forget what it built but never sent.
+    /// Makes the wallet forget transactions that it built but never sent.
     fn clear_transaction_cache(&self) -> BoxFuture<'_, Result<(), ChainError>>;
 
-    /// Builds and signs, without sending. The nonce and the fee are always explicit; the answer's
-    /// hash, source, nonce, fee and payees are checked. Every call gives other bytes and another hash.
+    /// Builds and signs a transaction without sending it. The nonce and the fee are always
+    /// explicit, and the response's hash, source, nonce, fee and payees are verified. Every call
+    /// yields different bytes and a different hash.
     ///
-    /// The chain takes exactly this fee, never more and never less. A limit above it, which the
-    /// protocol knows, would let a full block take more, and no daemon can tell afterwards how much
-    /// it was: what it says leaves out the price of accounts that the transaction itself has opened.
+    /// The chain charges exactly this fee. The protocol supports a higher fee limit, but a full
+    /// block could then charge more, and no daemon can report the actual amount afterwards: its
+    /// figure omits the cost of accounts that the transaction itself created.
     fn build<'a>(
         &'a self,
         transfers: &'a [Transfer],
@@ -71,9 +76,7 @@ pub trait Wallet: Send + Sync + 'static {
 /// One payee of a transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Transfer {
-    /// Who gets it.
     pub destination: Address,
-    /// How much, in atomic units.
     pub amount_atomic: u64,
 }
 
@@ -82,35 +85,35 @@ pub struct Transfer {
 pub struct BuiltTransaction {
     /// BLAKE3 of the bytes.
     pub hash: Hash,
-    /// What is handed to daemons.
+    /// The serialized transaction to submit to daemons.
     pub bytes: Vec<u8>,
     /// The paying address.
     pub source: String,
-    /// The account nonce it uses up.
+    /// The account nonce that the transaction consumes.
     pub nonce: u64,
-    /// What the chain takes for it, in atomic units.
+    /// The fee that the chain charges, in atomic units.
     pub fee_atomic: u64,
-    /// Payees in order. The amounts and the data of integrated addresses are those asked for: on the
-    /// chain they are encrypted, and the wallet does not repeat them.
+    /// The payees in order. The amounts and the data of integrated addresses are copied from the
+    /// request, because they are encrypted on the chain and the wallet does not echo them.
     pub transfers: Vec<(String, u64)>,
-    /// Position of the chain state its proofs refer to.
+    /// Topoheight of the chain state that the transaction's proofs refer to.
     pub reference_topoheight: u64,
 }
 
-/// A transaction of the wallet's account in its history. Amounts are those the wallet can decrypt.
+/// An outgoing transaction in the wallet's history. Amounts are those that the wallet can decrypt.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WalletSpend {
-    /// Its hash.
     pub hash: Hash,
-    /// The account nonce it used up.
+    /// The account nonce that the transaction consumed.
     pub nonce: u64,
-    /// What the chain took for it, in atomic units.
+    /// The fee that the chain charged, in atomic units.
     pub fee_atomic: u64,
-    /// Where it was executed, as far as the wallet knows.
+    /// The topoheight of execution, according to the wallet.
     pub topoheight: u64,
-    /// Its transfers; those of other assets are left out.
+    /// Transfers of the native asset only.
     pub transfers: Vec<SpentTo>,
-    /// What it did when it was no transfer, by the wallet's name for it: `burn`, `invoke_contract`.
+    /// The wallet's name for the transaction type if it is not a transfer, such as `burn` or
+    /// `invoke_contract`.
     pub other_use: Option<String>,
 }
 
@@ -119,8 +122,7 @@ pub struct WalletSpend {
 pub struct SpentTo {
     /// The plain address of the receiver, also when an integrated one was paid.
     pub address: String,
-    /// The data that went with it, as in [`Address::data_json`]; null if the wallet cannot read it.
+    /// The attached data, as in [`Address::data_json`]; JSON null if the wallet cannot decrypt it.
     pub data: Option<serde_json::Value>,
-    /// How much, in atomic units.
     pub amount_atomic: u64,
 }

@@ -1,4 +1,5 @@
-//! The official wallet over JSON-RPC. It only ever builds and signs here; sending is the daemons' part.
+//! A JSON-RPC client for the official wallet. The wallet only builds and signs transactions;
+//! daemons broadcast them.
 
 mod history;
 
@@ -17,7 +18,7 @@ use crate::{
     wallet::{BuiltTransaction, Transfer, Wallet, WalletSpend},
 };
 
-/// The coin itself, as opposed to other assets of the chain.
+/// The asset ID of XEL, as opposed to the chain's other assets.
 const NATIVE_ASSET: Hash = Hash([0; 32]);
 
 /// JSON-RPC over HTTP (Basic authentication) to the official wallet.
@@ -25,17 +26,17 @@ const NATIVE_ASSET: Hash = Hash([0; 32]);
 pub struct WalletClient {
     rpc: RpcClient,
     network: Network,
-    /// What an offline wallet is connected to, in order of preference.
+    /// The daemons to which an offline wallet is reconnected, in order of preference.
     daemon_urls: Vec<String>,
 }
 
 impl WalletClient {
-    /// A client of the wallet at `url`; `timeout` is the deadline of every single request. Building
-    /// for 255 payees takes several seconds, so a minute is a good choice.
+    /// Creates a client for the wallet at `url`; `timeout` applies to each request. Building a
+    /// transaction for 255 payees takes several seconds, so a minute is a good choice.
     ///
     /// # Errors
     ///
-    /// Refuses URLs other than `http://host:port`; `https://` is not supported by this build.
+    /// Fails if the URL is invalid or contains credentials, or if TLS cannot be set up.
     pub fn new(
         url: &str,
         username: &str,
@@ -52,8 +53,8 @@ impl WalletClient {
         })
     }
 
-    /// The same client, which reconnects an offline wallet to the first of these daemons that it
-    /// reaches.
+    /// Sets the daemons for reconnecting an offline wallet, which uses the first one that it can
+    /// reach.
     #[must_use]
     pub fn with_daemons(mut self, urls: &[String]) -> Self {
         // The wallet appends the RPC path itself.
@@ -70,7 +71,7 @@ impl WalletClient {
         for url in &self.daemon_urls {
             let params = json!({"daemon_address": url, "auto_reconnect": true});
             outcome = self.rpc.call::<bool>("set_online_mode", params).await.map(drop);
-            // It rejects the call when it has come online meanwhile.
+            // The wallet rejects the call if it has come online in the meantime.
             if self.is_online().await? {
                 return Ok(());
             }
@@ -110,7 +111,8 @@ impl WalletClient {
         fee_atomic: u64,
     ) -> Result<BuiltTransaction, ChainError> {
         let own_address = self.read_address().await?;
-        // A build that was not sent still counts in the wallet's memory and would spoil the next.
+        // The wallet caches the effects of an unsent transaction, which would invalidate the next
+        // one.
         self.clear_cache().await?;
         let params = json!({
             "transfers": on_wire(transfers),
@@ -197,8 +199,9 @@ fn on_wire(transfers: &[Transfer]) -> Vec<Value> {
     transfers.iter().map(one).collect()
 }
 
-/// The wallet keeps the order, and does not repeat the amounts. It splits an integrated address into
-/// the plain one and encrypted data.
+/// Describes the first difference between the requested and the built transfers. The wallet keeps
+/// their order, does not echo the amounts, and splits an integrated address into the plain address
+/// and encrypted data.
 fn first_difference(
     asked: &[Transfer],
     built: &[BuiltTransfer],
@@ -231,7 +234,7 @@ struct BuildAnswer {
     source: String,
     nonce: u64,
     fee: u64,
-    /// Wallets for transactions of the first version give none.
+    /// Absent in wallets that build transactions of the first version.
     fee_limit: Option<u64>,
     reference: Reference,
     data: BuiltData,

@@ -4,24 +4,23 @@ use raftpool_pow::WORK_SIZE;
 
 use crate::hash::Hash;
 
-/// The 112 bytes that are hashed (the chain's `MinerWork`). All numbers are big-endian on the wire.
+/// The 112-byte proof-of-work input (the chain's `MinerWork`). Integers are big-endian on the wire.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MinerWork {
-    /// Stands for version, height, tips and transactions of the header.
+    /// Hash of the header's version, height, tips and transactions.
     pub work_hash: [u8; 32],
-    /// Milliseconds since the Unix epoch. Daemons refuse more than 2000 ms ahead of their clock,
-    /// and less than any parent block.
+    /// Milliseconds since the Unix epoch. Daemons reject a timestamp that is more than 2000 ms
+    /// ahead of their clock or earlier than that of any parent block.
     pub timestamp_ms: u64,
-    /// The miner's counter.
     pub nonce: u64,
-    /// Free bytes that make the works of two connections differ.
+    /// Arbitrary bytes that make each connection's work unique.
     pub extra_nonce: [u8; 32],
-    /// Whom the block pays: a compressed Ristretto public key.
+    /// Compressed Ristretto public key that receives the block reward.
     pub miner_key: [u8; 32],
 }
 
 impl MinerWork {
-    /// The wire form.
+    /// Encodes the work in wire format.
     pub fn to_bytes(&self) -> [u8; WORK_SIZE] {
         let mut bytes = [0; WORK_SIZE];
         bytes[..32].copy_from_slice(&self.work_hash);
@@ -32,7 +31,7 @@ impl MinerWork {
         bytes
     }
 
-    /// Reads the wire form; every 112 bytes are a work.
+    /// Decodes the wire format. Any 112 bytes are valid.
     pub fn from_bytes(bytes: &[u8; WORK_SIZE]) -> Self {
         Self {
             work_hash: array(bytes, 0),
@@ -43,7 +42,8 @@ impl MinerWork {
         }
     }
 
-    /// The block's identity on the chain: BLAKE3 of the 112 bytes. This is not the proof-of-work hash.
+    /// Returns the block's ID on the chain, the BLAKE3 hash of the 112 bytes. This is not the
+    /// proof-of-work hash.
     pub fn block_hash(&self) -> Hash {
         Hash::of(&self.to_bytes())
     }

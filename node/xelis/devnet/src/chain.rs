@@ -1,8 +1,9 @@
-//! The simulated chain: blocks, their order, accounts and waiting transactions.
+//! The simulated chain: blocks, their order, accounts and pending transactions.
 //!
-//! [`Chain`] is plain data changed by plain calls: no tasks, no locks, no I/O. Whoever owns it
-//! drains [`Chain::take_events`] after each change. It can be cloned, which is how a daemon is cut
-//! off from the others. Proof of work is hashed by the caller, so that nobody waits for it here.
+//! [`Chain`] is a plain data structure without tasks, locks or I/O. Its owner drains
+//! [`Chain::take_events`] after each change. Cloning it simulates a daemon that is partitioned from
+//! the others. The caller computes proof-of-work hashes, so that hashing does not block access to
+//! the chain.
 
 mod accept;
 mod accounts;
@@ -47,40 +48,38 @@ use crate::{
     transaction::Transaction,
 };
 
-/// Key that receives the developers' share and the first block.
+/// Key that receives the developers' share and the genesis block's reward.
 pub const DEV_KEY: [u8; 32] = [
     0x64, 0x23, 0xb4, 0x90, 0x8e, 0x5b, 0xd3, 0x22, 0x41, 0xe3, 0x44, 0x3f, 0xcc, 0xfb, 0x7b, 0xab,
     0x86, 0xa8, 0x99, 0xa8, 0xcc, 0xa1, 0x2b, 0x3f, 0xed, 0xf2, 0x55, 0x63, 0x4d, 0x15, 0x6d, 0x66,
 ];
 
-/// Most tips a block may have.
+/// Maximum number of tips per block.
 pub const MAX_TIPS: usize = 3;
 
-/// What does not change while a network lives, except by the control interface.
+/// Network parameters. Only the control interface changes them at runtime.
 #[derive(Clone)]
 pub struct Rules {
-    /// Network of the addresses.
+    /// Network used to encode addresses.
     pub network: Network,
-    /// Proof of work.
+    /// Proof-of-work algorithm.
     pub algorithm: Algorithm,
-    /// Difficulty of the next blocks.
+    /// Determines the difficulty of new blocks.
     pub difficulty: DifficultyRule,
-    /// Aim of the retarget, in milliseconds.
+    /// Target block time for difficulty adjustment.
     pub block_time_ms: u64,
-    /// Heights after which a block is stable.
+    /// Depth in heights at which a block becomes stable.
     pub stable_depth: u64,
-    /// How far behind the best tip another tip is still merged, in heights.
+    /// Maximum distance below the best tip at which another tip is still merged, in heights.
     pub merge_depth: u64,
-    /// Whether transactions that a reorder takes out of the order wait again, as they usually do.
+    /// Whether transactions undone by a reorganization return to the mempool, as they usually do.
     pub returns_to_mempool: bool,
-    /// The lowest base fee per KiB, in atomic units.
+    /// Minimum base fee per KiB.
     pub fee_per_kib_atomic: u64,
-    /// Time source.
     pub clock: Clock,
 }
 
 impl Rules {
-    /// The rules a configuration asks for.
     #[must_use]
     pub fn new(config: &DevnetConfig) -> Self {
         let stable_depth = config.stable_depth.max(1);
@@ -90,7 +89,8 @@ impl Rules {
             difficulty: config.difficulty,
             block_time_ms: config.block_time_ms,
             stable_depth,
-            // A tip at or below the stable height must never be merged: its place is decided.
+            // A tip at or below the stable height must never be merged, because the order there is
+            // final.
             merge_depth: config.merge_depth.min(stable_depth - 1),
             returns_to_mempool: true,
             fee_per_kib_atomic: FEE_PER_KIB_ATOMIC,
@@ -98,7 +98,7 @@ impl Rules {
         }
     }
 
-    /// Block version that belongs to the proof of work.
+    /// Returns the block version that corresponds to the proof-of-work algorithm.
     #[must_use]
     pub fn block_version(&self) -> u8 {
         match self.algorithm {
@@ -109,65 +109,60 @@ impl Rules {
     }
 }
 
-/// A block in the graph, ordered or not.
+/// A block in the DAG, ordered or not.
 #[derive(Debug, Clone)]
 pub struct Block {
-    /// Identity.
     pub hash: Hash,
-    /// As submitted.
     pub header: BlockHeader,
-    /// Difficulty it had to meet.
+    /// Difficulty that the block had to meet.
     pub difficulty: u128,
-    /// Difficulty of the block and everything before it.
+    /// Total difficulty of the block and its ancestors.
     pub cumulative_difficulty: u128,
-    /// What its transactions pay for each KiB at least, in atomic units.
+    /// Base fee per KiB for the block's transactions.
     pub fee_per_kib_atomic: u64,
-    /// The moving average of block sizes, this one included.
+    /// Moving average of block sizes, including this block.
     pub average_bytes: u64,
 }
 
-/// A transaction where it is executed.
+/// A transaction executed in a block.
 #[derive(Debug, Clone, Copy)]
 pub struct Execution {
-    /// The transaction.
     pub hash: Hash,
-    /// What the chain took of its fee limit, in atomic units.
+    /// The part of the fee limit that was charged.
     pub fee_paid_atomic: u64,
 }
 
-/// What a block is at its place in the order.
+/// The result of executing a block at its topoheight.
 #[derive(Debug, Clone)]
 pub struct Placed {
-    /// The block.
     pub hash: Hash,
-    /// What it creates here.
+    /// Coins emitted by the block at this topoheight.
     pub reward: Reward,
-    /// All coins that exist after it.
+    /// Total supply after this block.
     pub supply_atomic: u64,
-    /// What its miner gets of the fees and the gas of the transactions executed here.
+    /// The miner's share of the fees and gas of the executed transactions.
     pub fees_atomic: u64,
-    /// What nobody gets of them.
+    /// The burned share of the fees and gas.
     pub burned_atomic: u64,
-    /// All coins that are burned up to here.
+    /// Total burned up to and including this block.
     pub burned_supply_atomic: u64,
-    /// Transactions executed here, in order.
+    /// Transactions executed in this block, in order.
     pub executed: Vec<Execution>,
     touched: Vec<[u8; 32]>,
 }
 
-/// The graph of blocks and everything that follows from it.
+/// The block DAG and all state derived from it.
 #[derive(Clone)]
 pub struct Chain {
-    /// Parameters.
     pub rules: Rules,
-    /// While set, no template carries transactions.
+    /// While set, templates contain no transactions.
     pub execution_is_stalled: bool,
-    /// What fills blocks besides the mempool.
+    /// Simulated traffic that fills blocks in addition to the mempool.
     pub traffic: base_fee::Traffic,
     blocks: HashMap<Hash, Block>,
     by_height: BTreeMap<u64, Vec<Hash>>,
     tips: Vec<Hash>,
-    /// Blocks no template builds on any more, by order of the control interface.
+    /// Blocks that the control interface has excluded as parents of new templates.
     abandoned: HashSet<Hash>,
     order: Vec<Placed>,
     topoheights: HashMap<Hash, u64>,
@@ -177,14 +172,14 @@ pub struct Chain {
     blocks_of_transaction: HashMap<Hash, Vec<Hash>>,
     executed_in: HashMap<Hash, Hash>,
     mempool: Mempool,
-    /// Whether anybody has had a template since the last block.
+    /// Whether a template has been served since the last block.
     has_given_template: bool,
     events: Vec<Event>,
     random: StdRng,
 }
 
 impl Chain {
-    /// A chain of the first block only.
+    /// Creates a chain that contains only the genesis block.
     #[must_use]
     pub fn new(rules: Rules, seed: u64) -> Self {
         let timestamp_ms = (rules.clock)();
@@ -228,25 +223,25 @@ impl Chain {
         }
     }
 
-    /// Milliseconds since the Unix epoch.
+    /// Returns the time in milliseconds since the Unix epoch.
     #[must_use]
     pub fn now_ms(&self) -> u64 {
         (self.rules.clock)()
     }
 
-    /// Height of the best block.
+    /// Returns the height of the best block.
     #[must_use]
     pub fn height(&self) -> u64 {
         self.order.last().map_or(0, |placed| self.height_of(&placed.hash))
     }
 
-    /// Place of the best block in the order.
+    /// Returns the topoheight of the best block.
     #[must_use]
     pub fn topoheight(&self) -> u64 {
         (self.order.len() as u64).saturating_sub(1)
     }
 
-    /// Height below which nothing changes any more.
+    /// Returns the height below which the chain is final.
     #[must_use]
     pub fn stable_height(&self) -> u64 {
         self.order
@@ -254,38 +249,36 @@ impl Chain {
             .map_or(0, |placed| self.height_of(&placed.hash))
     }
 
-    /// Place of the stable block in the order.
     #[must_use]
     pub fn stable_topoheight(&self) -> u64 {
         self.stable_topoheight
     }
 
-    /// Hash of the best block.
+    /// Returns the hash of the best block.
     #[must_use]
     pub fn top_hash(&self) -> Hash {
         self.order.last().map_or(Hash([0; 32]), |placed| placed.hash)
     }
 
-    /// All coins that exist at the top.
+    /// Returns the total supply as of the best block.
     #[must_use]
     pub fn supply_atomic(&self) -> u64 {
         self.order.last().map_or(0, |placed| placed.supply_atomic)
     }
 
-    /// All coins that were burned up to the top.
+    /// Returns the total burned as of the best block.
     #[must_use]
     pub fn burned_supply_atomic(&self) -> u64 {
         let top = self.order.last();
         top.map_or(0, |placed| placed.burned_supply_atomic)
     }
 
-    /// What the next block creates.
     #[must_use]
     pub fn next_reward(&self) -> Reward {
         emission::reward(self.supply_atomic(), self.height() + 1)
     }
 
-    /// The blocks nothing is built on yet, best first.
+    /// Returns the blocks without children, best first.
     #[must_use]
     pub fn tips(&self) -> Vec<Hash> {
         let mut tips = self.tips.clone();
@@ -293,67 +286,65 @@ impl Chain {
         tips
     }
 
-    /// A known block.
     #[must_use]
     pub fn block(&self, hash: &Hash) -> Option<&Block> {
         self.blocks.get(hash)
     }
 
-    /// All known blocks of a height, in order of arrival.
+    /// Returns all known blocks at `height`, in order of arrival.
     #[must_use]
     pub fn blocks_at_height(&self, height: u64) -> &[Hash] {
         self.by_height.get(&height).map_or(&[], Vec::as_slice)
     }
 
-    /// The block at a place of the order.
+    /// Returns the ordered block at `topoheight`.
     #[must_use]
     pub fn placed(&self, topoheight: u64) -> Option<&Placed> {
         self.order.get(usize::try_from(topoheight).ok()?)
     }
 
-    /// Place of a block in the order; none while it is not ordered.
+    /// Returns a block's topoheight, or `None` if it is not ordered.
     #[must_use]
     pub fn topoheight_of(&self, hash: &Hash) -> Option<u64> {
         self.topoheights.get(hash).copied()
     }
 
-    /// The accounts at the top.
+    /// Returns the account state as of the best block.
     #[must_use]
     pub fn accounts(&self) -> &Accounts {
         &self.accounts
     }
 
-    /// An account's balance less what its waiting transactions may spend, in atomic units.
+    /// Returns an account's balance minus the amount reserved by its pending transactions.
     #[must_use]
     pub fn available_atomic(&self, key: &[u8; 32]) -> u64 {
         let balance_atomic = self.accounts.balance_atomic(key);
         balance_atomic.saturating_sub(self.mempool.spent_by_atomic(key))
     }
 
-    /// The waiting transactions.
     #[must_use]
     pub fn mempool(&self) -> &Mempool {
         &self.mempool
     }
 
-    /// A transaction that was ever in a block or waits now.
+    /// Returns a transaction that is pending or was ever included in a block.
     #[must_use]
     pub fn transaction(&self, hash: &Hash) -> Option<&Arc<Transaction>> {
         self.transactions.get(hash)
     }
 
-    /// The block a transaction is executed in.
+    /// Returns the block that executed a transaction.
     #[must_use]
     pub fn executor_of(&self, transaction: &Hash) -> Option<Hash> {
         self.executed_in.get(transaction).copied()
     }
 
-    /// Random source of proofs and extra nonces.
+    /// Returns the random source for proofs and extra nonces.
     pub fn random(&mut self) -> &mut StdRng {
         &mut self.random
     }
 
-    /// What happened since the last call.
+    /// Drains the events emitted since the last call.
     pub fn take_events(&mut self) -> Vec<Event> {
         std::mem::take(&mut self.events)
     }

@@ -1,6 +1,7 @@
-//! What a simulated network is started with.
+//! Configuration of a simulated network.
 //!
-//! Nothing here reads the environment: the clock and the seed of all randomness come with it.
+//! The network does not read its environment. The clock and the random seed are part of the
+//! configuration.
 
 use std::{net::IpAddr, net::Ipv4Addr, path::PathBuf, sync::Arc};
 
@@ -9,85 +10,82 @@ use raftpool_pow::Algorithm;
 
 use crate::dialect::Dialect;
 
-/// Milliseconds since the Unix epoch, as the caller sees them.
+/// Returns the caller's time in milliseconds since the Unix epoch.
 pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
 
-/// How the network difficulty of the next block is found.
+/// Determines the network difficulty of the next block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DifficultyRule {
-    /// Always the same, until a control call changes it.
+    /// Constant, unless a control call changes it.
     Fixed(u128),
-    /// Moves by at most a tenth per block toward one block per `block_time_ms`.
+    /// Adjusts by at most 10% per block, toward one block per `block_time_ms`.
     Retarget {
-        /// Difficulty of the first blocks.
         start: u128,
-        /// Never goes below this.
         minimum: u128,
     },
 }
 
-/// Where the servers listen. Port 0 asks the system for a free port.
+/// Listen addresses of the servers. Port 0 selects a free port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Listen {
     /// Interface of every listener.
     pub host: IpAddr,
-    /// Port of the first daemon; the others follow it unless it is 0.
+    /// Port of the first daemon. Further daemons use consecutive ports, unless it is 0.
     pub daemon_port: u16,
-    /// Port of the first wallet; the others follow it unless it is 0.
+    /// Port of the first wallet. Further wallets use consecutive ports, unless it is 0.
     pub wallet_port: u16,
-    /// Port of the control listener.
     pub control_port: u16,
 }
 
-/// Everything a simulated network is made of.
+/// Configuration of a simulated network.
 #[derive(Clone)]
 pub struct DevnetConfig {
-    /// Network the addresses belong to; the chain itself is private in any case.
+    /// Network used to encode addresses. The chain itself is always private.
     pub network: Network,
-    /// Proof of work of every block.
+    /// Proof-of-work algorithm of all blocks.
     pub algorithm: Algorithm,
-    /// Difficulty of the blocks.
     pub difficulty: DifficultyRule,
-    /// Block time the network aims at, in milliseconds; reported to clients and used by the retarget.
+    /// Target block time. It is reported to clients and used for difficulty adjustment.
     pub block_time_ms: u64,
-    /// Heights after which a block is stable (24 on the real network).
+    /// Depth in heights at which a block becomes stable (24 on the real network).
     pub stable_depth: u64,
-    /// How many heights behind the best tip another tip may be and still be merged by a template.
+    /// Maximum distance below the best tip at which a template still merges another tip, in
+    /// heights.
     pub merge_depth: u64,
     /// Number of daemons that share the chain.
     pub daemons: usize,
-    /// Number of wallets of the same key, each with its own cache.
+    /// Number of wallets. They share one key, but each has its own cache.
     pub wallets: usize,
-    /// Peers that `p2p_status` reports; none when peer-to-peer is off and the call is an error.
+    /// Peer count reported by `p2p_status`. With `None`, peer-to-peer is disabled and the call
+    /// fails.
     pub p2p_peers: Option<u64>,
-    /// How all daemons and wallets word their answers.
+    /// Response dialect of all daemons and wallets.
     pub dialect: Dialect,
-    /// Produce a block of a foreign miner every so many milliseconds; none when absent.
+    /// Interval at which a foreign miner produces blocks. `None` disables it.
     pub auto_mine_every_ms: Option<u64>,
-    /// How far the clock of that miner is ahead, in milliseconds.
+    /// How far that miner's clock is ahead.
     pub auto_mine_ahead_ms: u64,
-    /// Least time between two getwork jobs of one connection, in milliseconds.
+    /// Minimum interval between getwork jobs on one connection.
     pub getwork_rate_limit_ms: u64,
-    /// The wallet's key is derived from this text.
+    /// Seed from which the wallet's key is derived.
     pub wallet_seed: String,
-    /// User name of the wallet's Basic authentication.
+    /// User name for the wallet's Basic authentication.
     pub wallet_username: String,
-    /// Password of the wallet's Basic authentication.
+    /// Password for the wallet's Basic authentication.
     pub wallet_password: String,
-    /// Listeners.
     pub listen: Listen,
-    /// File the state is kept in; in memory only when absent.
+    /// File that persists the state. With `None`, the state is kept in memory only.
     pub state_file: Option<PathBuf>,
-    /// Time source.
     pub clock: Clock,
-    /// Seed of proofs, extra nonces and foreign miners.
+    /// Seed for proofs, extra nonces and foreign miners.
     pub seed: u64,
 }
 
 impl DevnetConfig {
-    /// A network as the official daemon starts it, on free loopback ports, with one daemon and one wallet.
+    /// Creates a configuration with the official daemon's defaults, one daemon and one wallet, on
+    /// free loopback ports.
     ///
-    /// Difficulty is 10, the block time 5 seconds and a block stable after 24 heights.
+    /// The difficulty is 10, the block time is 5 seconds, and a block is stable after 24 heights.
     #[must_use]
     pub fn new(clock: Clock, seed: u64) -> Self {
         Self {

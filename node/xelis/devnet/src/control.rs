@@ -1,4 +1,4 @@
-//! The control interface: what tests do to the network, in the process or over HTTP.
+//! The control interface, through which tests manipulate the network in process or over HTTP.
 
 mod conditions;
 mod http;
@@ -24,96 +24,80 @@ use crate::{
     wallet::Wallet,
 };
 
-/// A control call that could not be carried out.
+/// A failed control call.
 #[derive(Debug, thiserror::Error)]
 pub enum ControlError {
-    /// The chain does not allow it.
+    /// The chain rejected the manipulation.
     #[error(transparent)]
     Chain(#[from] ManipulationError),
-    /// A server could not be started again.
+    /// A server could not be restarted.
     #[error(transparent)]
     Devnet(#[from] DevnetError),
-    /// No such daemon.
     #[error("daemon {index} does not exist: there are {count}, numbered from 0")]
     NoDaemon {
-        /// Asked for.
         index: usize,
-        /// How many there are.
         count: usize,
     },
-    /// No such wallet.
     #[error("wallet {index} does not exist: there are {count}, numbered from 0")]
     NoWallet {
-        /// Asked for.
         index: usize,
-        /// How many there are.
         count: usize,
     },
-    /// The address is not of this network.
     #[error("`{text}` is not a valid address on this network")]
     Address {
-        /// As given.
         text: String,
-        /// What is wrong with it.
         #[source]
         source: AddressError,
     },
 }
 
-/// The network at one moment: what really happened, for tests to compare with.
+/// A snapshot of the network, which tests use as ground truth.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NetworkState {
     /// Height of the best block.
     pub height: u64,
     /// Topoheight of the best block.
     pub topoheight: u64,
-    /// Stable height.
     pub stable_height: u64,
-    /// Stable topoheight.
     pub stable_topoheight: u64,
     /// Hash of the best block.
     pub top_hash: Hash,
-    /// All coins, in atomic units.
+    /// Total supply.
     pub supply_atomic: u64,
-    /// What the next block asks for each KiB of a transaction, in atomic units.
+    /// The next block's base fee per KiB.
     pub base_fee_atomic: u64,
-    /// Executed transactions in the order of execution.
+    /// Executed transactions, in execution order.
     pub executed: Vec<ExecutedTransaction>,
-    /// Waiting transactions.
     pub mempool: Vec<Hash>,
-    /// All accounts.
     pub accounts: Vec<AccountState>,
-    /// All daemons.
     pub daemons: Vec<DaemonState>,
-    /// Ordered faults that have not struck yet.
+    /// Injected faults that have not been triggered yet.
     pub faults: Vec<Fault>,
 }
 
-/// An account at one moment.
+/// A snapshot of an account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccountState {
-    /// Its address.
     pub address: String,
-    /// Next nonce at the top.
+    /// The account's next nonce.
     pub nonce: u64,
-    /// Balance at the top, in atomic units.
+    /// Balance as of the best block.
     pub balance_atomic: u64,
-    /// Balance at the stable topoheight, in atomic units.
+    /// Balance at the stable topoheight.
     pub stable_balance_atomic: u64,
 }
 
-/// A daemon at one moment.
+/// A snapshot of a daemon.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DaemonState {
-    /// Whether it listens.
+    /// Whether the daemon is listening.
     pub is_running: bool,
-    /// Whether it has the shared chain.
+    /// Whether the daemon follows the shared chain.
     pub is_synced: bool,
-    /// Topoheight of the chain it has.
+    /// Topoheight of the daemon's chain.
     pub topoheight: u64,
-    /// Its peers; none when peer-to-peer is off.
+    /// Peer count, or `None` if peer-to-peer is disabled.
     pub peers: Option<u64>,
-    /// How it words its answers.
     pub dialect: Dialect,
 }
 
@@ -128,28 +112,28 @@ impl Control {
         Self { network }
     }
 
-    /// Address of the wallet.
     #[must_use]
     pub fn wallet_address(&self) -> String {
         self.text(&wallet_key(&self.network.config.wallet_seed))
     }
 
-    /// Address of the foreign miner.
+    /// Returns the address of the foreign miner.
     #[must_use]
     pub fn foreign_address(&self) -> String {
         self.text(&self.network.foreign_miner)
     }
 
-    /// A valid address of this network that belongs to nobody else, the same for the same text.
+    /// Derives a valid, otherwise unused address on this network from `seed`.
     #[must_use]
     pub fn address_of(&self, seed: &str) -> String {
         self.text(&wallet_key(seed))
     }
 
-    /// Produces blocks with the waiting transactions; mined by the foreign miner unless told otherwise.
+    /// Produces blocks with the pending transactions. `miner` defaults to the foreign miner.
     ///
     /// # Errors
-    /// When the address is bad or the clock makes blocks impossible.
+    ///
+    /// Fails if the address is invalid or the clock does not allow a valid timestamp.
     pub fn produce_blocks(
         &self,
         count: u64,
@@ -158,7 +142,7 @@ impl Control {
         self.produce(count, miner, false, 0, None)
     }
 
-    /// With `daemon`, the blocks have that daemon's tips and transactions.
+    /// With `daemon`, the blocks use that daemon's tips and transactions.
     fn produce(
         &self,
         count: u64,
@@ -180,43 +164,33 @@ impl Control {
         })
     }
 
-    /// Produces a block beside the best one; the next block merges it.
-    ///
-    /// # Errors
-    /// When the address is bad.
+    /// Produces a sibling of the best block, which the next block merges.
     pub fn produce_side_block(&self, miner: Option<&str>) -> Result<Hash, ControlError> {
         let miner_key = self.miner(miner)?;
         Ok(self.chain(|chain| chain.produce_beside_top(miner_key))?)
     }
 
-    /// Removes the last blocks of the order.
-    ///
-    /// # Errors
-    /// When there are not so many.
+    /// Removes the last `count` ordered blocks.
     pub fn rewind(&self, count: u64, return_to_mempool: bool) -> Result<(), ControlError> {
         Ok(self.chain(|chain| chain.rewind(count, return_to_mempool))?)
     }
 
-    /// Lets another branch overtake a block for good.
+    /// Permanently orphans a block by building a branch that overtakes it.
     ///
     /// # Errors
-    /// When the block is unknown or stable.
+    ///
+    /// Fails if the block is unknown or stable.
     pub fn orphan(&self, hash: Hash) -> Result<Vec<Hash>, ControlError> {
         Ok(self.chain(|chain| chain.orphan(hash, self.network.foreign_miner))?)
     }
 
-    /// Puts a longer branch before the last `depth` heights and merges both.
-    ///
-    /// # Errors
-    /// When `depth` is too large.
+    /// Builds a longer branch that is ordered before the last `depth` heights, and merges the two.
     pub fn reorder(&self, depth: u64) -> Result<Vec<Hash>, ControlError> {
         Ok(self.chain(|chain| chain.reorder(depth, self.network.foreign_miner))?)
     }
 
-    /// Cuts a daemon off with a frozen chain of its own, or connects it again. Breaks its connections.
-    ///
-    /// # Errors
-    /// When there is no such daemon or it cannot listen again.
+    /// Partitions a daemon with a frozen copy of the chain, or reconnects it. Closes its client
+    /// connections.
     pub async fn set_synced(&self, daemon: usize, is_synced: bool) -> Result<(), ControlError> {
         let service = Arc::clone(&self.daemon(daemon)?.service);
         if is_synced {
@@ -233,10 +207,8 @@ impl Control {
         Ok(())
     }
 
-    /// Stops a daemon: its port refuses connections, and it loses the transactions that no peer has.
-    ///
-    /// # Errors
-    /// When there is no such daemon.
+    /// Stops a daemon. Its port refuses connections, and it loses the transactions that no peer
+    /// has.
     pub async fn stop_daemon(&self, daemon: usize) -> Result<(), ControlError> {
         let daemon = self.daemon(daemon)?;
         self.disconnect_clients(daemon).await;
@@ -252,10 +224,7 @@ impl Control {
         daemon.stop().await;
     }
 
-    /// Starts a stopped daemon on its old port.
-    ///
-    /// # Errors
-    /// When there is no such daemon or its port is taken.
+    /// Restarts a stopped daemon on the same port.
     pub async fn start_daemon(&self, daemon: usize) -> Result<(), ControlError> {
         let daemon = self.daemon(daemon)?;
         daemon.start().await?;
@@ -263,38 +232,29 @@ impl Control {
         Ok(())
     }
 
-    /// Stops a wallet; it forgets what it built.
-    ///
-    /// # Errors
-    /// When there is no such wallet.
+    /// Stops a wallet and clears its cache of built transactions.
     pub async fn stop_wallet(&self, wallet: usize) -> Result<(), ControlError> {
         let wallet = self.wallet(wallet)?;
         wallet.stop().await;
-        // The memory of a wallet does not outlive its process.
+        // A wallet's cache does not outlive its process.
         wallet.service.clear_cache();
         Ok(())
     }
 
-    /// Starts a stopped wallet on its old port.
-    ///
-    /// # Errors
-    /// When there is no such wallet or its port is taken.
+    /// Restarts a stopped wallet on the same port.
     pub async fn start_wallet(&self, wallet: usize) -> Result<(), ControlError> {
         let wallet = self.wallet(wallet)?;
         wallet.service.check_connection(true);
         Ok(wallet.start().await?)
     }
 
-    /// Makes a wallet say that it has lost its daemon, or found it again.
-    ///
-    /// # Errors
-    /// When there is no such wallet.
+    /// Sets whether a wallet reports that it is connected to its daemon.
     pub fn set_wallet_online(&self, wallet: usize, is_online: bool) -> Result<(), ControlError> {
         self.wallet(wallet)?.service.set_online(is_online);
         Ok(())
     }
 
-    /// Lets every pending transaction expire on the whole network; returns how many it had.
+    /// Expires all pending transactions on the whole network, and returns their number.
     pub fn drop_mempool(&self) -> usize {
         for daemon in &self.network.daemons {
             daemon.service.drop_unannounced();
@@ -302,21 +262,18 @@ impl Control {
         self.chain(Chain::drop_mempool)
     }
 
-    /// Says whether transactions that a reorder or an orphan takes out of the order wait again
-    /// (they do at first) or are forgotten.
+    /// Sets whether transactions reverted by a reorder or an orphan return to the mempool (the
+    /// default) or are dropped.
     pub fn return_to_mempool(&self, is_returned: bool) {
         self.chain(|chain| chain.rules.returns_to_mempool = is_returned);
     }
 
-    /// Keeps transactions out of templates and produced blocks, or lets them in again.
+    /// Sets whether transactions are excluded from templates and produced blocks.
     pub fn stall_execution(&self, is_stalled: bool) {
         self.chain(|chain| chain.execution_is_stalled = is_stalled);
     }
 
-    /// Spends the wallet's next nonce with a payment nobody asked for, and mines it.
-    ///
-    /// # Errors
-    /// When the wallet cannot pay.
+    /// Spends the wallet's next nonce on a payment that the pool did not request, and mines it.
     pub fn foreign_spend(&self, amount_atomic: u64) -> Result<Hash, ControlError> {
         let source = wallet_key(&self.network.config.wallet_seed);
         let payment = Payment::plain(wallet_key("foreign payee"), amount_atomic);
@@ -328,24 +285,24 @@ impl Control {
         })
     }
 
-    /// Orders a fault.
+    /// Injects a fault.
     pub fn fault(&self, fault: Fault) {
         self.network.faults.add(fault);
     }
 
-    /// Forgets the faults that have not struck yet.
+    /// Removes the faults that have not been triggered yet.
     pub fn clear_faults(&self) {
         self.network.faults.clear();
     }
 
-    /// Produces a foreign block at an interval, or stops doing so. The clock of its miner is
-    /// `ahead_ms` ahead.
+    /// Starts or stops producing foreign blocks at an interval. The miner's clock is ahead by
+    /// `ahead_ms`.
     pub fn auto_mine(&self, every_ms: Option<u64>, ahead_ms: u64) {
         let mining = every_ms.map(|every_ms| AutoMining { every_ms, ahead_ms });
         self.network.auto_mining.send_replace(mining);
     }
 
-    /// Sets the difficulty of the next blocks to a fixed value.
+    /// Sets a fixed difficulty for new blocks.
     pub fn set_difficulty(&self, difficulty: u128) {
         self.chain(|chain| {
             chain.rules.difficulty = DifficultyRule::Fixed(difficulty.max(1));
@@ -353,7 +310,7 @@ impl Control {
         });
     }
 
-    /// Everything tests compare with.
+    /// Returns a snapshot of the network.
     #[must_use]
     pub fn state(&self) -> NetworkState {
         let daemons = self.network.daemons.iter().map(|daemon| DaemonState {

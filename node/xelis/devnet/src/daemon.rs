@@ -1,4 +1,4 @@
-//! One simulated daemon: its view of the chain and the methods it answers.
+//! A simulated daemon: its view of the chain and its RPC methods.
 
 mod accounts;
 mod blocks;
@@ -31,18 +31,18 @@ use crate::{
     view::View,
 };
 
-/// A daemon among several that share a chain.
+/// One of several daemons that share a chain.
 pub(crate) struct Daemon {
     interface: Interface,
     network: Network,
-    /// None while peer-to-peer is off.
+    /// Peer count, or `None` if peer-to-peer is disabled.
     peers: Mutex<Option<u64>>,
     getwork_rate_limit_ms: u64,
-    /// The chain all synced daemons have.
+    /// The chain shared by all synced daemons.
     shared: Arc<View>,
-    /// The chain this one has: the shared one, or its own while it is cut off.
+    /// This daemon's chain: the shared one, or its own while it is partitioned.
     current: Mutex<Arc<View>>,
-    /// Never locked before the chain.
+    /// Must not be locked before the chain.
     unannounced: Mutex<Unannounced>,
     is_running: AtomicBool,
     jobs: Mutex<VecDeque<(Hash, BlockHeader)>>,
@@ -65,7 +65,7 @@ impl Daemon {
         })
     }
 
-    /// The chain this daemon has at the moment.
+    /// Returns this daemon's current chain.
     pub(crate) fn view(&self) -> Arc<View> {
         Arc::clone(&self.current.lock())
     }
@@ -90,12 +90,12 @@ impl Daemon {
         Arc::ptr_eq(&self.current.lock(), &self.shared)
     }
 
-    /// Cuts the daemon off with a chain of its own.
+    /// Partitions the daemon, giving it a chain of its own.
     pub(crate) fn cut_off(&self, own: Arc<View>) {
         *self.current.lock() = own;
     }
 
-    /// Gives the daemon the shared chain again, and the shared chain what it alone had.
+    /// Returns the daemon to the shared chain, and merges its own blocks and transactions into it.
     pub(crate) fn reconnect(&self) {
         let own = std::mem::replace(&mut *self.current.lock(), Arc::clone(&self.shared));
         if Arc::ptr_eq(&own, &self.shared) {
@@ -109,12 +109,13 @@ impl Daemon {
         });
     }
 
-    /// Forgets the transactions that no peer has.
+    /// Drops the transactions that no peer has.
     pub(crate) fn drop_unannounced(&self) {
         *self.unannounced.lock() = Unannounced::default();
     }
 
-    /// A mempool does not outlive its process, but a daemon fetches back whatever its peers have.
+    /// Simulates the loss of the mempool on restart. Transactions that peers have are kept, because
+    /// a daemon would fetch them again.
     pub(crate) fn lose_mempool(&self) {
         self.drop_unannounced();
         if !self.is_synced() {
@@ -128,7 +129,7 @@ impl Daemon {
         view.with(|chain| chain.with_unannounced(&mut self.unannounced.lock(), action))
     }
 
-    /// Checks the work of a block off the network threads and hands it to the chain.
+    /// Hashes a block on a blocking thread and adds it to the chain.
     async fn submit_header(&self, header: BlockHeader) -> Result<Hash, RpcError> {
         let algorithm = self.with_chain(|chain| chain.rules.algorithm);
         let hasher = Arc::clone(&self.hasher);
@@ -136,7 +137,7 @@ impl Daemon {
         let pow_hash = tokio::task::spawn_blocking(move || hasher.lock().hash(algorithm, &work))
             .await
             .map_err(RpcError::internal)?
-            // A work without a hash meets no target.
+            // Work that cannot be hashed meets no target.
             .unwrap_or([0xff; 32]);
         Ok(self.with_chain(|chain| chain.add_block(header, Proof::Hash(pow_hash)))?)
     }
@@ -169,5 +170,6 @@ impl Service for Daemon {
     }
 }
 
-/// What a group of methods makes of a call: nothing when the method is not in the group.
+/// The result of dispatching a call to a group of methods. `None` means that the method is not in
+/// the group.
 type Called = Result<Option<Value>, RpcError>;

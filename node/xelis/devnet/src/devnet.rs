@@ -1,4 +1,4 @@
-//! The running network: its servers, its background work and how it ends.
+//! The running network: its servers, background tasks and shutdown.
 
 use std::{io, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
@@ -24,30 +24,26 @@ use crate::{
     wallet::{self, Wallet},
 };
 
-/// Least time between two writes of the state file.
+/// Minimum interval between writes of the state file.
 const SAVE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The network cannot be started.
 #[derive(Debug, thiserror::Error)]
 pub enum DevnetError {
-    /// The state file is unusable.
     #[error(transparent)]
     State(#[from] StateFileError),
-    /// A listener cannot be opened.
     #[error("cannot listen on {address}")]
     Listen {
-        /// Where.
         address: SocketAddr,
-        /// The system's reason.
         #[source]
         source: io::Error,
     },
-    /// The configuration asks for no daemon or no wallet.
+    /// The configuration has no daemon or no wallet.
     #[error("a network needs at least one daemon and one wallet")]
     Empty,
 }
 
-/// Everything the servers and the control interface share.
+/// State shared by the servers and the control interface.
 pub(crate) struct Network {
     pub(crate) config: DevnetConfig,
     pub(crate) shared: Arc<View>,
@@ -55,24 +51,25 @@ pub(crate) struct Network {
     pub(crate) daemons: Vec<Hosted<Daemon>>,
     pub(crate) wallets: Vec<Hosted<Wallet>>,
     pub(crate) faults: Arc<Faults>,
-    /// Foreign blocks; none while there are none.
+    /// Settings for automatic foreign blocks, or `None` if they are disabled.
     pub(crate) auto_mining: watch::Sender<Option<AutoMining>>,
     pub(crate) foreign_miner: [u8; 32],
     starts: u64,
-    /// A background save that outlives its aborted task must not replace a newer state.
+    /// Serializes saves, so that a background save that outlives its aborted task cannot overwrite
+    /// a newer state.
     saving: Mutex<()>,
 }
 
-/// How foreign blocks come by themselves.
+/// Settings for producing foreign blocks automatically.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct AutoMining {
-    /// Time between two of them, in milliseconds.
+    /// Interval between blocks.
     pub(crate) every_ms: u64,
-    /// How far their miner's clock is ahead, in milliseconds.
+    /// How far the miner's clock is ahead.
     pub(crate) ahead_ms: u64,
 }
 
-/// A daemon or wallet with its server, which may be stopped for a while.
+/// A daemon or wallet with its server, which can be stopped and restarted.
 pub(crate) struct Hosted<T> {
     pub(crate) service: Arc<T>,
     router: Router,
@@ -82,7 +79,7 @@ pub(crate) struct Hosted<T> {
     reservation: Mutex<Option<TcpSocket>>,
 }
 
-/// A running simulated network; it ends when this is shut down or dropped.
+/// A running simulated network. It stops when it is shut down or dropped.
 pub struct Devnet {
     network: Arc<Network>,
     control_server: Server,
@@ -94,7 +91,8 @@ impl Devnet {
     /// Starts a network.
     ///
     /// # Errors
-    /// When the state file is unusable or a port is taken.
+    ///
+    /// Fails if the state file is unusable or a port is in use.
     pub async fn start(config: DevnetConfig) -> Result<Self, DevnetError> {
         if config.daemons == 0 || config.wallets == 0 {
             return Err(DevnetError::Empty);
@@ -140,63 +138,63 @@ impl Devnet {
         Ok(Self { network, control_server, tasks, state_error })
     }
 
-    /// The control interface.
     #[must_use]
     pub fn control(&self) -> Control {
         Control::new(Arc::clone(&self.network))
     }
 
-    /// HTTP address of the first daemon, without a path.
+    /// Returns the first daemon's HTTP URL, without a path.
     #[must_use]
     pub fn daemon_url(&self) -> String {
         url("http", self.network.daemons[0].address)
     }
 
-    /// HTTP addresses of all daemons.
+    /// Returns the HTTP URLs of all daemons.
     #[must_use]
     pub fn daemon_urls(&self) -> Vec<String> {
         self.network.daemons.iter().map(|daemon| url("http", daemon.address)).collect()
     }
 
-    /// WebSocket address of the first daemon, without a path.
+    /// Returns the first daemon's WebSocket URL, without a path.
     #[must_use]
     pub fn daemon_ws_url(&self) -> String {
         url("ws", self.network.daemons[0].address)
     }
 
-    /// WebSocket addresses of all daemons.
+    /// Returns the WebSocket URLs of all daemons.
     #[must_use]
     pub fn daemon_ws_urls(&self) -> Vec<String> {
         self.network.daemons.iter().map(|daemon| url("ws", daemon.address)).collect()
     }
 
-    /// HTTP address of the first wallet, without a path.
+    /// Returns the first wallet's HTTP URL, without a path.
     #[must_use]
     pub fn wallet_url(&self) -> String {
         url("http", self.network.wallets[0].address)
     }
 
-    /// HTTP addresses of all wallets.
+    /// Returns the HTTP URLs of all wallets.
     #[must_use]
     pub fn wallet_urls(&self) -> Vec<String> {
         let wallets = self.network.wallets.iter();
         wallets.map(|wallet| url("http", wallet.address)).collect()
     }
 
-    /// HTTP address of the control interface, without a path.
+    /// Returns the control interface's HTTP URL, without a path.
     #[must_use]
     pub fn control_url(&self) -> String {
         url("http", self.control_server.address())
     }
 
-    /// Stops every server and writes the state file.
+    /// Stops all servers and writes the state file.
     ///
     /// # Errors
-    /// When the state file could not be written, now or before.
+    ///
+    /// Fails if this write or the last background write of the state file failed.
     pub async fn shutdown(mut self) -> Result<(), StateFileError> {
         for task in self.tasks.drain(..) {
             task.abort();
-            // An aborted task ends with an error that says only that.
+            // Ignore the cancellation error of the aborted task.
             let _ = task.await;
         }
         for daemon in &self.network.daemons {
@@ -245,7 +243,7 @@ impl<T> Hosted<T> {
         })
     }
 
-    /// Listens again on the port it had.
+    /// Restarts the server on the same port.
     pub(crate) async fn start(&self) -> Result<(), DevnetError> {
         let mut server = self.server.lock().await;
         if server.is_none() {
@@ -258,7 +256,7 @@ impl<T> Hosted<T> {
     pub(crate) async fn stop(&self) {
         if let Some(server) = self.server.lock().await.take() {
             server.stop().await;
-            // If the port is taken already, the next start reports it.
+            // If the port is already in use, the next start reports it.
             *self.reservation.lock() = reserve(self.address).ok();
         }
     }
@@ -320,7 +318,7 @@ fn url(scheme: &str, address: SocketAddr) -> String {
     format!("{scheme}://{address}")
 }
 
-/// Produces blocks of a foreign miner at the interval that is set.
+/// Produces foreign blocks at the configured interval.
 async fn auto_mine(network: Arc<Network>) {
     let mut wanted = network.auto_mining.subscribe();
     loop {

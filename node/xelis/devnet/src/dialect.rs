@@ -1,7 +1,7 @@
-//! The words in which daemons and wallets answer.
+//! Variations in the wording of daemon and wallet responses.
 //!
-//! What they refuse and when does not depend on them, only what they say. Texts differ between
-//! releases and kinds get lost, so a client must be right whatever it reads here.
+//! The dialect changes only how errors are worded, not which requests fail. Messages differ between
+//! releases and error kinds can be lost, so clients must be correct under every dialect.
 
 use std::{fmt, str::FromStr};
 
@@ -9,39 +9,39 @@ use serde::{Deserialize, Serialize};
 
 use crate::rpc::{DOMAIN, RpcError, UNSPECIFIED};
 
-/// What stands in place of every error text in other words: nothing that a client could look for.
+/// Replaces every error message in the `other-words` dialect. It contains nothing that a client
+/// could match on.
 const OTHER_TEXT: &str = "Declined";
 
-/// Kinds of the chain and the wallet that keep their names in other words: those that say that what
-/// was asked for is so already.
+/// Chain and wallet error kinds that the `other-words` dialect preserves. They report that the
+/// submitted item is already known.
 const PROMISED_KINDS: [&str; 3] =
     ["ALREADY_IN_CHAIN", "TX_ALREADY_IN_BLOCKCHAIN", "TX_ALREADY_IN_MEMPOOL"];
 
-/// How daemons and wallets word their answers.
+/// The wording of daemon and wallet responses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum Dialect {
-    /// As release 1.23.0.
+    /// Release 1.23.0.
     #[default]
     #[serde(rename = "1.23")]
     V1_23,
-    /// As what was developed after it, in July 2026.
+    /// The development version after 1.23.0, as of July 2026.
     #[serde(rename = "after-1.23")]
     After1_23,
-    /// As that, with every error text replaced, and every kind lost that nobody promised.
+    /// Like `After1_23`, but replaces every error message and drops every error kind that is not
+    /// guaranteed.
     #[serde(rename = "other-words")]
     OtherWords,
 }
 
-/// There is no dialect of this name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("unknown dialect `{0}`: expected 1.23, after-1.23 or other-words")]
 pub struct UnknownDialect(String);
 
 impl Dialect {
-    /// All of them.
     pub const ALL: [Self; 3] = [Self::V1_23, Self::After1_23, Self::OtherWords];
 
-    /// Its name, as options and the control interface take it.
+    /// Returns the name used in options and the control interface.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -51,7 +51,7 @@ impl Dialect {
         }
     }
 
-    /// What daemon and wallet say they are.
+    /// Returns the version that daemons and wallets report.
     pub(crate) fn version(self) -> &'static str {
         match self {
             Self::V1_23 => "1.23.0-8a75b219",
@@ -60,7 +60,7 @@ impl Dialect {
         }
     }
 
-    /// The answer about the executor of a transaction that is not executed.
+    /// Returns the error for an executor lookup of an unexecuted transaction.
     pub(crate) fn not_executed(self) -> RpcError {
         match self {
             Self::V1_23 => RpcError::not_found_on_disk(),
@@ -70,7 +70,7 @@ impl Dialect {
         }
     }
 
-    /// The error as it is told. Its number stays, and so does what JSON-RPC itself names.
+    /// Rewords an error for this dialect. The code and JSON-RPC's own error kinds are preserved.
     pub(crate) fn word(self, error: RpcError) -> RpcError {
         if self != Self::OtherWords {
             return error;

@@ -1,30 +1,29 @@
-//! How many coins a block creates, and who gets them.
+//! Block rewards and their split between the miner and the developers.
 
-/// Atomic units that will ever exist (18.4 million coins of 10^8 units).
+/// Maximum supply: 18.4 million coins of 10^8 atomic units each.
 pub const MAXIMUM_SUPPLY_ATOMIC: u64 = 1_840_000_000_000_000;
 
-/// Block time the emission is computed for, whatever pace the simulation really has.
+/// Block time that the emission formula assumes, regardless of the simulation's actual pace.
 const EMISSION_BLOCK_TIME_MS: u64 = 5_000;
 const EMISSION_SPEED_FACTOR: u32 = 20;
 const SECONDS_PER_EMISSION_STEP: u64 = 180;
 
-/// From this height on the developers' share is the smaller one.
+/// Height from which the lower developers' share applies.
 pub const DEV_FEE_CHANGE_HEIGHT: u64 = 3_250_000;
 const DEV_FEE_EARLY_PERCENT: u64 = 10;
 const DEV_FEE_LATE_PERCENT: u64 = 5;
 
-/// What one block creates.
+/// The coins emitted by one block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Reward {
-    /// Everything the block creates.
     pub total_atomic: u64,
     /// The developers' share.
     pub dev_atomic: u64,
-    /// The miner's share, without fees.
+    /// The miner's share, excluding fees.
     pub miner_atomic: u64,
 }
 
-/// Reward of a block at `height` that is ordered when `supply_atomic` units exist.
+/// Returns the reward of a block at `height`, given the supply before it.
 #[must_use]
 pub fn reward(supply_atomic: u64, height: u64) -> Reward {
     let left = MAXIMUM_SUPPLY_ATOMIC.saturating_sub(supply_atomic);
@@ -35,7 +34,7 @@ pub fn reward(supply_atomic: u64, height: u64) -> Reward {
     Reward { total_atomic, dev_atomic, miner_atomic: total_atomic - dev_atomic }
 }
 
-/// The developers' share at a height, in percent.
+/// Returns the developers' share at `height`.
 #[must_use]
 pub fn dev_fee_percent(height: u64) -> u64 {
     if height < DEV_FEE_CHANGE_HEIGHT { DEV_FEE_EARLY_PERCENT } else { DEV_FEE_LATE_PERCENT }

@@ -1,11 +1,11 @@
-//! Faults that tests order: a number of calls of one method on one endpoint that go wrong.
+//! Fault injection: makes a number of calls to one method on one endpoint fail.
 
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
-/// Which interface a fault strikes.
+/// The interface that a fault affects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Endpoint {
@@ -15,56 +15,54 @@ pub enum Endpoint {
     Wallet,
 }
 
-/// What goes wrong.
+/// The way in which a call fails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum FaultKind {
-    /// The call is carried out after `delay_ms`.
+    /// Executes the call after `delay_ms`.
     Delay,
-    /// The call is not carried out; an error is answered.
+    /// Returns an error without executing the call.
     Refuse,
-    /// The call is carried out; the connection breaks instead of an answer.
+    /// Executes the call, then closes the connection without responding.
     AnswerLostAfterDoing,
-    /// The call is not carried out; the connection breaks.
+    /// Closes the connection without executing the call.
     AnswerLostBeforeDoing,
-    /// The call is carried out; no answer comes, the connection stays.
+    /// Executes the call and never responds. The connection stays open.
     TimeOutAfterDoing,
-    /// The call is not carried out; no answer comes, the connection stays.
+    /// Neither executes the call nor responds. The connection stays open.
     TimeOutBeforeDoing,
-    /// The call is not carried out; HTTP status 500 is answered.
+    /// Returns HTTP status 500 without executing the call.
     #[serde(rename = "http_500")]
     Http500,
 }
 
-/// An ordered fault.
+/// A fault to inject.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Fault {
-    /// Interface to strike.
     pub endpoint: Endpoint,
-    /// Only this daemon or wallet, counted from 0; all of them when absent.
+    /// Zero-based index of the affected daemon or wallet. `None` affects all of them.
     #[serde(default)]
     pub index: Option<usize>,
-    /// Method to strike; `*` strikes all.
+    /// The affected method, or `*` for all methods.
     pub method: String,
-    /// What goes wrong.
     pub kind: FaultKind,
-    /// Calls that go wrong.
+    /// Number of calls to affect.
     #[serde(default = "once")]
     pub count: u64,
-    /// Delay in milliseconds, for `delay`.
+    /// Duration of a `delay` fault.
     #[serde(default)]
     pub delay_ms: u64,
-    /// Error kind to answer, for `refuse`; an internal error when absent.
+    /// Error kind of a `refuse` fault. Defaults to an internal error.
     #[serde(default)]
     pub error_kind: Option<String>,
-    /// Error text to answer, for `refuse`.
+    /// Error message of a `refuse` fault.
     #[serde(default)]
     pub error_message: Option<String>,
 }
 
 impl Fault {
-    /// A fault that strikes the next call of a method, on any daemon or wallet.
+    /// Creates a fault that affects the next call of `method` on any daemon or wallet.
     #[must_use]
     pub fn once(endpoint: Endpoint, method: &str, kind: FaultKind) -> Self {
         Self {
@@ -79,7 +77,6 @@ impl Fault {
         }
     }
 
-    /// How long a delayed call waits.
     #[must_use]
     pub fn delay(&self) -> Duration {
         Duration::from_millis(self.delay_ms)
@@ -90,7 +87,7 @@ fn once() -> u64 {
     1
 }
 
-/// The faults still to come, in the order they were given.
+/// Pending faults, in the order in which they were added.
 #[derive(Debug, Default)]
 pub(crate) struct Faults {
     pending: Mutex<Vec<Fault>>,
@@ -107,12 +104,11 @@ impl Faults {
         self.pending.lock().clear();
     }
 
-    /// Faults not used up yet.
     pub(crate) fn pending(&self) -> Vec<Fault> {
         self.pending.lock().clone()
     }
 
-    /// Takes one strike of the oldest fault that fits a call.
+    /// Returns the oldest fault that matches a call, and decrements its count.
     pub(crate) fn strike(&self, endpoint: Endpoint, index: usize, method: &str) -> Option<Fault> {
         let mut pending = self.pending.lock();
         let position = pending.iter().position(|fault| {

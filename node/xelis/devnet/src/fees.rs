@@ -1,63 +1,64 @@
-//! What a transaction must pay at least, and how large it is.
+//! Transaction sizes and minimum fees.
 
-/// Fee of each begun KiB while blocks are not full, in atomic units. It rises with their fullness.
+/// Base fee per KiB, or part of one, without congestion. It rises as blocks fill up.
 pub const FEE_PER_KIB_ATOMIC: u64 = 10_000;
 const FEE_PER_TRANSFER_ATOMIC: u64 = 5_000;
 const FEE_PER_NEW_ACCOUNT_ATOMIC: u64 = 100_000;
 const KIB: u64 = 1_024;
 
-/// Share that is burned of what full blocks take beyond the usual, and of gas, in percent.
+/// Burned share of gas and of the congestion surcharge on fees.
 const BURNED_PERCENT: u64 = 30;
 
-/// Bytes of one transfer inside a transaction.
+/// Size of one transfer in a transaction.
 pub const TRANSFER_BYTES: usize = 321;
 const FIXED_BYTES: usize = 423;
 
-/// Most bytes of a block.
+/// Maximum block size.
 pub const BLOCK_BYTES_MAX: u64 = 1_280 * KIB;
 /// The fixed-point unit of the daemon's fee arithmetic.
 const SCALE: u64 = 1_000_000;
 
-/// The moving average of block sizes after one more block: it takes 5 % of a rise and 1 % of a fall.
+/// Returns the moving average of block sizes after one more block. It moves by 5% of an increase
+/// and 1% of a decrease.
 #[must_use]
 pub fn next_average_bytes(average_bytes: u64, block_bytes: u64) -> u64 {
     let percent = if block_bytes > average_bytes { 5 } else { 1 };
     (percent * block_bytes + (100 - percent) * average_bytes) / 100
 }
 
-/// The base fee per KiB, in atomic units: 10,000 x (1 + 10 x (average size / largest size)^2).
+/// Returns the base fee per KiB: 10,000 x (1 + 10 x (average size / maximum size)^2).
 #[must_use]
 pub fn base_fee_atomic(average_bytes: u64) -> u64 {
     let usage = average_bytes * SCALE / BLOCK_BYTES_MAX;
     FEE_PER_KIB_ATOMIC * (SCALE + 10 * (usage * usage / SCALE)) / SCALE
 }
 
-/// Length of the range proof of `transfers` transfers and one source commitment, in bytes.
+/// Returns the size of the range proof for `transfers` transfers and one source commitment.
 #[must_use]
 pub fn range_proof_bytes(transfers: usize) -> usize {
     let commitments = (transfers + 1).next_power_of_two();
     672 + 64 * commitments.trailing_zeros() as usize
 }
 
-/// Length of a transaction of `transfers` transfers without extra data, in bytes.
+/// Returns the size of a transaction with `transfers` transfers and no extra data.
 #[must_use]
 pub fn transaction_bytes(transfers: usize) -> usize {
     FIXED_BYTES + range_proof_bytes(transfers) + TRANSFER_BYTES * transfers
 }
 
-/// The begun KiB of so many bytes.
+/// Converts bytes to KiB, rounding up.
 #[must_use]
 pub fn begun_kib(size_bytes: usize) -> u64 {
     (size_bytes as u64).div_ceil(KIB)
 }
 
-/// What a transaction pays for its transfers and for accounts that do not exist yet, in atomic units.
+/// Returns the fee for a transaction's transfers and newly created accounts.
 #[must_use]
 pub fn extra_fee_atomic(transfers: usize, new_accounts: usize) -> u64 {
     transfers as u64 * FEE_PER_TRANSFER_ATOMIC + new_accounts as u64 * FEE_PER_NEW_ACCOUNT_ATOMIC
 }
 
-/// The smallest fee of a transaction where each KiB costs `per_kib_atomic`, in atomic units.
+/// Returns a transaction's minimum fee at a base fee of `per_kib_atomic`.
 #[must_use]
 pub fn minimum_fee_atomic(
     size_bytes: usize,
@@ -70,7 +71,7 @@ pub fn minimum_fee_atomic(
         .saturating_add(extra_fee_atomic(transfers, new_accounts))
 }
 
-/// The part of an amount that its miner does not get but nobody, in atomic units.
+/// Returns the part of an amount that is burned instead of paid to the miner.
 #[must_use]
 pub fn burned_atomic(amount_atomic: u64) -> u64 {
     amount_atomic.saturating_mul(BURNED_PERCENT) / 100

@@ -1,19 +1,18 @@
-//! The wallet's key. Transactions are not really signed with it, texts are.
+//! The wallet's key. Text signatures are real, but transaction signatures are simulated.
 
 use raftpool_chain::signature::SigningKey;
 
-/// The seed of the wallet unless another one is configured.
 pub const DEFAULT_WALLET_SEED: &str = "raftpool devnet wallet";
 
 const CONTEXT: &str = "raftpool devnet 2026 wallet key";
 
-/// Public key of the wallet of a seed text: a point of the curve, the same for the same text.
+/// Derives a wallet's public key from `seed`. The key is deterministic and a valid curve point.
 #[must_use]
 pub fn wallet_key(seed: &str) -> [u8; 32] {
     wallet_signing_key(seed).public_key()
 }
 
-/// The private key of that wallet.
+/// Derives a wallet's private key from `seed`.
 #[must_use]
 pub fn wallet_signing_key(seed: &str) -> SigningKey {
     let mut wide = [0; 64];

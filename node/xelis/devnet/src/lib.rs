@@ -16,7 +16,7 @@
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
-// Kept apart by blank lines, so that they stay in reading order.
+// Blank lines keep these modules in reading order.
 mod config;
 
 mod dialect;

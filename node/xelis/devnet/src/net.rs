@@ -1,4 +1,5 @@
-//! Listeners whose connections can be broken: one by one for a lost answer, all for a stopped server.
+//! Listeners whose connections can be aborted, individually to simulate a lost response or all at
+//! once to stop a server.
 
 use std::{
     future::Future,
@@ -20,12 +21,12 @@ use tokio::{
 };
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
-/// Handle to one connection, given to its request handlers.
+/// Handle to a connection, passed to its request handlers.
 #[derive(Clone)]
 pub(crate) struct Connection(CancellationToken);
 
 impl Connection {
-    /// Breaks the connection: reads and writes fail from now on.
+    /// Aborts the connection, so that all further reads and writes fail.
     pub(crate) fn break_off(&self) {
         self.0.cancel();
     }
@@ -39,7 +40,7 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    /// Serves a router on an address; port 0 asks for a free one.
+    /// Serves `router` on `address`. Port 0 selects a free port.
     pub(crate) async fn start(address: SocketAddr, router: Router) -> io::Result<Self> {
         let listener = TcpListener::bind(address).await?;
         let address = listener.local_addr()?;
@@ -58,11 +59,11 @@ impl Server {
         self.address
     }
 
-    /// Stops listening and breaks every connection; the port is free when this returns.
+    /// Stops listening and aborts all connections. The port is free when this returns.
     pub(crate) async fn stop(mut self) {
         self.connections.cancel();
         self.task.abort();
-        // An aborted task ends with an error that says only that.
+        // Ignore the cancellation error of the aborted task.
         let _ = (&mut self.task).await;
     }
 }

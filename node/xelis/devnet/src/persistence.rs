@@ -1,4 +1,4 @@
-//! The state file: written to a temporary file and renamed, so that it is always whole.
+//! The state file, which is replaced atomically by renaming a temporary file.
 
 use std::{
     fs, io,
@@ -9,14 +9,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::chain::{Chain, Rules, SavedChain, SavedError};
 
-/// Version of the file's layout.
+/// Version of the file format.
 const FORMAT: u32 = 1;
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct StateFile {
     format: u32,
-    /// Starts so far: each gets randomness of its own, or extra nonces would repeat.
+    /// Number of starts so far. Each start gets its own seed, because extra nonces would otherwise
+    /// repeat.
     starts: u64,
     chain: SavedChain,
 }
@@ -24,49 +25,41 @@ struct StateFile {
 /// The state file cannot be read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum StateFileError {
-    /// The operating system refused.
     #[error("cannot {action} the state file {}", path.display())]
     Io {
-        /// read, write or replace.
+        /// "read", "write" or "replace".
         action: &'static str,
-        /// The file.
         path: PathBuf,
-        /// Its reason.
         #[source]
         source: io::Error,
     },
-    /// The content is not what this program writes.
+    /// The file cannot be parsed.
     #[error("the state file {} is corrupt; move it aside to start a new chain", path.display())]
     Damaged {
-        /// The file.
         path: PathBuf,
-        /// What was found.
         #[source]
         source: serde_json::Error,
     },
-    /// The content was written by another version.
+    /// The file was written in another format version.
     #[error(
         "the state file {} has format {found}, but this binary uses format {FORMAT}",
         path.display()
     )]
     Format {
-        /// The file.
         path: PathBuf,
-        /// Its format.
         found: u32,
     },
-    /// The content is readable but no complete chain of this network.
+    /// The file parses, but does not contain a complete chain for this network.
     #[error("the state file {} cannot be used; move it aside to start a new chain", path.display())]
     Unusable {
-        /// The file.
         path: PathBuf,
-        /// What is wrong.
         #[source]
         source: SavedError,
     },
 }
 
-/// The chain of the file, or a new one when there is none, and how often it was started.
+/// Loads the chain, or creates one if the file does not exist. Also returns the number of starts,
+/// including this one.
 pub(crate) fn load(path: &Path, rules: Rules, seed: u64) -> Result<(Chain, u64), StateFileError> {
     let owned = || path.to_owned();
     let text = match fs::read(path) {
@@ -94,7 +87,7 @@ pub(crate) fn load(path: &Path, rules: Rules, seed: u64) -> Result<(Chain, u64),
     Ok((chain, starts))
 }
 
-/// Replaces the file.
+/// Replaces the file atomically.
 pub(crate) fn save(path: &Path, starts: u64, chain: SavedChain) -> Result<(), StateFileError> {
     let failed = |action, source| StateFileError::Io { action, path: path.to_owned(), source };
     let text = serde_json::to_vec(&StateFile { format: FORMAT, starts, chain })

@@ -1,4 +1,4 @@
-//! JSON-RPC 2.0 as the official daemon and wallet speak it, over HTTP and WebSocket.
+//! JSON-RPC 2.0 as implemented by the official daemon and wallet, over HTTP and WebSocket.
 
 mod error;
 mod http;
@@ -20,16 +20,16 @@ use crate::{
     faults::{Endpoint, Faults},
 };
 
-/// Which interface answers, and how.
+/// The identity, dialect and injected faults of an RPC endpoint.
 pub(crate) struct Interface {
     pub(crate) endpoint: Endpoint,
-    /// Which of several daemons or wallets.
+    /// Index among the daemons or wallets.
     pub(crate) index: usize,
     pub(crate) dialect: Mutex<Dialect>,
     pub(crate) faults: Arc<Faults>,
 }
 
-/// One interface with its methods.
+/// An RPC endpoint and its methods.
 pub(crate) trait Service: Send + Sync + 'static {
     fn interface(&self) -> &Interface;
 
@@ -41,12 +41,13 @@ pub(crate) trait Service: Send + Sync + 'static {
         *self.interface().dialect.lock() = dialect;
     }
 
-    /// Whether the official program closes the connection instead of responding to this call.
+    /// Returns whether the official program closes the connection instead of responding to this
+    /// call.
     fn drops_connection(&self, _method: &str, _params: &Params) -> bool {
         false
     }
 
-    /// Carries out one call.
+    /// Executes one call.
     fn call(
         &self,
         method: &str,

@@ -1,8 +1,8 @@
-//! Transactions of the simulation.
+//! Simulated transactions.
 //!
-//! The bytes have the layout and the length of the real ones, but nothing in them is cryptography:
-//! an amount stands openly inside its commitment, proofs are random bytes, and the signature is a
-//! checksum that anybody could make. Random proofs are what matters: every build has a new hash.
+//! The encoding has the real layout and length, but no cryptography: amounts are stored in plain
+//! form in their commitments, proofs are random bytes, and the signature is a checksum that anyone
+//! can compute. The random proofs matter because they give every build a new hash.
 
 use raftpool_chain::{Address, Hash, Network};
 use rand::RngCore;
@@ -10,9 +10,9 @@ use serde_json::{Value, json};
 
 use crate::fees::{TRANSFER_BYTES, range_proof_bytes};
 
-/// The native asset, as text.
+/// The native asset's ID in hex.
 pub const NATIVE_ASSET: &str = "0000000000000000000000000000000000000000000000000000000000000000";
-/// Most transfers one transaction may have.
+/// Maximum number of transfers in a transaction.
 pub const MAX_TRANSFERS: usize = 255;
 
 const VERSION: u8 = 3;
@@ -21,30 +21,29 @@ const SIGNATURE_CONTEXT: &str = "raftpool devnet 2026 transaction signature";
 const HEAD_BYTES: usize = 35;
 const SOURCE_COMMITMENT_BYTES: usize = 256;
 const SIGNATURE_BYTES: usize = 64;
-/// Beside the data of a transfer and its length: a tag, an inner length and two handles.
+/// Encryption overhead of a transfer's extra data: a tag, an inner length and two handles.
 const ENCRYPTION_BYTES: usize = 67;
-/// Of a transfer before its data: asset, destination, and whether there is any.
+/// Size of a transfer's fields before its extra data: asset, destination and presence flag.
 const TRANSFER_HEAD_BYTES: usize = 65;
 
 /// One payment inside a transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Payment {
-    /// Public key of the receiver.
+    /// Public key of the recipient.
     pub destination: [u8; 32],
-    /// Amount in atomic units.
     pub amount_atomic: u64,
-    /// The data of an integrated address; empty for a plain one.
+    /// The data of an integrated address. Empty for a plain address.
     pub data: Vec<u8>,
 }
 
 impl Payment {
-    /// A payment to a plain address.
+    /// Creates a payment to a plain address.
     #[must_use]
     pub fn plain(destination: [u8; 32], amount_atomic: u64) -> Self {
         Self { destination, amount_atomic, data: Vec::new() }
     }
 
-    /// The bytes that its data adds to a transaction.
+    /// Returns the number of bytes that the payment's data adds to a transaction.
     #[must_use]
     pub fn extra_data_bytes(&self) -> usize {
         match self.data.len() {
@@ -53,64 +52,59 @@ impl Payment {
         }
     }
 
-    /// The address that it pays, with its data.
+    /// Returns the destination address, including its integrated data.
     #[must_use]
     pub fn payee(&self, network: Network) -> Option<Address> {
         Address::with_data(self.destination, self.data.clone(), network).ok()
     }
 }
 
-/// What a transaction is for. The bytes of all are laid out as if they were transfers.
+/// The type of a transaction. All types are encoded with the layout of transfers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Purpose {
-    /// Paying.
     Transfers = 1,
-    /// Calling a contract: each "payment" is gas, most of which its miner gets.
+    /// A contract call. Each "payment" is gas, most of which goes to the block's miner.
     ContractCall = 3,
-    /// Sending data to the receivers of its "payments", which are nothing.
+    /// A data blob, sent to the destinations of its zero-value "payments".
     Blob = 5,
 }
 
-/// What a transaction says, before it has bytes.
+/// The contents of a transaction before it is encoded.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Draft {
-    /// What it is for.
     pub purpose: Purpose,
     /// Public key of the sender.
     pub source: [u8; 32],
-    /// Payments in order.
     pub payments: Vec<Payment>,
-    /// Fee in atomic units.
     pub fee_atomic: u64,
-    /// Most the sender is willing to pay, in atomic units.
+    /// Maximum fee that the sender accepts.
     pub fee_limit_atomic: u64,
-    /// The account nonce it uses up.
+    /// The account nonce that the transaction consumes.
     pub nonce: u64,
-    /// Block the sender's balance was taken from.
+    /// Block at which the sender's balance was read.
     pub reference_hash: Hash,
     /// Topoheight of that block.
     pub reference_topoheight: u64,
 }
 
-/// A complete transaction.
+/// An encoded transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Transaction {
-    /// blake3 of the bytes.
+    /// BLAKE3 hash of `bytes`.
     pub hash: Hash,
-    /// What it says.
     pub draft: Draft,
-    /// As sent.
+    /// The wire encoding.
     pub bytes: Vec<u8>,
 }
 
-/// The bytes are no transaction of this simulation.
+/// The bytes are not a valid simulated transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
-    /// Too short, too long, or a count that does not fit.
+    /// The input is too short or too long, or a count does not match.
     #[error("Invalid size")]
     Size,
-    /// A field has a value that does not exist.
+    /// A field has an invalid value.
     #[error("Invalid value")]
     Value,
 }
@@ -124,13 +118,14 @@ impl Purpose {
 }
 
 impl Draft {
-    /// Most that the sender can spend: payments, and as much fee as it allows.
+    /// Returns the maximum that the transaction can spend, which is its payments plus its fee
+    /// limit.
     #[must_use]
     pub fn reserved_atomic(&self) -> u64 {
         self.with_fee_atomic(self.fee_limit_atomic)
     }
 
-    /// What the sender spends when the chain takes so much fee.
+    /// Returns the total spent if the chain charges `fee_atomic`.
     #[must_use]
     pub fn with_fee_atomic(&self, fee_atomic: u64) -> u64 {
         self.payments
@@ -140,7 +135,7 @@ impl Draft {
 }
 
 impl Transaction {
-    /// Writes and "signs" a draft with fresh random proofs.
+    /// Encodes and "signs" a draft with fresh random proofs.
     pub fn build(draft: Draft, random: &mut dyn RngCore) -> Self {
         let mut bytes = Vec::with_capacity(crate::fees::transaction_bytes(draft.payments.len()));
         bytes.push(VERSION);
@@ -178,10 +173,7 @@ impl Transaction {
         Self { hash: Hash(*blake3::hash(&bytes).as_bytes()), draft, bytes }
     }
 
-    /// Reads a transaction; says nothing about its signature.
-    ///
-    /// # Errors
-    /// When the bytes are not exactly one transaction.
+    /// Decodes exactly one transaction, without verifying its signature.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader { bytes };
         if reader.u8()? != VERSION {
@@ -217,14 +209,14 @@ impl Transaction {
         Ok(Self { hash: Hash(*blake3::hash(bytes).as_bytes()), draft, bytes: bytes.to_vec() })
     }
 
-    /// Whether no byte was changed since the transaction was built.
+    /// Returns whether the bytes are unchanged since the transaction was built.
     #[must_use]
     pub fn signature_is_valid(&self) -> bool {
         let (signed, checksum) = self.bytes.split_at(self.bytes.len() - SIGNATURE_BYTES / 2);
         signature_checksum(signed) == checksum
     }
 
-    /// The fields every transaction answer of daemon and wallet has.
+    /// Returns the fields common to all transaction responses of the daemon and the wallet.
     #[must_use]
     pub fn to_json(&self, network: Network) -> Value {
         let after_transfers = self.start_of_transfer(self.draft.payments.len()) + 24;
@@ -314,7 +306,7 @@ impl Transaction {
     }
 }
 
-/// Address of a key, or the key in hex where it is no point of the curve.
+/// Returns a key's address, or the key in hex if it is not a valid curve point.
 #[must_use]
 pub fn address_text(key: &[u8; 32], network: Network) -> String {
     Address::from_key(*key, network)

@@ -1,4 +1,4 @@
-//! A chain as several daemons see it, with the events of its changes.
+//! A chain that is shared by several daemons and publishes the events of its changes.
 
 use std::sync::Arc;
 
@@ -7,25 +7,25 @@ use tokio::sync::{Notify, mpsc, watch};
 
 use crate::chain::{Chain, Event};
 
-/// Changes whose events wait for a slow subscriber; those of further ones never reach it.
+/// Number of event batches queued per subscriber. Further batches are dropped.
 const BATCHES_WAITING: usize = 64;
 
 /// The events of one change.
 pub(crate) type Batch = Arc<[Event]>;
 
-/// A chain that is shared and watched.
+/// A shared chain with event subscribers.
 pub(crate) struct View {
     chain: Mutex<Chain>,
     subscribers: Mutex<Vec<mpsc::Sender<Batch>>>,
-    /// Changes whose events are still to be kept from everybody.
+    /// Number of upcoming batches to drop for all subscribers.
     batches_to_lose: Mutex<u64>,
-    /// Counts the changes of what to mine on.
+    /// Counts changes of the block template.
     templates: watch::Sender<u64>,
     changed: Arc<Notify>,
 }
 
 impl View {
-    /// `changed` is told after every change.
+    /// Creates a view that notifies `changed` after every change.
     pub(crate) fn new(chain: Chain, changed: Arc<Notify>) -> Arc<Self> {
         Arc::new(Self {
             chain: Mutex::new(chain),
@@ -36,7 +36,7 @@ impl View {
         })
     }
 
-    /// Looks at the chain or changes it; events go out before anybody else can.
+    /// Runs `action` on the chain, and publishes its events before releasing the lock.
     pub(crate) fn with<T>(&self, action: impl FnOnce(&mut Chain) -> T) -> T {
         let mut chain = self.chain.lock();
         let result = action(&mut chain);
@@ -47,7 +47,7 @@ impl View {
         result
     }
 
-    /// Whether this is its chain.
+    /// Returns whether `chain` is this view's chain.
     pub(crate) fn holds(&self, chain: &Chain) -> bool {
         std::ptr::eq(self.chain.data_ptr(), chain)
     }
@@ -63,7 +63,8 @@ impl View {
             return;
         }
         let mut subscribers = self.subscribers.lock();
-        // A full queue loses what comes now, as the official daemon does, and not what waits.
+        // Like the official daemon, drop the new batch when a queue is full and keep the queued
+        // ones.
         subscribers.retain(|subscriber| {
             !matches!(
                 subscriber.try_send(Arc::clone(&batch)),
@@ -72,19 +73,20 @@ impl View {
         });
     }
 
-    /// Everything that happens from now on, for whoever is fast enough.
+    /// Subscribes to future events. A slow subscriber loses events.
     pub(crate) fn subscribe(&self) -> mpsc::Receiver<Batch> {
         let (sender, receiver) = mpsc::channel(BATCHES_WAITING);
         self.subscribers.lock().push(sender);
         receiver
     }
 
-    /// Changes whenever there is something new to mine on; nothing of this gets lost.
+    /// Returns a receiver that changes with every new block template. Unlike events, these changes
+    /// are never lost.
     pub(crate) fn templates(&self) -> watch::Receiver<u64> {
         self.templates.subscribe()
     }
 
-    /// Keeps the events of the next changes from every subscriber.
+    /// Drops the events of the next `changes` changes for all subscribers.
     pub(crate) fn lose_events(&self, changes: u64) {
         *self.batches_to_lose.lock() = changes;
     }

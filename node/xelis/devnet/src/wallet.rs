@@ -1,10 +1,11 @@
-//! The simulated wallet: one key, a memory of what it built, and the methods of the official one.
+//! The simulated wallet: one key, a cache of built transactions, and the official wallet's RPC
+//! methods.
 //!
-//! Like the official wallet it checks little: it builds with a nonce that is used or ahead. What it
-//! built without sending stays in its memory, as a changed nonce and balance, until it is cleared.
-//! Once it has lost its daemon, or was started without it, it stays offline until `set_online_mode`.
-//! After a reorganization its history is right, but it keeps the balance and nonce of the lost branch
-//! until a new block concerns it, or it connects again or rescans.
+//! Like the official wallet, it validates little, and builds with a used or future nonce. A
+//! transaction that is built but not sent affects the cached nonce and balance until the cache is
+//! cleared. After losing its daemon or starting without one, the wallet stays offline until
+//! `set_online_mode`. After a reorganization its history is correct, but it keeps the balance and
+//! nonce of the lost branch until a new block affects it, or it reconnects or rescans.
 
 mod build;
 mod history;
@@ -33,27 +34,27 @@ use crate::{
     transaction::{NATIVE_ASSET, address_text},
 };
 
-/// A wallet of the configured key.
+/// A wallet for the configured key.
 pub(crate) struct Wallet {
     interface: Interface,
     key: [u8; 32],
     network: Network,
-    /// `user:password`, as Basic authentication has it.
+    /// `user:password` for Basic authentication.
     credentials: String,
-    /// Every daemon that it could connect to.
+    /// All daemons that the wallet can connect to.
     daemons: Vec<(SocketAddr, Arc<Daemon>)>,
-    /// The one that it follows, or followed last.
+    /// The current or most recent daemon.
     daemon: Mutex<Arc<Daemon>>,
     signing_key: SigningKey,
     is_connected: AtomicBool,
-    /// Whether it can reach no daemon at all.
+    /// Whether all daemons are unreachable.
     is_cut_off: AtomicBool,
     cache: Mutex<Option<Cache>>,
-    /// The chain's count of undone changes when the wallet last read its balance and nonce in full.
+    /// The chain's rollback count when the wallet last fully synchronized its balance and nonce.
     synchronized_at: AtomicU64,
 }
 
-/// What the wallet believes after building.
+/// The nonce and balance that the wallet expects after its last build.
 #[derive(Debug, Clone, Copy)]
 struct Cache {
     next_nonce: u64,
@@ -98,12 +99,12 @@ impl Wallet {
         })
     }
 
-    /// Lets the wallet reach daemons, or cuts it off from all of them.
+    /// Makes all daemons reachable or unreachable for the wallet.
     pub(crate) fn set_online(&self, is_online: bool) {
         self.is_cut_off.store(!is_online, Ordering::SeqCst);
     }
 
-    /// Notes that the wallet has started or a daemon has stopped.
+    /// Updates the connection state after the wallet has started or a daemon has stopped.
     pub(crate) fn check_connection(&self, is_starting: bool) {
         let is_running = self.daemon.lock().is_running();
         if is_starting || !is_running {
@@ -114,7 +115,7 @@ impl Wallet {
         }
     }
 
-    /// Forgets what was built, as `clear_tx_cache` or a restart does.
+    /// Clears the cache, as `clear_tx_cache` or a restart does.
     pub(crate) fn clear_cache(&self) {
         *self.cache.lock() = None;
     }
@@ -123,7 +124,7 @@ impl Wallet {
         self.is_connected.load(Ordering::SeqCst) && !self.is_cut_off.load(Ordering::SeqCst)
     }
 
-    /// Hosts have many names, so a daemon is known by its port.
+    /// Identifies the daemon by its port, because a host can have many names.
     fn set_online_mode(&self, params: &OnlineParams) -> Result<Value, RpcError> {
         if self.is_online() {
             return Err(RpcError::unspecified("Wallet is already connected to a daemon"));
@@ -159,7 +160,6 @@ impl Wallet {
         self.synchronized_at.store(undo_count, Ordering::SeqCst);
     }
 
-    /// The next nonce and the balance that it has stored.
     fn stored(&self) -> (u64, u64) {
         let undo_count = self.synchronized_at.load(Ordering::SeqCst);
         self.with_chain(|chain| chain.accounts().as_followed(&self.key, undo_count))
@@ -170,7 +170,7 @@ impl Wallet {
         daemon.view().with(action)
     }
 
-    /// The memory, unless the chain has caught up with it.
+    /// Returns the cache, first clearing it if the chain has caught up with it.
     fn believed(&self, chain: &Chain) -> Option<Cache> {
         let mut cache = self.cache.lock();
         if cache.is_some_and(|cache| chain.accounts().next_nonce(&self.key) >= cache.next_nonce) {
@@ -184,7 +184,7 @@ impl Wallet {
             .map_or_else(|| chain.accounts().next_nonce(&self.key), |cache| cache.next_nonce)
     }
 
-    /// Signs a text; other kinds of data, which the official wallet signs as well, are refused.
+    /// Signs a text. The official wallet also signs other kinds of data, which are rejected here.
     fn sign_data(&self, params: Params) -> Result<Value, RpcError> {
         let text: String = params.read()?;
         let signature = self.signing_key.sign_text(&text);
@@ -221,7 +221,8 @@ impl Service for Wallet {
             "get_topoheight" => {
                 params.none().map(|()| json!(self.with_chain(|chain| chain.topoheight())))
             }
-            // What was only built does not show here, although the next build counts it.
+            // Transactions that were only built do not show here, although the next build counts
+            // them.
             "get_nonce" => params.none().map(|()| json!(self.stored().0)),
             "rescan" => self.rescan(&params.read_or_default()?),
             "get_balance" => self.balance(&params.read_or_default()?),

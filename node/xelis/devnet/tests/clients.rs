@@ -1,4 +1,4 @@
-//! The pool's own daemon and wallet clients against the simulation.
+//! Tests the pool's daemon and wallet clients against the simulation.
 
 use std::{sync::Arc, time::Duration};
 

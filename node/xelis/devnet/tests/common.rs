@@ -1,4 +1,4 @@
-//! What the tests of the simulated network share.
+//! Shared helpers for the tests of the simulated network.
 
 use std::{
     sync::Arc,
@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, tungstenite::Message};
 
-/// Nothing on loopback takes longer, whatever else the machine does.
+/// Timeout for loopback operations, long enough for a heavily loaded machine.
 pub const DEADLINE: Duration = Duration::from_secs(30);
 
 /// The pool's address in the recorded exchanges.
@@ -49,14 +49,14 @@ pub async fn start_with_two_daemons() -> Devnet {
     start(config).await
 }
 
-/// Lets the wallet mine so many blocks; gives its address.
+/// Mines `count` blocks to the wallet and returns its address.
 pub fn fund(devnet: &Devnet, count: u64) -> String {
     let pool = devnet.control().wallet_address();
     devnet.control().produce_blocks(count, Some(&pool)).unwrap();
     pool
 }
 
-/// Sends a body to a JSON-RPC address and gives status and text back.
+/// Posts `body` to a JSON-RPC endpoint and returns the response's status and text.
 pub async fn post(
     url: &str,
     login: Option<(&str, &str)>,
@@ -82,25 +82,25 @@ pub fn request(method: &str, params: Value) -> String {
     json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params }).to_string()
 }
 
-/// The result of a call that must succeed.
+/// Returns the result of a call that must succeed.
 pub async fn ask(url: &str, method: &str, params: Value) -> Value {
     let answer = call(url, method, params).await;
     assert!(answer.get("error").is_none(), "{method}: {answer}");
     answer["result"].clone()
 }
 
-/// The same of a method without parameters.
+/// Like [`call_ok`], for a method without parameters.
 pub async fn get(url: &str, method: &str) -> Value {
     ask(url, method, Value::Null).await
 }
 
-/// The error kind of a call that must fail.
+/// Returns the error kind of a call that must fail.
 pub async fn refusal(url: &str, method: &str, params: Value) -> String {
     let answer = call(url, method, params).await;
     answer["error"]["kind"].as_str().unwrap_or_else(|| panic!("{method}: {answer}")).to_owned()
 }
 
-/// The answer to a control call that must succeed.
+/// Returns the response to a control call that must succeed.
 pub async fn control(devnet: &Devnet, call: &str, params: Value) -> Value {
     let (is_done, answer) = try_control(devnet, call, params).await;
     assert!(is_done, "{call}: {answer}");
@@ -129,7 +129,7 @@ pub fn submission(header: &BlockHeader) -> Value {
     json!({ "block_template": hex::encode(header.encode()) })
 }
 
-/// Searches a nonce whose hash meets (or misses) the difficulty of a template or job.
+/// Finds a nonce whose hash meets or misses the difficulty of a template or job.
 pub fn solve(mut work: MinerWork, job: &Value, should_meet: bool) -> MinerWork {
     let algorithm = job["algorithm"].as_str().unwrap().parse().unwrap();
     let difficulty: Difficulty = job["difficulty"].as_str().unwrap().parse().unwrap();
@@ -140,7 +140,7 @@ pub fn solve(mut work: MinerWork, job: &Value, should_meet: bool) -> MinerWork {
     work
 }
 
-/// Transfers as the wallet takes them.
+/// Formats payments as the wallet's `transfers` parameter.
 pub fn transfers(payments: &[(&str, u64)]) -> Value {
     payments
         .iter()
@@ -157,19 +157,19 @@ pub fn build_params(payments: &[(&str, u64)], nonce: u64) -> Value {
     })
 }
 
-/// Has the wallet build a small payment to the address of "a".
+/// Builds a small payment from the wallet to the address of seed "a".
 pub async fn build(devnet: &Devnet, nonce: u64) -> Value {
     let params = build_params(&[(&devnet.control().address_of("a"), 5)], nonce);
     ask(&devnet.wallet_url(), "build_transaction", params).await
 }
 
-/// Hands what the wallet built to the daemon, which must take it.
+/// Submits a built transaction to the daemon, which must accept it.
 pub async fn submit(devnet: &Devnet, built: &Value) {
     let data = json!({ "data": built["tx_as_hex"] });
     ask(&devnet.daemon_url(), "submit_transaction", data).await;
 }
 
-/// The daemon's WebSocket, subscribed to these events.
+/// Opens the daemon's WebSocket and subscribes to the given events.
 pub async fn events(devnet: &Devnet, wanted: &[&str]) -> Socket {
     let mut socket = Socket::connect(&format!("{}/json_rpc", devnet.daemon_ws_url())).await;
     for event in wanted {
@@ -190,13 +190,13 @@ impl Socket {
         self.0.send(Message::text(text.into())).await.unwrap();
     }
 
-    /// The answer to `subscribe` or `unsubscribe`.
+    /// Sends `subscribe` or `unsubscribe` and returns the response.
     pub async fn notify(&mut self, method: &str, event: &str) -> Value {
         self.send(request(method, json!({ "notify": event }))).await;
         self.next().await.unwrap()
     }
 
-    /// The next text, as JSON; nothing once the connection has ended.
+    /// Returns the next text message as JSON, or `None` once the connection has closed.
     pub async fn next(&mut self) -> Option<Value> {
         let next = async {
             loop {

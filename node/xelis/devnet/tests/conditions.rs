@@ -1,4 +1,4 @@
-//! What official daemons and wallets do under conditions that are not the best, and a pool must bear.
+//! Behaviour of official daemons and wallets under adverse conditions, which a pool must tolerate.
 
 use crate::common::*;
 use raftpool_chain::{Address, BlockHeader, Network};
@@ -8,14 +8,14 @@ use serde_json::{Value, json};
 /// One coin, in atomic units.
 const COIN: u64 = 100_000_000;
 
-/// Lets the wallet mine until it can pay, and the foreign miner too.
+/// Funds both the wallet and the foreign miner, and returns the wallet's address.
 fn fund_both(devnet: &Devnet) -> String {
     let pool = fund(devnet, 30);
     devnet.control().produce_blocks(30, None).unwrap();
     pool
 }
 
-/// Builds and sends a payment of the wallet to an account that is new.
+/// Builds and submits a payment from the wallet to a new account.
 async fn pay(devnet: &Devnet, nonce: u64, limit: Option<u64>) -> Value {
     let payee = devnet.control().address_of(&format!("payee {nonce}"));
     let mut params = build_params(&[(&payee, 1_000)], nonce);
@@ -53,7 +53,7 @@ async fn history_skips_what_is_there_and_not_what_is_wanted() {
     let all = spends(json!({})).await;
     assert_eq!(all.len(), 4);
     assert_eq!(all[0].0, 3);
-    // Two of the first three entries are blocks.
+    // Two of the first three entries are coinbases.
     assert_eq!(spends(json!({ "skip": 3 })).await, all[1..]);
     assert_eq!(spends(json!({ "skip": 2, "limit": 1 })).await, all[..1]);
     let before = all[1].1.as_u64().unwrap() - 1;
@@ -85,7 +85,7 @@ async fn template_may_be_older_than_the_block_it_stands_on() {
     control(&devnet, "produce_blocks", ahead).await;
     let parent = get(&devnet.daemon_url(), "get_top_block").await;
     let parent_ms = parent["timestamp"].as_u64().unwrap();
-    // Whoever is first is told the time of the parent, the others that of the daemon.
+    // The first template gets the parent's timestamp, and later ones get the daemon's time.
     let announced = header(&socket.next().await.unwrap()["result"]);
     assert_eq!(announced.timestamp_ms, parent_ms);
     let asked = template(&devnet).await;
@@ -162,7 +162,7 @@ async fn full_blocks_leave_out_who_allows_too_little() {
     devnet.control().produce_blocks(1, None).unwrap();
     assert_eq!(devnet.control().state().executed.len(), 1);
 
-    // The chain takes what full blocks ask, and gives the rest of the limit back.
+    // The chain charges the raised base fee and refunds the rest of the limit.
     let limit = 1_000_000;
     let fee = waits["fee"].as_u64().unwrap();
     let allows = pay(&devnet, 1, Some(limit)).await;
@@ -173,7 +173,7 @@ async fn full_blocks_leave_out_who_allows_too_little() {
     let executed = ask(&devnet.daemon_url(), "get_transaction", hash).await;
     let taken = devnet.control().state().executed[1].fee_atomic;
     assert_eq!(taken, fee + 2 * 90_000);
-    // The daemon forgets that the account was new.
+    // The daemon's report omits the fee for the new account.
     assert_eq!(executed["fee_paid"], taken - 100_000);
     assert_eq!(executed["fee_refund"], limit - taken + 100_000);
     let estimate = get(&devnet.daemon_url(), "get_estimated_fee_per_kb").await;
@@ -223,7 +223,8 @@ async fn wallet_estimates_the_fee_of_transfers_that_it_cannot_build() {
     build(&devnet, 0).await;
 }
 
-/// What each dialect says of the same things: unknown, pending and repeated transactions.
+/// Returns the errors for a pending transaction's executor, a repeated submission, an unknown block
+/// and missing parameters.
 async fn answers(devnet: &Devnet, sent: &Value) -> [Value; 4] {
     let daemon = devnet.daemon_url();
     let hash = json!({ "hash": sent["hash"] });
@@ -273,7 +274,7 @@ async fn block_that_a_slower_daemon_refuses_is_taken_when_it_has_caught_up() {
     assert_eq!(refusal(url, "submit_block", found.clone()).await, "INVALID_TIPS_NOT_FOUND");
     let caught_up = json!({ "daemon": 1, "synced": true });
     control(&devnet, "sync", caught_up).await;
-    // A failure inside the daemon looks like a judgement, and is over the next time.
+    // An internal daemon failure looks like a rejection, but a retry succeeds.
     let failing = json!({ "endpoint": "daemon", "method": "submit_block", "kind": "refuse" });
     control(&devnet, "fault", failing).await;
     let failure = call(url, "submit_block", found.clone()).await;

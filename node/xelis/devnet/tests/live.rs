@@ -1,4 +1,4 @@
-//! Events and getwork, and what survives a restart.
+//! Tests of events, getwork and persistence across restarts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -118,7 +118,7 @@ async fn refused_getwork_goes_as_recorded() {
                 assert_eq!(String::from_utf8(body).unwrap(), message["body"]);
             }
             "client->server" => {
-                // The recorded works belong to the recorded job: ours stands for them.
+                // The recorded work belongs to the recorded job, so substitute ours.
                 let text = message.to_string();
                 let own = job["new_job"]["miner_work"].as_str().unwrap();
                 let text = replace_work(&text, own);
@@ -136,14 +136,14 @@ async fn refused_getwork_goes_as_recorded() {
             }
         }
     }
-    // The two last messages were no submissions: the connection is still good.
+    // The last two messages were not submissions, and the connection must still be usable.
     let params = json!({ "miner_work": "zz" });
     let mut socket = socket.unwrap();
     socket.send(params.to_string()).await;
     assert_eq!(socket.next().await.unwrap()["block_rejected"], "Invalid hex");
 }
 
-/// Puts our work, cut to the same length, where a recorded one stands.
+/// Replaces the recorded work in a message with ours, truncated to the same length.
 fn replace_work(text: &str, own: &str) -> String {
     let Ok(mut message) = serde_json::from_str::<Value>(text) else {
         return text.to_owned();
@@ -191,7 +191,7 @@ async fn state_survives_a_restart() {
     }
     control.produce_side_block(None).unwrap();
     let before = control.state();
-    // Which of the two last blocks is the better one is a matter of luck.
+    // Either of the last two blocks can be the best one.
     assert_eq!(before.executed.len() + before.mempool.len(), 2);
     devnet.shutdown().await.unwrap();
 

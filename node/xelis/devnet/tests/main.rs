@@ -1,4 +1,4 @@
-//! The simulated network as its clients see it.
+//! Tests of the simulated network through its client interfaces.
 
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]

@@ -1,11 +1,11 @@
-//! Which daemon has a pending transaction after a reorganization or a restart.
+//! Tests of each daemon's mempool after a reorganization or a restart.
 
 use raftpool_devnet::Devnet;
 use serde_json::{Value, json};
 
 use crate::common::*;
 
-/// The number of pending transactions of each of the two daemons.
+/// Returns the mempool sizes of the two daemons.
 async fn pending(devnet: &Devnet) -> [Value; 2] {
     let urls = devnet.daemon_urls();
     let count = async |index: usize| get(&urls[index], "get_info").await["mempool_size"].clone();
@@ -21,7 +21,8 @@ fn executed(devnet: &Devnet) -> usize {
     devnet.control().state().executed.len()
 }
 
-/// Daemon 0 has executed a transaction while it was cut off, and the network has overtaken its branch.
+/// Starts a network in which daemon 0 executed a transaction while partitioned, and its branch was
+/// then overtaken.
 async fn undone() -> (Devnet, Value) {
     let devnet = start_with_two_daemons().await;
     fund(&devnet, 30);

@@ -1,4 +1,4 @@
-//! A pool's way through the simulated network, over its real sockets.
+//! Tests of a pool's workflow against the simulated network, over real sockets.
 
 use crate::common::*;
 use raftpool_chain::{BlockHeader, Hash};

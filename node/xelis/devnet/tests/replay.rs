@@ -1,7 +1,8 @@
-//! Recorded requests, sent to the simulation: its answers must look like the recorded ones.
+//! Replays recorded requests against the simulation and compares the responses with the recorded
+//! ones.
 //!
-//! Field names, JSON types, error codes and kinds must be the same everywhere. Where the recorded
-//! chain can be rebuilt block by block, numbers, booleans and names must be the same too.
+//! Field names, JSON types, error codes and error kinds must always match. Where the recorded chain
+//! can be rebuilt block by block, numbers, booleans and names must match too.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -10,7 +11,7 @@ use raftpool_chain::{BlockHeader, MinerWork};
 use raftpool_devnet::{Devnet, Dialect};
 use serde_json::{Value, json};
 
-/// Values that differ from run to run, or that are not simulated.
+/// Fields that vary between runs or are not simulated.
 const RANDOM_FIELDS: [&str; 8] = [
     "average_block_time",
     "block_timestamp",
@@ -22,13 +23,13 @@ const RANDOM_FIELDS: [&str; 8] = [
     "changelog",
 ];
 
-/// Signing texts is no part of the simulation.
+/// Text signing methods, which are not replayed.
 const NOT_SIMULATED: [&str; 2] = ["sign_data", "verify_signed_data"];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Values {
     Compared,
-    /// Only what a hash or an address stands for must stay the same.
+    /// Only the mapping of hashes and addresses must be consistent.
     Named,
     Ignored,
 }
@@ -36,9 +37,9 @@ enum Values {
 struct Replay {
     devnet: Devnet,
     values: Values,
-    /// Recorded hashes, addresses, templates and transactions, and what stands for them here.
+    /// Maps recorded hashes, addresses, templates and transactions to their simulated counterparts.
     names: HashMap<String, String>,
-    /// Recorded templates and those given out here instead.
+    /// Recorded templates, paired with their simulated counterparts.
     templates: Vec<(BlockHeader, BlockHeader)>,
 }
 
@@ -52,7 +53,7 @@ impl Replay {
         Self { devnet, values, names, templates: Vec::new() }
     }
 
-    /// Lets the pool mine until the chain is so long.
+    /// Mines blocks to the pool until the chain reaches `topoheight`.
     fn grow_to(&self, topoheight: u64) {
         let control = self.devnet.control();
         let count = topoheight.checked_sub(control.state().topoheight).unwrap();
@@ -114,7 +115,7 @@ impl Replay {
         changed.unwrap_or_else(|| text.to_owned())
     }
 
-    /// A recorded template may have been changed by its miner: the same change is made to ours.
+    /// Maps a recorded template to ours, applying any changes that its miner made.
     fn translate_template(&self, text: &str) -> Option<String> {
         let header = BlockHeader::decode(&hex::decode(text).ok()?).ok()?;
         let (recorded, ours) = self
@@ -127,7 +128,7 @@ impl Replay {
         Some(hex::encode(ours.encode()))
     }
 
-    /// A recorded work is as old here as the newest template.
+    /// Gives recorded work the timestamp of our newest template.
     fn translate_work(&self, text: &str) -> Option<String> {
         let bytes: [u8; 112] = hex::decode(text).ok()?.try_into().ok()?;
         let mut work = MinerWork::from_bytes(&bytes);
@@ -220,7 +221,7 @@ impl Replay {
     }
 }
 
-/// Which of several competing blocks is best is a matter of luck: the best one comes first here.
+/// Sorts the best block first, because any of several competing blocks can be the best.
 fn sorted(list: &[Value]) -> Vec<Value> {
     let mut list = list.to_vec();
     list.sort_by_key(|item| item["block_type"] == "Orphaned" || item["block_type"] == "Side");
@@ -238,7 +239,7 @@ async fn daemon_answers_as_recorded() {
 
 #[tokio::test]
 async fn payouts_go_as_recorded() {
-    // How long the recorded chain was at each line where it had grown.
+    // The lines at which the recorded chain's length changed, with its topoheight.
     let lengths = [(1, 44), (26, 45), (34, 71), (68, 72), (74, 71), (77, 72), (78, 73), (82, 101)];
     let later = [("amount zero", 102), ("ends", 128)];
     let mut replay = Replay::new(10_000, Values::Compared, Dialect::V1_23).await;
@@ -289,8 +290,8 @@ async fn competing_and_late_blocks_are_seen_as_recorded() {
     }
 }
 
-/// A wallet with 25 payments and many more blocks of its own, as far as the recorded one is seen:
-/// of the newest three entries of its history one is a block.
+/// Reproduces the visible part of the recorded wallet's history: 25 payments and many more
+/// coinbases, with one coinbase among the newest three entries.
 async fn pay_25_times(devnet: &Devnet) {
     let control = devnet.control();
     let pool = fund(devnet, 60);
@@ -319,7 +320,8 @@ async fn what_came_after_the_release_answers_as_recorded() {
     for (index, line) in lines.iter().enumerate() {
         let mut line = line.clone();
         if line["request"]["params"]["max_topoheight"].is_u64() {
-            // Recorded one below the third spend, and asked for one below ours.
+            // The recorded value is one below the third spend, so request one below our third
+            // spend.
             let third =
                 replay.names[lines[9]["response"]["result"][2]["hash"].as_str().unwrap()].clone();
             let params = json!({ "hash": third });
@@ -332,7 +334,7 @@ async fn what_came_after_the_release_answers_as_recorded() {
     }
 }
 
-/// Heights of the last template at or below a recorded height, recorded and here.
+/// Returns the recorded and simulated heights of the last template at or below a recorded height.
 fn nearest(templates: &[(BlockHeader, BlockHeader)], height: u64) -> (u64, u64) {
     let below = templates.iter().rev().find(|(recorded, _)| recorded.height <= height).unwrap();
     (below.0.height, below.1.height)

@@ -1,4 +1,4 @@
-//! The wallet after a reorganization, through the pool's own client.
+//! Tests the wallet's state after a reorganization, using the pool's client.
 
 use raftpool_chain::{Network, Wallet, WalletClient};
 use raftpool_devnet::Devnet;

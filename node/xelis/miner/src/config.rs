@@ -1,43 +1,37 @@
-//! What a miner is told at its start.
+//! Miner configuration.
 
 use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-/// Longest pool address that an error repeats, in characters.
+/// Maximum length of a pool address quoted in an error.
 const QUOTE_MAX_CHARS: usize = 80;
 
-/// Where, for whom and how hard to mine.
 #[derive(Debug, Clone)]
 pub struct MinerConfig {
-    /// Pools in order of preference. The miner goes to the next when one fails, and returns to the
-    /// first when that one lives again.
+    /// Pools in order of preference. The miner fails over to the next one, and returns to the first
+    /// when it recovers.
     pub pools: Vec<PoolAddress>,
-    /// The address that earns.
+    /// Payout address.
     pub address: String,
     /// Name of this machine in the pool's statistics.
     pub worker: String,
     /// Options for the pool, such as `d=1000`; most miners send `x`.
     pub password: String,
-    /// Hashing threads, at least one.
+    /// Number of hashing threads, at least one.
     pub threads: usize,
-    /// Name and version of the program, as the pool shows it.
+    /// Program name and version reported to the pool.
     pub agent: String,
-    /// Where counting nonces starts. Random, so that two miners behind one proxy do not try the
-    /// same ones.
+    /// Starting nonce. It should be random, so that two miners behind one proxy do not try the same
+    /// nonces.
     pub nonce_seed: u64,
-    /// The part of each thread's time that is spent hashing, above 0 and up to 1; all of it if
-    /// absent.
+    /// Fraction of each thread's time spent hashing, in (0, 1]. `None` disables throttling.
     pub throttle: Option<f32>,
-    /// Time-outs and pauses.
     pub timing: Timing,
 }
 
 impl MinerConfig {
-    /// Checks what the types leave open.
-    ///
-    /// # Errors
-    /// [`MinerError::NoPool`], [`MinerError::NoThread`] or [`MinerError::Throttle`].
+    /// Checks that there is at least one pool and one thread, and that the throttle is in range.
     pub fn validate(&self) -> Result<(), MinerError> {
         if self.pools.is_empty() {
             return Err(MinerError::NoPool);
@@ -52,22 +46,22 @@ impl MinerConfig {
     }
 }
 
-/// Time-outs and pauses of a miner; the default suits public pools.
+/// A miner's timeouts and delays. The defaults suit public pools.
 #[derive(Debug, Clone)]
 pub struct Timing {
-    /// How long a connection may take to come about.
+    /// Timeout for establishing a connection.
     pub connect_timeout: Duration,
-    /// How long subscribing, authorizing and the first job may take together.
+    /// Combined timeout for subscribing, authorizing and receiving the first job.
     pub handshake_timeout: Duration,
-    /// Silence after which a pool counts as dead. Pools ping about every 25 seconds.
+    /// Idle time after which a pool is considered dead. Pools ping about every 25 seconds.
     pub idle_timeout: Duration,
-    /// First pause after every pool has failed; it doubles up to [`Timing::backoff_max`].
+    /// Initial delay after all pools have failed. It doubles up to [`Timing::backoff_max`].
     pub backoff_min: Duration,
-    /// Longest pause between rounds over the pools.
+    /// Maximum delay between passes over the pools.
     pub backoff_max: Duration,
-    /// How often a miner on another pool tries the first one.
+    /// Interval at which the first pool is retried while mining on another one.
     pub return_interval: Duration,
-    /// How long a shutdown waits for the answers to the last shares.
+    /// How long a shutdown waits for responses to outstanding shares.
     pub drain_timeout: Duration,
 }
 
@@ -85,8 +79,8 @@ impl Default for Timing {
     }
 }
 
-/// Host and port of a pool. Reads `host:port` and `stratum+tcp://host:port`; an IPv6 address
-/// stands in brackets.
+/// A pool's host and port, parsed from `host:port` or `stratum+tcp://host:port`. IPv6 addresses are
+/// written in brackets.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct PoolAddress {
     host: String,
@@ -94,12 +88,12 @@ pub struct PoolAddress {
 }
 
 impl PoolAddress {
-    /// Name or IP address, without brackets.
+    /// Returns the host name or IP address, without brackets.
     pub fn host(&self) -> &str {
         &self.host
     }
 
-    /// TCP port, above zero.
+    /// Returns the TCP port, which is never zero.
     pub fn port(&self) -> u16 {
         self.port
     }
@@ -115,7 +109,7 @@ impl FromStr for PoolAddress {
         let rest = text.strip_prefix("stratum+tcp://").unwrap_or(text);
         let rest = rest.strip_suffix('/').unwrap_or(rest);
         let (host, port) = rest.rsplit_once(':').ok_or_else(invalid)?;
-        // The number parser alone would also take a sign.
+        // Integer parsing alone would also accept a sign.
         let is_number = port.bytes().all(|byte| byte.is_ascii_digit());
         let port = port.parse().ok().filter(|port| is_number && *port > 0).ok_or_else(invalid)?;
         let is_name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
@@ -139,35 +133,27 @@ impl fmt::Display for PoolAddress {
     }
 }
 
-/// Why a miner cannot start.
+/// The reason why a miner cannot start.
 #[derive(Debug, thiserror::Error)]
 pub enum MinerError {
-    /// The list of pools is empty.
     #[error("at least one pool is required")]
     NoPool,
-    /// Zero threads were asked for.
     #[error("at least one thread is required")]
     NoThread,
-    /// The part of the time to hash is no part.
     #[error("invalid throttle {part}: expected a value above 0 and at most 1")]
     Throttle {
-        /// What was asked for.
         part: f32,
     },
-    /// The text is no pool address.
     #[error(
         "invalid pool address `{text}`: expected a host and port, such as pool.example.com:3333"
     )]
     PoolAddress {
-        /// What was given, cut when long.
+        /// The input, truncated if it is long.
         text: String,
     },
-    /// The system gave no thread.
     #[error("cannot start hashing thread {thread_idx}")]
     SpawnThread {
-        /// Which of the threads.
         thread_idx: usize,
-        /// What the system said.
         #[source]
         source: std::io::Error,
     },

@@ -1,4 +1,4 @@
-//! One connection to a pool, from the first byte to its first job.
+//! A connection to a pool, including the handshake up to the first job.
 
 use std::collections::VecDeque;
 use std::io;
@@ -20,14 +20,14 @@ use crate::job::Job;
 use crate::lines::{Line, LineCodec};
 use crate::protocol::{self, AUTHORIZE_ID, Identity, Message, Notification, SUBSCRIBE_ID};
 
-/// A pool that takes no bytes for this long is as good as gone.
+/// A pool that accepts no data for this long is considered dead.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Senseless lines in a row after which the other side is no pool.
+/// Number of consecutive malformed lines after which the peer is assumed not to be a pool.
 const SENSELESS_MAX: u32 = 100;
-/// Messages besides the job that a pool may send before it; real ones send a few.
+/// Maximum number of messages buffered before the first job. Real pools send only a few.
 const EARLY_MAX: usize = 256;
 
-/// Why a connection could not be made, or ended.
+/// The reason why a connection failed or ended.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ConnectionError {
     #[error("cannot connect: {0}")]
@@ -58,23 +58,22 @@ pub(crate) enum ConnectionError {
     NotStratum,
 }
 
-/// What a line means for the one who reads it, after the connection has taken note.
+/// A message for the connection's owner, produced after the connection has updated its own state.
 #[derive(Debug)]
 pub(crate) enum Incoming {
-    /// There is a newer job.
     Job(Arc<Job>),
-    /// An answer to a share.
+    /// The response to a submitted share.
     Answer { id: u64, result: Result<serde_json::Value, String> },
-    /// The pool wants to know whether the miner lives.
+    /// A liveness check from the pool.
     Ping { id: serde_json::Value },
-    /// Something for people alone.
+    /// An event that is only for display.
     Event(MinerEvent),
 }
 
 /// A connection that is subscribed and authorized, and has a job.
 #[derive(Debug)]
 pub(crate) struct Connection {
-    /// Tells this connection's jobs from those of others.
+    /// Distinguishes this connection's jobs from those of other connections.
     pub(crate) number: u64,
     pub(crate) pool: PoolAddress,
     reader: FramedRead<OwnedReadHalf, LineCodec>,
@@ -84,15 +83,12 @@ pub(crate) struct Connection {
     difficulty: Option<Difficulty>,
     notification: Option<Notification>,
     senseless_in_a_row: u32,
-    /// Read during the handshake and not yet looked at.
+    /// Messages read during the handshake that have not been returned yet.
     early: VecDeque<Incoming>,
 }
 
 impl Connection {
     /// Connects, subscribes, authorizes and waits for the first job.
-    ///
-    /// # Errors
-    /// Why it did not come to that.
     pub(crate) async fn open(
         number: u64,
         pool: &PoolAddress,
@@ -145,27 +141,28 @@ impl Connection {
         Ok(())
     }
 
-    /// The next thing the pool says. Losing the future loses nothing.
+    /// Returns the next message from the pool. This method is cancel safe.
     ///
     /// # Errors
-    /// When the connection is at its end.
+    ///
+    /// Any error ends the connection.
     pub(crate) async fn next(&mut self) -> Result<Incoming, ConnectionError> {
         loop {
             if let Some(incoming) = self.early.pop_front() {
                 return Ok(incoming);
             }
-            // Reading is the only thing to wait for here: a write that is given up halfway would
-            // leave half a line behind.
+            // Only reads may be awaited here, because a cancelled write would leave a partial line.
             if let Some(incoming) = self.read().await? {
                 return Ok(incoming);
             }
         }
     }
 
-    /// Writes whole lines.
+    /// Writes complete lines.
     ///
     /// # Errors
-    /// When the connection is at its end.
+    ///
+    /// Any error ends the connection.
     pub(crate) async fn send(&mut self, lines: &str) -> Result<(), ConnectionError> {
         timeout(WRITE_TIMEOUT, self.writer.write_all(lines.as_bytes()))
             .await
@@ -173,7 +170,7 @@ impl Connection {
             .map_err(ConnectionError::Write)
     }
 
-    /// Reads one line; nothing when it was for the connection alone.
+    /// Reads one line. Returns `None` if it needs no action from the caller.
     async fn read(&mut self) -> Result<Option<Incoming>, ConnectionError> {
         let line = self.reader.next().await.ok_or(ConnectionError::Closed)?;
         let message = match line.map_err(ConnectionError::Read)? {
@@ -194,7 +191,8 @@ impl Connection {
         }
     }
 
-    /// Takes note of a message; what the reader of the connection must know is returned.
+    /// Applies a message to the connection's state, and returns anything that the caller must
+    /// handle.
     fn note(&mut self, message: Message) -> Result<Option<Incoming>, ConnectionError> {
         Ok(match message {
             Message::Answer(SUBSCRIBE_ID, result) => {
@@ -216,7 +214,8 @@ impl Connection {
             Message::Answer(id, result) => Some(Incoming::Answer { id, result }),
             Message::SetDifficulty(difficulty) => {
                 let is_first = self.difficulty.replace(difficulty).is_none();
-                // A difficulty counts from the next job on, except that a job needs one.
+                // A new difficulty applies from the next job on. The first one also completes a job
+                // that arrived before it.
                 if is_first { self.job() } else { None }
             }
             Message::Notify(notification) => {
@@ -240,7 +239,7 @@ impl Connection {
         })
     }
 
-    /// The newest job, if everything it needs is known.
+    /// Returns the newest job once its notification, difficulty and identity are all known.
     fn job(&self) -> Option<Incoming> {
         let (notification, difficulty) = (self.notification.as_ref()?, self.difficulty?);
         let identity = self.identity?;

@@ -1,4 +1,4 @@
-//! What happens to a miner, for people to read line by line.
+//! Miner events, displayed one per line.
 
 use std::fmt;
 
@@ -6,68 +6,54 @@ use raftpool_pow::{Algorithm, Difficulty};
 
 use crate::config::PoolAddress;
 
-/// How much attention a message of the pool asks for.
+/// The severity of a message from the pool.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Severity {
-    /// Good to know.
     Info,
-    /// Something is not as it should be.
     Warning,
-    /// Something failed.
     Error,
-    /// For those who look for a fault.
     Debug,
 }
 
-/// One thing that happened; `Display` gives a line without a line end.
+/// A miner event. `Display` formats it as one line, without a trailing newline.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum MinerEvent {
-    /// A connection is tried.
+    /// A connection attempt has started.
     Connecting {
-        /// Where to.
         pool: PoolAddress,
     },
     /// The pool accepted the miner and sent a first job.
     Connected {
-        /// Where to.
         pool: PoolAddress,
     },
-    /// A connection could not be made, or ended.
+    /// A connection failed or ended.
     Disconnected {
-        /// Where to.
         pool: PoolAddress,
-        /// Why, in one sentence.
         reason: String,
     },
-    /// Hashing goes on with a new job.
+    /// The miner switched to a new job.
     NewJob {
-        /// The pool's name of the job.
         job_id: String,
-        /// What is hashed.
         algorithm: Algorithm,
         /// Expected hashes per share.
         difficulty: Difficulty,
     },
     /// The pool credited a share.
     ShareAccepted {
-        /// From sending to the answer.
+        /// Time from submission to response.
         latency_ms: u64,
     },
-    /// The pool refused a share.
     ShareRejected {
-        /// The pool's words.
+        /// The reason given by the pool.
         reason: String,
     },
-    /// The pool has something to say.
+    /// The pool sent a message to display.
     PoolMessage {
-        /// How serious the pool takes it.
         severity: Severity,
-        /// The pool's words.
         text: String,
     },
-    /// The pool sent something that makes no sense; it was left aside.
+    /// A malformed or unknown message from the pool was ignored.
     Ignored {
-        /// What, in one sentence.
         what: String,
     },
 }

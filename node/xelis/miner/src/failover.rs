@@ -1,4 +1,4 @@
-//! Which pool to mine at: the first that lives, and back to the first when it lives again.
+//! Pool failover: mines on the first reachable pool, and returns to the primary when it recovers.
 
 use std::time::{Duration, Instant};
 
@@ -11,7 +11,7 @@ use crate::events::MinerEvent;
 use crate::job::FoundShare;
 use crate::session::{End, Return, Session, Shared};
 
-/// A connection that lived this long counts as good even without an accepted share.
+/// A connection that lasts this long counts as healthy even without an accepted share.
 const GOOD_AFTER: Duration = Duration::from_secs(60);
 
 /// Mines until the miner shuts down.
@@ -35,11 +35,11 @@ pub(crate) async fn mine(shared: &Shared, mut shares: mpsc::Receiver<FoundShare>
 
 struct Failover<'a> {
     shared: &'a Shared,
-    /// The pool in use, or to try next.
+    /// Index of the current pool, or of the next one to try.
     pool_idx: usize,
-    /// Attempts and short connections since something good happened.
+    /// Failed attempts and short-lived connections since the last healthy connection.
     failures: u32,
-    /// Connections ever tried, which numbers them.
+    /// Total number of connection attempts, used to number connections.
     connections: u64,
 }
 
@@ -48,7 +48,7 @@ impl Failover<'_> {
         &self.shared.config.pools[self.pool_idx]
     }
 
-    /// Tries the current pool after a pause; goes to the next when that fails.
+    /// Connects to the current pool after the backoff. Advances to the next pool on failure.
     async fn connect(&mut self) -> Option<Connection> {
         let pause = self.pause();
         let shared = self.shared;
@@ -67,7 +67,7 @@ impl Failover<'_> {
         result.map_err(|error| self.fail(&error)).ok()
     }
 
-    /// Mines over a connection; a connection to the first pool is returned if that lives again.
+    /// Mines on a connection. Returns a connection to the primary pool if it has recovered.
     async fn mine_over(
         &mut self,
         connection: Connection,
@@ -110,7 +110,7 @@ impl Failover<'_> {
         self.pool_idx = (self.pool_idx + 1) % self.shared.config.pools.len();
     }
 
-    /// No pause while there are pools left to try, then one that doubles with each round.
+    /// Returns zero until all pools have been tried, then a backoff that doubles with each pass.
     fn pause(&self) -> Duration {
         let timing = &self.shared.config.timing;
         let rounds = self.failures / self.shared.config.pools.len() as u32;
@@ -122,14 +122,14 @@ impl Failover<'_> {
     }
 }
 
-/// Shortens a pause by up to half, differently for each miner, so that thousands that lost the
-/// same pool do not come back in the same moment.
+/// Shortens a delay by up to half, differently for each miner, so that miners that lost the same
+/// pool do not all reconnect at once.
 fn spread(pause: Duration, seed: u64, failures: u32) -> Duration {
     let mixed = (seed ^ u64::from(failures)).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
     pause.mul_f64(1.0 - mixed as f64 / f64::from(u32::MAX) / 2.0)
 }
 
-/// Tries the first pool now and then until it can be mined at.
+/// Retries the primary pool periodically until a connection succeeds.
 async fn reach_first_pool(shared: &Shared, connections: &mut u64) -> Box<Connection> {
     let pool = &shared.config.pools[0];
     loop {

@@ -1,4 +1,4 @@
-//! The threads that hash.
+//! The hashing threads.
 
 use std::io;
 use std::sync::Arc;
@@ -11,10 +11,10 @@ use tokio::sync::mpsc;
 use crate::job::{FoundShare, Job, JobBoard};
 use crate::stats::Counters;
 
-/// Rests shorter than this are saved up, since the system wakes a thread late.
+/// Shorter sleeps are accumulated, because the OS wakes threads late.
 const REST_MIN: Duration = Duration::from_millis(2);
 
-/// One thread's share of the search.
+/// A thread that searches one part of the nonce space.
 pub(crate) struct HashingThread {
     pub(crate) board: Arc<JobBoard>,
     pub(crate) counters: Arc<Counters>,
@@ -23,24 +23,21 @@ pub(crate) struct HashingThread {
     pub(crate) throttle: Option<f32>,
 }
 
-/// The nonce a thread starts at: the threads divide all nonces among them, from the seed on.
+/// Returns a thread's starting nonce. The threads split the nonce space evenly, starting at `seed`.
 pub(crate) fn first_nonce(seed: u64, thread_idx: usize, threads: usize) -> u64 {
     let stride = u64::MAX / threads.max(1) as u64;
     seed.wrapping_add(stride.wrapping_mul(thread_idx as u64))
 }
 
 impl HashingThread {
-    /// Starts the thread; it ends when the board is stopped.
-    ///
-    /// # Errors
-    /// When the system has no thread to give.
+    /// Spawns the thread, which runs until the job board is stopped.
     pub(crate) fn spawn(self, thread_idx: usize) -> io::Result<JoinHandle<()>> {
         thread::Builder::new().name(format!("miner-{thread_idx}")).spawn(move || self.run())
     }
 
     fn run(self) {
         let mut hasher = Hasher::new();
-        // Nonces go on from job to job, so none is tried twice even if a job comes again.
+        // The nonce keeps counting across jobs, so none is tried twice even if a job is repeated.
         let mut nonce = self.first_nonce;
         let mut owed_rest = Duration::ZERO;
         while let Some((generation, job)) = self.board.wait_for_job() {
@@ -62,8 +59,8 @@ impl HashingThread {
         let hash = hasher.hash(job.algorithm, &work);
         self.counters.count_hash();
         if hash.is_ok_and(|hash| job.target.is_met_by(&hash)) {
-            // A full queue means the pool answers slower than shares are found; hashing on is
-            // worth more than waiting for it.
+            // A full queue means that the pool responds more slowly than shares are found. Dropping
+            // the share is better than blocking the thread.
             let share = FoundShare { job: Arc::clone(job), nonce };
             if self.shares.try_send(share).is_err() {
                 self.counters.count_lost(1);
@@ -71,7 +68,7 @@ impl HashingThread {
         }
     }
 
-    /// Rests what is owed, and returns what is still owed.
+    /// Sleeps for the accumulated throttle delay and returns the remainder.
     fn pay_rest(&self, generation: u64, owed: Duration) -> Duration {
         if owed < REST_MIN {
             return owed;
@@ -82,7 +79,7 @@ impl HashingThread {
     }
 }
 
-/// The rest after working for a while, so that work is the given part of the time.
+/// Returns how long to sleep after `worked` to achieve the duty cycle.
 fn rest_for(worked: Duration, part: f32) -> Duration {
     let part = f64::from(part).clamp(0.001, 1.0);
     worked.mul_f64(1.0 / part - 1.0)
@@ -145,14 +142,14 @@ mod tests {
         }
         board.stop();
         let worked = thread.join().unwrap();
-        // A tenth of the time is asked for; rests follow the real time of each hash, so a slow
-        // machine only makes this longer.
+        // The duty cycle is 10%. Sleeps scale with each hash's wall time, so a slow machine only
+        // increases the elapsed time.
         let elapsed = started.elapsed();
         assert!(!worked.is_zero());
         assert!(elapsed >= worked * 5, "{worked:?} of {elapsed:?}");
     }
 
-    /// The processor time that the calling thread has used.
+    /// Returns the CPU time used by the calling thread.
     fn thread_cpu_time() -> Duration {
         let times = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap();
         let running_ns = times.split_whitespace().next().unwrap();

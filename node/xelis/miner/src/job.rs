@@ -1,4 +1,4 @@
-//! The current job, handed from the connection to the hashing threads.
+//! The current job, shared between the connection and the hashing threads.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -7,10 +7,11 @@ use std::time::Duration;
 use parking_lot::{Condvar, Mutex};
 use raftpool_pow::{Algorithm, Difficulty, Target, WORK_SIZE};
 
-/// What to hash until something newer comes.
+/// A mining job.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Job {
-    /// Which connection it came over; its shares are worth nothing on another.
+    /// Number of the connection that delivered the job. Its shares are valid only on that
+    /// connection.
     pub(crate) connection: u64,
     pub(crate) job_id: String,
     /// The work with a nonce of zero.
@@ -27,10 +28,10 @@ pub(crate) struct FoundShare {
     pub(crate) nonce: u64,
 }
 
-/// Where the connection puts the newest job and the threads look for it.
+/// Publishes the newest job to the hashing threads.
 ///
-/// Looking whether there is something newer costs one atomic read, so threads do it after every
-/// hash and change over within a few milliseconds.
+/// Checking for a new job costs one atomic load, so threads check after every hash and switch
+/// within a few milliseconds.
 #[derive(Debug, Default)]
 pub(crate) struct JobBoard {
     generation: AtomicU64,
@@ -40,7 +41,7 @@ pub(crate) struct JobBoard {
 }
 
 impl JobBoard {
-    /// Replaces the job; without one the threads pause.
+    /// Replaces the job. `None` pauses the threads.
     pub(crate) fn publish(&self, job: Option<Arc<Job>>) {
         let mut current = self.job.lock();
         *current = job;
@@ -48,18 +49,18 @@ impl JobBoard {
         self.changed.notify_all();
     }
 
-    /// Ends the threads.
+    /// Signals the threads to exit.
     pub(crate) fn stop(&self) {
         self.is_stopped.store(true, Ordering::Release);
         self.publish(None);
     }
 
-    /// Number of changes so far.
+    /// Returns the number of job changes so far.
     pub(crate) fn generation(&self) -> u64 {
         self.generation.load(Ordering::Acquire)
     }
 
-    /// Waits for a job; nothing when the threads shall end.
+    /// Blocks until there is a job. Returns `None` once the board is stopped.
     pub(crate) fn wait_for_job(&self) -> Option<(u64, Arc<Job>)> {
         let mut current = self.job.lock();
         loop {
@@ -73,11 +74,11 @@ impl JobBoard {
         }
     }
 
-    /// Rests for a while, or until something changes after that generation.
+    /// Sleeps for `duration`, or until the generation changes.
     pub(crate) fn rest(&self, generation: u64, duration: Duration) {
         let mut job = self.job.lock();
         let is_same = |_: &mut _| self.generation() == generation;
-        // The outcome does not matter: the caller looks at the generation anyway.
+        // The result can be ignored, because the caller rechecks the generation.
         self.changed.wait_while_for(&mut job, is_same, duration);
     }
 }

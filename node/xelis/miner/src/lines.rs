@@ -1,26 +1,26 @@
-//! Lines of a pool, of bounded length; what is no text does not end the connection.
+//! A line codec that bounds line length and tolerates invalid UTF-8.
 
 use std::io;
 
 use tokio_util::bytes::BytesMut;
 use tokio_util::codec::Decoder;
 
-/// Longest line of a pool, in bytes.
+/// Maximum length of a line from a pool.
 pub(crate) const LINE_BYTES_MAX: usize = 16 * 1024;
 
-/// One line, without its end.
+/// A line without its terminator.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Line {
-    /// Bytes that are no UTF-8 are replaced.
+    /// Invalid UTF-8 is replaced.
     Text(String),
-    /// Longer than [`LINE_BYTES_MAX`]; it was dropped.
+    /// A line that was dropped for exceeding [`LINE_BYTES_MAX`].
     TooLong,
 }
 
 /// Splits a stream into lines.
 #[derive(Debug, Default)]
 pub(crate) struct LineCodec {
-    /// In the middle of a line that is too long.
+    /// Whether the rest of an overlong line is being discarded.
     is_dropping: bool,
 }
 
@@ -47,7 +47,7 @@ impl Decoder for LineCodec {
         Ok(Some(Line::Text(String::from_utf8_lossy(line).into_owned())))
     }
 
-    /// What is left of a line when the pool closes is no line.
+    /// Discards an unterminated line at the end of the stream.
     fn decode_eof(&mut self, buffer: &mut BytesMut) -> io::Result<Option<Line>> {
         let line = self.decode(buffer)?;
         if line.is_none() {

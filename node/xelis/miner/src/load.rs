@@ -1,15 +1,15 @@
-//! Thousands of emulated miners in one process, and what they saw: `raftpool loadgen`.
+//! The load generator behind `raftpool loadgen`, which emulates thousands of miners in one process.
 //!
-//! An emulated miner is one task that never hashes. Its shares count because the pool is asked for
-//! difficulty 1, which every hash meets; so the pool does all the work of a share and this process
-//! next to none. Shares come at times that are fixed beforehand and are measured from those times:
-//! a pool that stands still for a second cannot make its load stand still too, and every share
-//! that should have been sent in that second counts with the time it had to wait.
+//! Each emulated miner is a task that never hashes. It requests difficulty 1, which every hash
+//! meets, so the pool does the full work of validating a share while this process does almost none.
+//! Shares are scheduled in advance and their latency is measured from the scheduled time. A pool
+//! that stalls for a second therefore cannot stall the load, and every share due in that second is
+//! counted with its full wait.
 //!
-//! What an emulated miner costs is kept small, and reported: it reads into a buffer on the stack,
-//! and a job that many of them get is read once ([`jobs`]).
+//! The overhead per miner is kept small and is included in the report. Miners read into a stack
+//! buffer, and a job that many of them receive is parsed once ([`jobs`]).
 //!
-//! Reading order: [`config`](LoadConfig), [`run`], one emulated miner ([`miner`], [`mining`],
+//! Reading order: [`config`](LoadConfig), [`run`], one emulated miner ([`miner`], [`schedule`],
 //! [`session`], [`stratum`], [`getwork`]), and the [`report`](LoadReport).
 
 mod chance;

@@ -1,4 +1,4 @@
-//! The miner as its caller sees it.
+//! The miner's public handle.
 
 use std::sync::Arc;
 use std::thread;
@@ -17,28 +17,25 @@ use crate::job::JobBoard;
 use crate::session::Shared;
 use crate::stats::{Counters, MinerStats};
 
-/// Shares that wait for the connection; further ones are counted as lost.
+/// Maximum number of shares queued for the connection. Further ones are counted as lost.
 const SHARES_WAITING_MAX: usize = 1024;
-/// Events kept for a slow reader; older ones are dropped.
+/// Number of events buffered for a slow reader. Older ones are dropped.
 const EVENTS_KEPT: usize = 1024;
 
-/// A running miner. Dropping it stops it as well, without waiting.
+/// A running miner. Dropping it stops it without waiting.
 #[derive(Debug)]
 pub struct Miner {
     shared: Arc<Shared>,
     connection: JoinHandle<()>,
     threads: Vec<thread::JoinHandle<()>>,
-    /// The receiver that saw the very first event.
+    /// A receiver that was subscribed before the first event.
     first_events: Mutex<Option<broadcast::Receiver<MinerEvent>>>,
 }
 
 impl Miner {
-    /// Starts the hashing threads and the connection.
+    /// Validates the configuration, and starts the hashing threads and the connection.
     ///
-    /// Must be called within a tokio runtime.
-    ///
-    /// # Errors
-    /// When the configuration makes no sense or the system has no threads to give.
+    /// Must be called within a Tokio runtime.
     pub fn start(config: MinerConfig) -> Result<Self, MinerError> {
         config.validate()?;
         let (events, first_events) = broadcast::channel(EVENTS_KEPT);
@@ -58,23 +55,22 @@ impl Miner {
         Ok(Self { shared, connection, threads, first_events: Mutex::new(Some(first_events)) })
     }
 
-    /// What it did so far.
     pub fn stats(&self) -> MinerStats {
         self.shared.counters.stats(Instant::now())
     }
 
-    /// What happens from now on. The first caller also gets what happened since the start. A
-    /// reader that is 1024 events behind misses some.
+    /// Subscribes to events. The first caller also receives those since the start. A reader that
+    /// falls 1024 events behind misses some.
     pub fn events(&self) -> broadcast::Receiver<MinerEvent> {
         let first = self.first_events.lock().take();
         first.unwrap_or_else(|| self.shared.events.subscribe())
     }
 
-    /// Stops hashing, waits briefly for the answers to the last shares, and returns the final
-    /// numbers.
+    /// Stops hashing, waits briefly for responses to outstanding shares, and returns the final
+    /// statistics.
     pub async fn shutdown(mut self) -> MinerStats {
-        // The threads end first, so that what they found last is still submitted. Outcomes do not
-        // matter: either way nothing runs any more.
+        // Stop the threads first, so that their last shares are still submitted. The join results
+        // can be ignored, because everything has stopped either way.
         self.shared.board.stop();
         let threads = std::mem::take(&mut self.threads);
         let _ = tokio::task::spawn_blocking(move || threads.into_iter().for_each(join)).await;
@@ -112,7 +108,7 @@ fn start_threads(
         })
         .collect();
     if started.is_err() {
-        // Those that did start must not wait for a job for ever.
+        // Stop the threads that did start, which would otherwise wait for a job forever.
         shared.board.stop();
     }
     started

@@ -1,42 +1,43 @@
-//! The words of the stratum dialect, from the miner's side.
+//! The miner's side of the stratum protocol.
 //!
-//! What a pool sends is read leniently: ids of any type, errors as objects, arrays or texts, job
-//! ids as texts or numbers. Numbers that cannot be meant (a difficulty of zero) are refused.
+//! Pool messages are parsed leniently: IDs may have any type, errors may be objects, arrays or
+//! strings, and job IDs may be strings or numbers. Impossible values, such as a difficulty of zero,
+//! are rejected.
 
 use raftpool_pow::{Algorithm, Difficulty};
 use serde_json::{Value, json};
 
 use crate::events::Severity;
 
-/// Id of the subscription, which each connection starts with.
+/// Request ID of the subscription, which starts every connection.
 pub(crate) const SUBSCRIBE_ID: u64 = 1;
-/// Id of the authorization.
+/// Request ID of the authorization.
 pub(crate) const AUTHORIZE_ID: u64 = 2;
-/// First id of a share.
+/// Request ID of the first share.
 pub(crate) const FIRST_SUBMIT_ID: u64 = 10;
 
-/// Longest text of a pool that is kept or shown, in characters.
+/// Maximum length of pool text that is stored or displayed.
 const TEXT_MAX_CHARS: usize = 120;
-/// Longest job id, in bytes.
+/// Maximum length of a job ID.
 const JOB_ID_BYTES_MAX: usize = 256;
 
-/// One line of a pool.
+/// A message from a pool.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Message {
-    /// The answer to our request of this id; the error is the pool's words.
+    /// The response to the request with this ID. An error contains the pool's message.
     Answer(u64, Result<Value, String>),
     SetDifficulty(Difficulty),
     Notify(Notification),
     SetExtraNonce(Identity),
-    /// With its id.
+    /// A ping with its request ID.
     Ping(Value),
     Print(Severity, String),
-    /// The pool asks to go away.
+    /// The pool asks the miner to reconnect.
     Reconnect,
     UnknownMethod(String),
 }
 
-/// A job as it is announced.
+/// The parameters of `mining.notify`.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Notification {
     pub(crate) job_id: String,
@@ -45,33 +46,33 @@ pub(crate) struct Notification {
     pub(crate) algorithm: Algorithm,
 }
 
-/// What makes the works of a connection its own.
+/// The connection-specific parts of a work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Identity {
     pub(crate) extra_nonce: [u8; 32],
-    /// Absent in a change of the extra nonce that leaves the key as it is.
+    /// `None` in an extra nonce update that keeps the key.
     pub(crate) pool_key: Option<[u8; 32]>,
 }
 
-/// The line that opens a connection.
+/// Encodes the `mining.subscribe` request.
 pub(crate) fn subscribe(agent: &str) -> String {
     let algorithms = [Algorithm::V3, Algorithm::V2, Algorithm::V1].map(Algorithm::name);
     line(&json!({"id": SUBSCRIBE_ID, "method": "mining.subscribe", "params": [agent, algorithms]}))
 }
 
-/// The line that says who earns.
+/// Encodes the `mining.authorize` request.
 pub(crate) fn authorize(address: &str, worker: &str, password: &str) -> String {
     let params = [address, worker, password];
     line(&json!({"id": AUTHORIZE_ID, "method": "mining.authorize", "params": params}))
 }
 
-/// The line that submits a share.
+/// Encodes a `mining.submit` request.
 pub(crate) fn submit(id: u64, worker: &str, job_id: &str, nonce: u64) -> String {
     let params = [worker, job_id, &format!("{nonce:016x}")];
     line(&json!({"id": id, "method": "mining.submit", "params": params}))
 }
 
-/// The answer to a ping.
+/// Encodes the response to a ping.
 pub(crate) fn pong(id: &Value) -> String {
     line(&json!({"id": id, "method": "mining.pong"}))
 }
@@ -80,10 +81,7 @@ fn line(message: &Value) -> String {
     format!("{message}\n")
 }
 
-/// Reads one line.
-///
-/// # Errors
-/// A sentence about what makes no sense.
+/// Parses one line. The error describes the malformed input.
 pub(crate) fn parse(line: &str) -> Result<Message, String> {
     let message: Value = serde_json::from_str(line)
         .map_err(|_| format!("a line that is not JSON: {}", clean(line)))?;
@@ -104,7 +102,8 @@ pub(crate) fn parse(line: &str) -> Result<Message, String> {
     }
 }
 
-/// Reads the answer to the subscription: session, extra nonce, its length, key of the pool.
+/// Parses the subscription result, which consists of the session, the extra nonce, its length and
+/// the pool's key.
 pub(crate) fn parse_subscription(result: &Value) -> Option<Identity> {
     parse_identity(&result[1], &result[3]).filter(|identity| identity.pool_key.is_some())
 }
@@ -200,7 +199,8 @@ fn hex_array(value: &Value) -> Option<[u8; 32]> {
     Some(bytes)
 }
 
-/// The beginning of a pool's text without anything that could drive a terminal.
+/// Truncates a pool's text and removes control characters, so that it is safe to print to a
+/// terminal.
 pub(crate) fn clean(text: &str) -> String {
     text.chars().filter(|c| !c.is_control()).take(TEXT_MAX_CHARS).collect()
 }

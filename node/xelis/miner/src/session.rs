@@ -1,4 +1,4 @@
-//! Mining over one connection until it ends.
+//! Mines on one connection until it ends.
 
 use std::collections::HashMap;
 use std::future::Future;
@@ -18,10 +18,10 @@ use crate::job::{FoundShare, JobBoard};
 use crate::protocol::{self, FIRST_SUBMIT_ID};
 use crate::stats::{Counters, SAMPLE_INTERVAL};
 
-/// Shares without an answer at one time; a pool that answers none gets no more.
+/// Maximum number of shares that await a response. A pool that does not respond gets no more.
 const UNANSWERED_MAX: usize = 4096;
 
-/// What the threads, the connection and the caller have in common.
+/// State shared by the threads, the connection and the caller.
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) config: MinerConfig,
@@ -34,25 +34,25 @@ pub(crate) struct Shared {
 impl Shared {
     pub(crate) fn tell(&self, event: MinerEvent) {
         tracing::debug!(%event, "miner");
-        // Nobody has to listen.
+        // It is not an error if there are no subscribers.
         let _ = self.events.send(event);
     }
 }
 
-/// How mining over a connection ended.
+/// The reason why a session ended.
 pub(crate) enum End {
-    /// The miner shuts down.
+    /// The miner is shutting down.
     Cancelled,
-    /// The connection is gone.
+    /// The connection was lost.
     Lost(ConnectionError),
-    /// A better pool has been reached meanwhile.
+    /// A connection to the primary pool has been established.
     Better(Box<Connection>),
 }
 
-/// A connection to a better pool that is on its way.
+/// A future that resolves to a new connection to the primary pool.
 pub(crate) type Return<'a> = Pin<Box<dyn Future<Output = Box<Connection>> + Send + 'a>>;
 
-/// One connection in use.
+/// A mining session on one connection.
 pub(crate) struct Session<'a> {
     shared: &'a Shared,
     connection: Connection,
@@ -72,7 +72,7 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Mines until the end; the second value tells whether the pool credited anything.
+    /// Mines until the session ends. Also returns whether the pool accepted any share.
     pub(crate) async fn run(
         mut self,
         shares: &mut mpsc::Receiver<FoundShare>,
@@ -107,7 +107,8 @@ impl<'a> Session<'a> {
                     self.submit(share).await?;
                 }
                 connection = &mut better => {
-                    // What this pool owes is worth a moment, but not the better connection.
+                    // Wait briefly for outstanding responses, but do not let an error discard the
+                    // new connection.
                     let _ = self.drain(shares).await;
                     return Ok(End::Better(connection));
                 }
@@ -117,7 +118,7 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Sends the last shares, and waits a little for the answers.
+    /// Submits the remaining shares and waits briefly for the responses.
     async fn drain(
         &mut self,
         shares: &mut mpsc::Receiver<FoundShare>,
@@ -143,7 +144,7 @@ impl<'a> Session<'a> {
         }
         let id = self.next_id;
         self.next_id += 1;
-        // Noted first: if sending fails the share counts as lost.
+        // Insert before sending, so that the share counts as lost if sending fails.
         self.unanswered.insert(id, Instant::now());
         let worker = &self.shared.config.worker;
         let line = protocol::submit(id, worker, &share.job.job_id, share.nonce);

@@ -1,4 +1,4 @@
-//! Counters of a miner, and the line that shows them.
+//! A miner's counters and status line.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,47 +9,44 @@ use raftpool_pow::{Algorithm, Difficulty};
 
 use crate::config::PoolAddress;
 
-/// Time over which the hash rate is taken.
+/// Window over which the hashrate is averaged.
 const RATE_WINDOW: Duration = Duration::from_secs(10);
-/// How often the hash count is noted for the rate.
+/// Interval between samples of the hash count.
 pub(crate) const SAMPLE_INTERVAL: Duration = Duration::from_millis(500);
-/// Different reasons that are counted apart; a pool that invents more shares one entry.
+/// Maximum number of distinct rejection reasons. Further ones share one entry.
 const REASONS_MAX: usize = 32;
 const OTHER_REASONS: &str = "other reasons";
 
-/// What a miner did since its start. Reconnecting resets nothing.
+/// A miner's statistics since its start. Reconnecting does not reset them.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct MinerStats {
-    /// Hashes computed.
     pub hashes: u64,
     /// Hashes per second over the last ten seconds.
     pub hashrate: f64,
-    /// Shares the pool credited.
     pub accepted: u64,
-    /// Shares the pool refused, by its words.
+    /// Rejected shares, by the pool's message.
     pub rejected: BTreeMap<String, u64>,
-    /// Shares found that no pool answered: the connection ended, or the pool was too slow.
+    /// Shares that got no response, because the connection ended or the pool was too slow.
     pub lost: u64,
     /// Expected hashes per share of the newest job.
     pub difficulty: Option<Difficulty>,
-    /// What the newest job hashes.
+    /// Algorithm of the newest job.
     pub algorithm: Option<Algorithm>,
-    /// The pool that is mined at, or was last tried.
+    /// The current pool, or the last one tried.
     pub pool: Option<PoolAddress>,
-    /// Whether the pool accepted the miner and the connection lives.
+    /// Whether the miner has a live, authorized connection.
     pub connected: bool,
-    /// Why a connection last failed or ended.
+    /// The reason for the last connection failure or disconnect.
     pub last_error: Option<String>,
 }
 
 impl MinerStats {
-    /// Shares refused, whatever the reason.
     pub fn rejected_total(&self) -> u64 {
         self.rejected.values().sum()
     }
 }
 
-/// One line that shows how mining goes, without a line end.
+/// Formats the statistics as one line, without a trailing newline.
 pub fn status_line(stats: &MinerStats) -> String {
     let mut line = format!(
         "{}, {} accepted, {} rejected",
@@ -89,9 +86,9 @@ fn rate_text(hashes_per_second: f64) -> String {
 pub(crate) struct Counters {
     hashes: AtomicU64,
     lost: AtomicU64,
-    /// All but what the threads count.
+    /// All statistics except those that the hashing threads update.
     book: Mutex<MinerStats>,
-    /// Hash counts of the recent past, oldest first.
+    /// Recent hash counts, oldest first.
     samples: Mutex<VecDeque<(Instant, u64)>>,
 }
 
@@ -148,12 +145,12 @@ impl Counters {
         }
     }
 
-    /// Notes the hash count for the rate; to be called every [`SAMPLE_INTERVAL`].
+    /// Samples the hash count. Must be called every [`SAMPLE_INTERVAL`].
     pub(crate) fn sample(&self, now: Instant) {
         let hashes = self.hashes.load(Ordering::Relaxed);
         let mut samples = self.samples.lock();
         samples.push_back((now, hashes));
-        // One sample at or beyond the window stays, to measure from.
+        // Keep one sample at or before the start of the window as the baseline.
         while samples.get(1).is_some_and(|(time, _)| now.duration_since(*time) >= RATE_WINDOW) {
             samples.pop_front();
         }

@@ -1,4 +1,4 @@
-//! Emulated miners against a pool that is a script: what is measured, and from when.
+//! Tests the load generator's measurements against a scripted pool.
 
 use std::future::pending;
 use std::net::SocketAddr;
@@ -11,12 +11,14 @@ use tokio::sync::watch;
 
 use crate::pool::{in_time, reserved_address};
 
-/// How long the script's pool stands still.
+/// How long the scripted pool stalls.
 const STALL: Duration = Duration::from_secs(1);
 
-/// A pool of one connection at a time that begins with these lines, and takes `first_after` for
-/// the answer to the first share. It accepts every share, except that it has closed before it
-/// answers the one of number `closes_at`. Returns its address and the number of shares received.
+/// Starts a pool that serves one connection at a time, and returns its address and its count of
+/// received shares.
+///
+/// It delays the response to the first share by `first_delay`. It accepts every share except number
+/// `closes_at`, for which it closes the connection instead.
 async fn pool(first_after: Duration, closes_at: Option<u64>) -> (SocketAddr, watch::Receiver<u64>) {
     let (received, count) = watch::channel(0);
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -61,7 +63,7 @@ async fn pool(first_after: Duration, closes_at: Option<u64>) -> (SocketAddr, wat
     (address, count)
 }
 
-/// Runs a load until the pool has received this many shares.
+/// Runs a load test until the pool has received `shares` shares.
 async fn load(
     (pool, mut received): (SocketAddr, watch::Receiver<u64>),
     shares: u64,
@@ -90,11 +92,11 @@ async fn every_share_that_had_to_wait_for_a_pool_that_stood_still_counts_with_it
     let accepted = report.accepted();
     assert!(accepted >= 200, "{report}");
     assert_eq!(report.latency.count, accepted);
-    // About a hundred were due meanwhile. A load that waits for answers before it sends again
-    // would have seen one slow share, and a tenth of them would not be slow.
+    // About 100 shares were due during the stall. A closed-loop generator would have seen only one
+    // slow share, which would not affect p90.
     assert!(report.latency.p90_ms > 250.0, "{report}");
     assert!(report.latency.max_ms >= 900.0, "{report}");
-    // It was the pool that kept them back, and the load does not take the blame.
+    // The delay is attributed to the pool, not to generator lag.
     let held_back = accepted - report.own.lag.count;
     assert!(held_back >= 70, "{report}");
 }
@@ -108,7 +110,7 @@ async fn a_share_whose_connection_ends_is_unanswered_and_its_miner_comes_back() 
     .await;
     let valid = report.shares[&Kind::Valid];
     assert_eq!(valid.sent, valid.accepted + valid.unanswered, "{report}");
-    // Those sent behind the one that was not answered have no answer either.
+    // The shares sent after the unanswered one get no response either.
     assert!((1..=4).contains(&valid.unanswered), "{report}");
     assert_eq!(report.reconnects.count, 1, "{report}");
     assert_eq!((report.connected, report.connected_at_end), (1, 1));

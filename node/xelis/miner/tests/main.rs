@@ -1,4 +1,4 @@
-//! The CPU miner and the load generator against scripted pools.
+//! Tests of the CPU miner and the load generator against scripted pools.
 
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]

@@ -1,4 +1,4 @@
-//! A miner against a scripted pool, with real version 3 hashing.
+//! Tests the miner against a scripted pool, with real version 3 hashing.
 
 use std::collections::HashSet;
 use std::time::Duration;
@@ -57,12 +57,12 @@ async fn a_new_job_replaces_the_old_one() {
     peer.set_difficulty(2).await;
     peer.notify("second").await;
     let mut share = peer.read_share().await;
-    // What was on its way may still belong to the first job.
+    // Shares in flight may still belong to the first job.
     while share.job_id == "first" {
         share = peer.read_share().await;
     }
-    // A thread may still have been at its last hash of the first job when another one had already
-    // found something for the second.
+    // One thread may finish its last hash of the first job after another has found a share for the
+    // second.
     let mut late = 0;
     let mut found = 0;
     while found < 10 {

@@ -1,4 +1,4 @@
-//! A pool that does what a test tells it to.
+//! A scripted pool for tests.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -12,15 +12,15 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::time::{Instant, sleep, timeout};
 
-/// Longest time anything may take.
+/// Timeout for every operation.
 const DEADLINE: Duration = Duration::from_secs(30);
 const EXTRA_NONCE: [u8; 32] = [0x5a; 32];
 const POOL_KEY: [u8; 32] = [0xc3; 32];
 const WORK_HASH: [u8; 32] = [0x77; 32];
 const TIMESTAMP_MS: u64 = 0x0197_26d9_7f49;
 
-/// An address that refuses connections unless a test listens on it. The system assigns its port to
-/// no other socket until the process exits.
+/// Returns an address that refuses connections unless a test listens on it. Its port stays reserved
+/// until the process exits.
 pub fn reserved_address() -> SocketAddr {
     let socket = TcpSocket::new_v4().unwrap();
     socket.set_reuseaddr(true).unwrap();
@@ -30,7 +30,6 @@ pub fn reserved_address() -> SocketAddr {
     address
 }
 
-/// A listening pool.
 pub struct Pool {
     listener: TcpListener,
 }
@@ -40,7 +39,7 @@ impl Pool {
         Self { listener: TcpListener::bind(reserved_address()).await.unwrap() }
     }
 
-    /// Listens again where a pool that is gone was.
+    /// Listens on the address of a pool that was dropped.
     pub async fn bind_to(address: &PoolAddress) -> Self {
         let listener = TcpListener::bind((address.host(), address.port())).await.unwrap();
         Self { listener }
@@ -57,7 +56,7 @@ impl Pool {
         Peer { lines: BufReader::new(reader).lines(), writer, hasher: Hasher::new() }
     }
 
-    /// Takes a miner in and sends the job "first".
+    /// Accepts a miner, completes the handshake and sends the job "first".
     pub async fn welcome(&self, difficulty: u64) -> Peer {
         let mut peer = self.accept().await;
         peer.read_handshake().await;
@@ -69,7 +68,7 @@ impl Pool {
     }
 }
 
-/// A miner's configuration with short pauses.
+/// Returns a miner configuration with short delays.
 pub fn config(pools: &[&Pool]) -> MinerConfig {
     MinerConfig {
         pools: pools.iter().map(|pool| pool.address()).collect(),
@@ -89,12 +88,12 @@ pub fn config(pools: &[&Pool]) -> MinerConfig {
     }
 }
 
-/// Waits for something that must not take for ever.
+/// Awaits `future`, and panics if it takes longer than `DEADLINE`.
 pub async fn in_time<T>(future: impl Future<Output = T>) -> T {
     timeout(DEADLINE, future).await.expect("it ends in time")
 }
 
-/// Waits until something is so.
+/// Polls until `condition` is true.
 pub async fn wait_for(what: &str, is_so: impl Fn() -> bool) {
     let deadline = Instant::now() + DEADLINE;
     while !is_so() {
@@ -125,7 +124,7 @@ impl Peer {
     }
 
     pub async fn send_bytes(&mut self, bytes: &[u8]) {
-        // A miner that is gone is noticed when reading.
+        // A disconnect is detected by the next read.
         let _ = self.writer.write_all(bytes).await;
     }
 
@@ -133,7 +132,7 @@ impl Peer {
         self.try_read().await.expect("the miner is still there")
     }
 
-    /// Nothing when the miner is gone.
+    /// Returns `None` if the miner has disconnected.
     pub async fn try_read(&mut self) -> Option<Value> {
         let line = in_time(self.lines.next_line()).await;
         Some(serde_json::from_str(&line.ok()??).expect("every line is JSON"))
@@ -187,7 +186,7 @@ impl Peer {
         self.send(json!({"id": share.id, "result": true})).await;
     }
 
-    /// Hashes as a pool does.
+    /// Verifies a share's proof of work, as a pool does.
     pub fn is_valid(&mut self, share: &Share, difficulty: u64) -> bool {
         let work = MinerWork {
             work_hash: WORK_HASH,

@@ -1,14 +1,15 @@
-//! Measures what attacks cost the honest miners beside them: how much of their rate of accepted
-//! shares they keep, and how long answers take. Prints numbers, and a verdict: those that work keep
-//! at least 90 percent of their rate, and 99 of 100 answers take less than a second. New workers
-//! that come meanwhile are measured as well; a busy node sends them elsewhere, which is no failure.
+//! Measures how attacks affect honest miners' rate of accepted shares and their response latency.
 //!
-//! `cargo bench --workspace --bench attack`; server, miners and attackers are in one process and
-//! share its cores, so that the attackers' own work counts against the server. Everything is as a
-//! node has it by default. `RAFTPOOL_BENCH_SECONDS` (10) is how long each attack lasts; it ends with
-//! an error if a verdict is bad.
+//! A case passes if connected miners keep at least 90% of their rate and the p99 latency is at most
+//! one second. New workers that connect during the attack are measured too, but a busy node turning
+//! them away is not a failure.
+//!
+//! Run it with `cargo bench --workspace --bench attack`. The server, miners and attackers share one
+//! process and its cores, so the attackers' own work counts against the server. The server uses a
+//! node's default settings. `RAFTPOOL_BENCH_SECONDS` (default 10) sets the length of each attack.
+//! The benchmark exits with an error if any case fails.
 
-// The harness is that of the tests, of which only a part is needed here.
+// The benchmark uses only part of the test harness.
 #![allow(clippy::unwrap_used, dead_code)]
 
 #[path = "../tests/stratum/harness/mod.rs"]
@@ -23,22 +24,22 @@ use harness::{Pool, template};
 use raftpool_stratum::{Encryption, StratumConfig};
 use raftpool_xelis_mining::GETWORK;
 
-/// Honest miners, half of them over TLS, and the time between two shares of each.
+/// Number of honest miners. Half of them use TLS.
 const HONEST: u8 = 8;
 const PACE: Duration = Duration::from_millis(200);
-/// Time between two new workers.
+/// Interval between new workers.
 const NEW_PACE: Duration = Duration::from_millis(500);
-/// Time between two heights, as on a fast day, and in a flood of templates.
+/// Interval between heights on a fast chain. `FLOOD_INTERVAL` applies in a template flood.
 const HEIGHT: Duration = Duration::from_millis(1_000);
 const FLOOD: Duration = Duration::from_millis(20);
-/// The aims.
+/// Pass criteria.
 const KEPT_PERCENT_MIN: f64 = 90.0;
 const P99_MS_MAX: f64 = 1_000.0;
 
-/// What is done, from how many addresses, and over how many connections of each.
+/// The attack, the number of source addresses, and the connections per address.
 type Case = (Option<Attack>, u8, usize);
 
-/// The first one is a flood of templates, which no miner makes.
+/// The first case is a template flood, which involves no attacker.
 const CASES: [Case; 13] = [
     (None, 0, 0),
     (Some(Attack::InvalidShares), 1, 100),
@@ -75,7 +76,7 @@ async fn main() -> ExitCode {
     }
 }
 
-/// Measures one attack; whether the aims are met.
+/// Measures one attack and returns whether it passes.
 async fn measure((attack, addresses, connections): Case, time: Duration) -> bool {
     let files = Files::new();
     let mut config = as_a_node(over_tls(Encryption::Both, &files));
@@ -120,7 +121,7 @@ async fn measure((attack, addresses, connections): Case, time: Duration) -> bool
     is_good
 }
 
-/// The chain goes on, until it is not waited for any more.
+/// Publishes new heights until cancelled.
 async fn heights(pool: &Pool, pace: Duration) {
     let mut ticks = tokio::time::interval(pace);
     for height in 101.. {
@@ -129,7 +130,8 @@ async fn heights(pool: &Pool, pace: Duration) {
     }
 }
 
-/// New workers come one after the other, every other one over TLS; what became of them, in words.
+/// Connects new workers one at a time, every other one over TLS, and returns a summary of the
+/// results.
 async fn newcomers(pool: &Pool, files: &Files, time: Duration) -> String {
     let (started, mut ticks) = (Instant::now(), tokio::time::interval(NEW_PACE));
     let (mut came, mut took) = (0_u8, Vec::new());
@@ -139,7 +141,7 @@ async fn newcomers(pool: &Pool, files: &Files, time: Duration) -> String {
         let trusted = (came % 2 == 1).then_some(&files.trusted);
         came = came.wrapping_add(1);
         let coming = Honest::come(pool.address(), 100 + came % 100, &name, trusted);
-        // Whoever is not answered comes again later, and is counted as not let in.
+        // A worker that gets no response would retry later, and counts as not admitted.
         if let Ok(Some(_)) = tokio::time::timeout(Duration::from_secs(5), coming).await {
             took.push(1e3 * asked.elapsed().as_secs_f64());
         }
@@ -166,7 +168,7 @@ struct Figures {
     refused: usize,
 }
 
-/// Has the miners work for some time at their pace.
+/// Lets the miners submit shares at a fixed interval for `time`.
 async fn work(honest: Vec<Honest>, time: Duration) -> (Vec<Honest>, Figures) {
     let started = Instant::now();
     let miners = honest.into_iter().map(|mut miner| {

@@ -5,14 +5,13 @@ use raftpool_chain::{Address, Network};
 use raftpool_coin::Addresses;
 use raftpool_ledger::text::is_hidden;
 
-/// The addresses of one XELIS network.
+/// Validates the addresses of one XELIS network.
 #[derive(Debug, Clone, Copy)]
 pub struct XelisAddresses {
     network: Network,
 }
 
 impl XelisAddresses {
-    /// The addresses of `network`.
     pub fn new(network: Network) -> Self {
         Self { network }
     }
@@ -57,12 +56,12 @@ fn parse_signature(text: &str) -> Result<[u8; SIGNATURE_BYTES], String> {
     Ok(bytes)
 }
 
-/// A plain or integrated address, or the message for whoever entered the text.
+/// Parses a plain or integrated address. The error is a message for the user.
 pub(crate) fn parse_payee(text: &str, network: Network) -> Result<Address, String> {
     Address::parse_payee(text, network).map_err(|error| error.to_string())
 }
 
-/// Whether a text begins like an address, on whichever network.
+/// Returns whether `text` starts with the address prefix of any network.
 pub(crate) fn begins_like_address(text: &str) -> bool {
     let prefix = text.get(..4).unwrap_or_default();
     let mut prefixes = ["xel:", "xet:"].iter();
@@ -74,7 +73,7 @@ mod tests {
     use super::*;
 
     const ADDRESS: &str = "xet:hth3pjc4p7dppz7l7y6de6t02j37wy9frfc9yh603lh3v6hdhg8qq485q07";
-    /// Of the text "raftpool".
+    /// Signature of the text "raftpool".
     const SIGNATURE: &str = "078118e2d8291ff6978af79919c705c37e88fa775e1793fe517170655c53a005\
                              f1a88062968a7ca86ede551a5c388fd9f106a78c1dacf45375330c3c4ecff508";
 

@@ -1,7 +1,7 @@
-//! A found block on its way to the network.
+//! Submits found blocks to the network.
 //!
-//! It is sent again for as long as the chain could still take it: a daemon may lag, restart or fail.
-//! Daemons know blocks by their hash, so sending one twice changes nothing.
+//! A block is resubmitted for as long as the chain could still accept it, because a daemon may lag,
+//! restart or fail. Daemons identify blocks by hash, so resubmission is idempotent.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,24 +16,25 @@ use super::work::Work;
 /// Operators filter the whole mining server by the name `raftpool_stratum`.
 const LOG_TARGET: &str = "raftpool_stratum::xelis::block";
 
-/// Time between two submissions of a block that nobody took yet.
+/// Initial delay between submission attempts.
 const BACKOFF_FIRST: Duration = Duration::from_millis(100);
 const BACKOFF_MAX: Duration = Duration::from_secs(2);
-/// Without a daemon nobody can tell whether the chain would still take a block. It grows out of
-/// reach within minutes, unless it stands still because its only daemon is away.
+/// Bounds the retries if no daemon can report whether the chain would still accept the block. A
+/// block normally falls below the stable height within minutes, unless the chain has stalled
+/// because its only daemon is down.
 const SUBMITTING_MAX: Duration = Duration::from_secs(15 * 60);
 
-/// The name of a refusal that is the block's last one.
+/// Metric label of a permanent rejection.
 const REFUSED: &str = "refused";
 
-/// A block that somebody found.
+/// A found block.
 pub(crate) struct Block {
     pub(crate) hash: Hash,
     header: BlockHeader,
 }
 
 impl Block {
-    /// The block that `work` is the proof of.
+    /// Creates the block that `work` solves.
     pub(crate) fn new(job: &Job, work: &Work) -> Self {
         Self { hash: work.0.block_hash(), header: job.template.header.with_work(&work.0) }
     }
@@ -46,7 +47,7 @@ pub(crate) struct BlockSubmitter {
 }
 
 impl BlockSubmitter {
-    /// Sends a block until the network has it, or never will.
+    /// Submits a block until the network accepts it or no longer can.
     pub(crate) async fn submit(&self, block: Block) {
         let Block { hash, header } = block;
         let begun = Instant::now();
@@ -68,7 +69,7 @@ impl BlockSubmitter {
                             the daemons");
                         return;
                     }
-                    // Once for each reason: lines that repeat every second hide others.
+                    // Log only when the reason changes, so that repeated lines do not hide others.
                     if std::mem::replace(&mut reason, kind.clone()) != kind {
                         tracing::warn!(target: LOG_TARGET, block = %hash, attempt, kind, message, "block temporarily \
                             rejected; retrying");
@@ -93,15 +94,15 @@ impl BlockSubmitter {
         tracing::error!(target: LOG_TARGET, block = %hash, reason, "gave up submitting a block");
     }
 
-    /// Whether the chain has become stable above the block, after which it takes it no more. A
-    /// daemon that does not answer says nothing about it.
+    /// Returns whether the stable height has passed the block, after which the chain no longer
+    /// accepts it. Returns `false` if no daemon responds.
     async fn is_out_of_reach(&self, header: &BlockHeader) -> bool {
         let info = self.daemons.info().await;
         info.is_ok_and(|info| info.stable_height > header.height)
     }
 }
 
-/// How a submission ended, for the metrics.
+/// Returns the metric label for a submission's result.
 fn result_of(answer: &Result<SubmitBlockAnswer, ChainError>) -> &'static str {
     match answer {
         Ok(SubmitBlockAnswer::Accepted) => "accepted",

@@ -1,4 +1,4 @@
-//! XELIS as the mining server sees it.
+//! The XELIS implementation of the mining server's coin traits.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,27 +24,28 @@ use crate::{listeners, parents};
 const NO_DAEMON: &str =
     "stale share: the pool has lost contact with its daemons, and its latest job is too old";
 
-/// The server as the XELIS protocols see it.
+/// The server context for the XELIS protocols.
 pub(crate) type Context = raftpool_stratum::Context<Xelis>;
 
-/// What a mining server needs for XELIS.
+/// The XELIS-specific dependencies of a mining server.
 pub struct XelisParts {
-    /// Where found blocks go; its `submit_block` reaches every daemon.
+    /// Receives found blocks. Its `submit_block` sends to every daemon.
     pub daemons: Arc<dyn MiningDaemon>,
-    /// The newest template; `None` until there is one.
+    /// The newest template, or `None` until the first one arrives.
     pub templates: watch::Receiver<Option<Arc<Template>>>,
-    /// Random; keys the MAC in extra nonces.
+    /// Random key for the MAC in extra nonces.
     pub extra_nonce_key: [u8; 32],
-    /// The address blocks pay to.
+    /// The address that receives block rewards.
     pub pool_address: Address,
-    /// The network miners' addresses must belong to.
+    /// The network to which miners' addresses must belong.
     pub network: Network,
 }
 
-/// Starts the mining server for XELIS. Must be called within a tokio runtime.
+/// Starts the mining server for XELIS. Must be called within a Tokio runtime.
 ///
 /// # Errors
-/// As [`StratumServer::start`], and when the node's ID does not fit into an extra nonce.
+///
+/// Fails like [`StratumServer::start`], or if the node's ID does not fit into an extra nonce.
 pub async fn start(
     config: StratumConfig,
     parts: StratumParts,
@@ -54,7 +55,6 @@ pub async fn start(
     StratumServer::start(config, parts, Arc::new(coin)).await
 }
 
-/// The coin.
 pub(crate) struct Xelis {
     pub(crate) jobs: Arc<JobBoard>,
     pub(crate) extra_nonces: ExtraNonces,
@@ -208,7 +208,7 @@ mod tests {
         let xelis = xelis();
         let work = Work::from_hex(&"00".repeat(112)).unwrap();
         let hash = Xelis::hash(&mut xelis.new_hasher(), &testing::job(&xelis.jobs), &work);
-        // The official vector of 112 zero bytes.
+        // The official test vector for 112 zero bytes.
         let zeros = "69ac67285efd5ca22afc05c4ecee5bda169de4e9ef08fa39d4a6798494cd67a3";
         assert_eq!(hex::encode(hash.unwrap()), zeros);
     }

@@ -1,8 +1,8 @@
-//! The 32 bytes that make every connection's work different from all other work of the pool.
+//! The 32-byte extra nonce, which makes each connection's work unique within the pool.
 //!
-//! Never handed out twice: the node's id, the process's epoch and the connection's number are in
-//! it. That also means that a share can only be sent twice over one and the same connection, so
-//! duplicates are found without asking the cluster.
+//! An extra nonce is never issued twice, because it contains the node's ID, the process's epoch and
+//! the connection's number. A share can therefore be repeated only on the same connection, so
+//! duplicates are detected without consulting the cluster.
 //!
 //! | bytes | what |
 //! |---|---|
@@ -12,30 +12,29 @@
 //! | 20..28 | number, counted over all connections |
 //! | 28..32 | zero: free for the miner |
 //!
-//! A stratum connection has one; a getwork connection has another one with every job.
+//! A stratum connection has one extra nonce. A getwork connection gets a new one with every job.
 //!
 //! The MAC comes first because at least one GPU miner derives its starting nonce from the first
-//! eight bytes. In getwork, where miners return the extra nonce, it tells own numbers from made-up
-//! ones.
+//! eight bytes. In getwork, where miners return the extra nonce, the MAC distinguishes issued
+//! numbers from forged ones.
 
 use raftpool_stratum::StratumError;
 
-/// Length of an extra nonce.
 pub(crate) const EXTRA_NONCE_SIZE: usize = 32;
 
-/// Bytes at the beginning that a miner must leave as they are.
+/// Number of leading bytes that a miner must not change.
 pub(crate) const FIXED_SIZE: usize = 28;
 
 const MAC_SIZE: usize = 8;
 
-/// The number an extra nonce says it has; whether it tells the truth is another question.
+/// Returns the number that an extra nonce claims, without verifying the MAC.
 pub(crate) fn number_in(extra_nonce: &[u8; EXTRA_NONCE_SIZE]) -> u64 {
     let mut number = [0; 8];
     number.copy_from_slice(&extra_nonce[20..FIXED_SIZE]);
     u64::from_be_bytes(number)
 }
 
-/// Makes the extra nonces of one process, from the server's unique numbers.
+/// Creates a process's extra nonces from the server's unique numbers.
 pub(crate) struct ExtraNonces {
     key: [u8; 32],
     node_id: u32,
@@ -48,7 +47,7 @@ impl ExtraNonces {
         Ok(Self { key, node_id, epoch })
     }
 
-    /// The extra nonce with this number.
+    /// Returns the extra nonce for `number`.
     pub(crate) fn numbered(&self, number: u64) -> [u8; EXTRA_NONCE_SIZE] {
         let mut bytes = [0; EXTRA_NONCE_SIZE];
         bytes[8..12].copy_from_slice(&self.node_id.to_be_bytes());

@@ -1,8 +1,8 @@
-//! Ways in for the fuzz targets (`tests/fuzz`), which need what nobody else does: the parsers by
-//! themselves, and sessions without sockets. No part of the crate's interface.
+//! Entry points for the fuzz targets (`tests/fuzz`): standalone parsers and sessions without
+//! sockets. Not part of the crate's public API.
 //!
-//! Each function checks what must hold for any input, panics if it does not, and returns what came
-//! of the input in few words, so that the fuzzer can tell a new outcome from a known one.
+//! Each target panics if an invariant is violated. Otherwise it returns a short description of the
+//! outcome, which the fuzzer uses to recognize new behaviour.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use crate::stratum::messages::{self, Call};
 use crate::work::Work;
 use crate::{stratum, xatum};
 
-/// Requests of stratum, and the answers that repeat their ids.
+/// Fuzzes stratum request parsing and checks that responses echo the request ID.
 pub fn request(data: &[u8]) -> String {
     let line = String::from_utf8_lossy(data);
     let request = match messages::parse(&line) {
@@ -27,7 +27,7 @@ pub fn request(data: &[u8]) -> String {
         Err(problem) => return problem.to_owned(),
     };
     let Ok(sent) = serde_json::from_str::<serde_json::Value>(&line) else {
-        // Numbers beyond all bounds, deep nesting and half characters, in what nobody looks at.
+        // Ignored fields may hold out-of-range numbers, deep nesting or lone surrogates.
         return "JSON that is not read as a whole".to_owned();
     };
     let mut out = BytesMut::new();
@@ -86,7 +86,7 @@ fn login(user: &str, worker: Option<&str>, password: Option<&str>) -> String {
     )
 }
 
-/// Messages of getwork.
+/// Fuzzes getwork message parsing.
 pub fn getwork_message(data: &[u8]) -> String {
     let text = String::from_utf8_lossy(data);
     let Some(work) = getwork::read(&text) else {
@@ -101,7 +101,7 @@ pub fn getwork_message(data: &[u8]) -> String {
     }
 }
 
-/// The address of a getwork WebSocket behind `/getwork/`: address, worker and query.
+/// Fuzzes the part of a getwork URL after `/getwork/`: address, worker and query.
 pub fn getwork_address(data: &[u8]) -> String {
     let text = String::from_utf8_lossy(data);
     let mut parts = text.splitn(3, ['/', '?']);
@@ -118,7 +118,7 @@ pub fn getwork_address(data: &[u8]) -> String {
     login(address.unwrap_or_default(), Some(name), Some(&password))
 }
 
-/// Messages of Xatum.
+/// Fuzzes Xatum message parsing.
 pub fn xatum_message(data: &[u8]) -> String {
     let line = String::from_utf8_lossy(data);
     match xatum::parse(&line) {
@@ -152,7 +152,7 @@ fn context_of(server: &StratumServer) -> Arc<Context> {
     server.context().expect("a XELIS server")
 }
 
-/// Whether a session would get a job.
+/// Returns whether the server has published a job.
 pub fn has_job(server: &StratumServer) -> bool {
     context_of(server).coin().jobs.newest().is_some()
 }
@@ -170,17 +170,17 @@ enum Words {
     Getwork(getwork::Session),
 }
 
-/// What a session said to one line.
+/// A session's output for one input line.
 #[derive(Debug, Default)]
 pub struct Reply {
-    /// Lines, or messages with a line feed behind each.
+    /// Lines or WebSocket messages, each terminated by a line feed.
     pub text: String,
-    /// Why it ended, if it did.
+    /// The close reason, if the session ended.
     pub closed: Option<&'static str>,
 }
 
 impl Session {
-    /// A session as after connecting to a listener. In getwork it is let in at once, as `address`.
+    /// Creates a newly connected session. A getwork session is immediately authorized as `address`.
     pub fn open(server: &StratumServer, speaks: Protocol, address: &str) -> Self {
         let context = context_of(server);
         let detached = DetachedClient::new(&context);
@@ -200,13 +200,12 @@ impl Session {
         Self { context, detached, words, is_welcome: false }
     }
 
-    /// What stratum tells the miner when it subscribes.
+    /// Returns the extra nonce that a stratum miner receives when it subscribes.
     pub fn extra_nonce(&self) -> [u8; 32] {
         self.context.coin().extra_nonces.numbered(self.detached.client.id())
     }
 
-    /// One line or message of the miner, and all that follows from it, the answers to its shares
-    /// included.
+    /// Handles one line or message and returns all resulting output, including share responses.
     pub async fn take(&mut self, line: &str) -> Reply {
         let mut reply = Reply::default();
         let mut messages = Vec::new();
@@ -238,7 +237,7 @@ impl Session {
         reply
     }
 
-    /// Sends the newest job to who waits for one.
+    /// Sends the newest job if the session is waiting for one.
     fn welcome(&mut self, messages: &mut Vec<Message>) {
         let Some(job) = self.context.coin().jobs.newest() else {
             return;

@@ -1,16 +1,17 @@
-//! The getwork dialect, which the official miner speaks: the daemon's own WebSocket, with shares
-//! in the place of blocks.
+//! The getwork protocol, used by the official miner: the daemon's WebSocket API, with shares
+//! instead of blocks.
 //!
-//! It differs from stratum in what a share is. A miner returns the whole work, of which it may
-//! have changed the nonce, the timestamp and the end of the extra nonce. So a share is compared
-//! with the jobs that were sent over its connection (module `works`) before anything else.
+//! Unlike in stratum, a miner submits the complete work and may have changed the nonce, the
+//! timestamp and the end of the extra nonce. A share is therefore first matched against the jobs
+//! sent on its connection (module `work_tracker`).
 //!
-//! The official miner's threads stop after a hit until the next job, and each begins a job with
-//! the same nonce. So every answer to a share is followed by a job, and every job that is sent has
-//! an extra nonce of its own: no work is done twice, and a share says itself which job it is for.
+//! The official miner's threads stop after finding a share until the next job arrives, and all
+//! start a job at the same nonce. Every share response is therefore followed by a job, and every
+//! job sent has a unique extra nonce. No work is repeated, and the extra nonce identifies a share's
+//! job.
 //!
-//! From the outside in: `http` and `routes` take the HTTP request, `socket` reads and writes
-//! messages, `session` says what follows from them.
+//! `http` and `routes` handle the HTTP request, `socket` reads and writes messages, and `session`
+//! holds the protocol logic.
 
 mod http;
 mod messages;

@@ -1,11 +1,11 @@
-//! Jobs: templates as miners get them.
+//! Jobs: block templates in the form sent to miners.
 //!
-//! Everything in a job's notification is the same for every miner, since only the extra nonce
-//! tells miners apart. So its line is built once per template and shared as bytes, the newest job
-//! wins, and a miner that reads slowly skips jobs instead of queueing them.
+//! Miners differ only in their extra nonce, so a job notification is the same for all of them. It
+//! is encoded once per template and shared. Only the newest job is sent, so a slow reader skips
+//! jobs instead of queueing them.
 //!
-//! Old jobs stay known for as long as the chain could still take a block on them, so that a share
-//! that meets the block target is worth something however late it is.
+//! Old jobs are kept while the chain could still accept a block on them, so that a late share that
+//! meets the block target is not lost.
 
 use std::borrow::Cow;
 use std::collections::VecDeque;
@@ -24,31 +24,32 @@ use super::spelling::Spelling;
 use super::work::Work;
 use crate::stratum::messages;
 
-/// Operators filter the whole mining server by the name `raftpool_stratum`.
+/// Lets operators filter all mining server logs by `raftpool_stratum`.
 const LOG_TARGET: &str = "raftpool_stratum::xelis::jobs";
 
-/// Without a template for this long, the network has gone on for more than those heights: no block
-/// on the newest job is worth anything, and whoever is paid by the share would still be paid.
+/// Time without a template after which all jobs count as expired. By then the network has advanced
+/// by more than the stability depth, so a block on the newest job would be worthless, while
+/// pay-per-share miners would still be paid.
 pub(crate) const SILENCE_MAX: Duration = Duration::from_secs(300);
 
-/// Most jobs kept, should templates change far more often than heights.
+/// Maximum number of jobs kept, in case templates change far more often than the height.
 const JOBS_MAX: usize = 1_024;
 
-/// One template with one timestamp.
+/// A template with a fixed timestamp.
 pub(crate) struct Job {
-    /// Its name on the wire; rises by one with every job of this process.
+    /// The job ID on the wire. Consecutive within this process.
     pub(crate) number: u64,
     pub(crate) template: Arc<Template>,
-    /// Never before that of a parent, as far as those are known.
+    /// Never earlier than any known parent timestamp.
     pub(crate) timestamp_ms: u64,
-    /// What the daemon's clock showed at `published`.
+    /// The daemon's clock at `published`.
     clock_ms: u64,
     published: Instant,
     pub(crate) parents: Arc<Parents>,
-    /// Whom its block pays.
+    /// The key that receives the block reward.
     pub(crate) miner_key: [u8; 32],
     block_target: Target,
-    /// The network's difficulty as far as it fits: no share needs to be harder than a block.
+    /// The network difficulty, saturated to `u64`. No share needs to be harder than a block.
     share_difficulty_max: u64,
     frame: Bytes,
     legacy_frame: Bytes,
@@ -90,7 +91,7 @@ impl Job {
         }
     }
 
-    /// The line that announces this job.
+    /// Returns the encoded job notification.
     pub(crate) fn frame(&self, spelling: Spelling) -> &Bytes {
         match spelling {
             Spelling::Daemon => &self.frame,
@@ -98,7 +99,7 @@ impl Job {
         }
     }
 
-    /// What the algorithm is called.
+    /// Returns the algorithm's name in the given spelling.
     pub(crate) fn algorithm(&self, spelling: Spelling) -> Cow<'static, str> {
         let algorithm = self.template.algorithm;
         match spelling {
@@ -111,18 +112,18 @@ impl Job {
         self.template.topoheight
     }
 
-    /// What the clock of the daemon behind this job shows at this moment.
+    /// Estimates the current time of the daemon that supplied the template.
     pub(crate) fn daemon_now_ms(&self) -> u64 {
         self.clock_ms.saturating_add(milliseconds(self.published.elapsed()))
     }
 
-    /// The earliest timestamp that a miner may give a share of this job: the chain takes no block
-    /// from before its parents. The job's own is right in any case.
+    /// Returns the earliest valid share timestamp. The chain rejects blocks older than their
+    /// parents; the job's own timestamp is always valid.
     pub(crate) fn earliest_ms(&self) -> u64 {
         self.parents.earliest_ms().min(self.timestamp_ms)
     }
 
-    /// What a miner with this extra nonce hashed to find `nonce`.
+    /// Returns the work that a miner hashes for this nonce and extra nonce.
     pub(crate) fn work(&self, nonce: u64, extra_nonce: [u8; 32]) -> Work {
         Work(MinerWork {
             work_hash: self.template.work_hash.0,
@@ -133,7 +134,7 @@ impl Job {
         })
     }
 
-    /// Whether a share with this hash is a block.
+    /// Returns whether `hash` meets the block target.
     pub(crate) fn is_block(&self, hash: &[u8; 32]) -> bool {
         self.block_target.is_met_by(hash)
     }
@@ -161,31 +162,32 @@ impl raftpool_coin::Job for Job {
     }
 }
 
-/// Jobs whose shares may still be worth something.
+/// The jobs that can still yield a block.
 #[derive(Default)]
 pub(crate) struct Known {
     /// Oldest first, with consecutive numbers.
     pub(crate) jobs: VecDeque<Arc<Job>>,
-    /// The largest height of a job that was dropped.
+    /// The greatest height of any dropped job.
     dropped_height: u64,
-    /// When a daemon last gave a template, be it one that is known.
+    /// When a daemon last supplied a template, even an unchanged one.
     told_at: Option<Instant>,
 }
 
-/// The newest job, and those before it that may still be worth something.
+/// The newest job and the earlier ones that can still yield a block.
 pub(crate) struct JobBoard {
     newest: watch::Sender<Option<Arc<Job>>>,
     pub(crate) known: RwLock<Known>,
     first_number: u64,
     miner_key: [u8; 32],
-    /// Those of the newest template. Whoever listens finds out when they were made.
+    /// The parents of the newest template. A subscriber fetches their timestamps.
     pub(crate) parents: watch::Sender<Option<Arc<Parents>>>,
 }
 
 impl JobBoard {
-    /// `process_tag` sets this process's job names apart from those of others, so that a share
-    /// for a job of another node or an earlier start is told "unknown job" instead of being
-    /// hashed. Blocks pay to `miner_key`.
+    /// Creates an empty board whose blocks pay `miner_key`.
+    ///
+    /// `process_tag` distinguishes this process's job IDs, so that a share for a job of another
+    /// node or an earlier run is rejected as "unknown job" without being hashed.
     pub(crate) fn new(process_tag: u32, miner_key: [u8; 32]) -> Self {
         Self {
             newest: watch::Sender::new(None),
@@ -196,15 +198,16 @@ impl JobBoard {
         }
     }
 
-    /// Whom blocks pay, as stratum's miners are told.
+    /// Returns the miner key as sent to stratum miners.
     pub(crate) fn miner_key_hex(&self) -> String {
         hex::encode(self.miner_key)
     }
 
-    /// How a miner wants the present algorithm to be spelled that understands these `names`.
+    /// Selects the spelling of the current algorithm for a miner that supports `names`.
     ///
     /// # Errors
-    /// A sentence for the miner, when it understands none that is mined.
+    ///
+    /// Returns a message for the miner if it does not support the current algorithm.
     pub(crate) fn choose_spelling(&self, names: Option<&[String]>) -> Result<Spelling, String> {
         let now = self.newest().map(|job| job.template.algorithm);
         Spelling::choose(names, now)
@@ -224,10 +227,7 @@ impl JobBoard {
         jobs.get(usize::try_from(index).ok()?).cloned()
     }
 
-    /// A job that was sent over a connection, and the difficulty it was sent with.
-    ///
-    /// # Errors
-    /// When it was not sent there, or is too old.
+    /// Returns a job that was sent on a connection, and the difficulty it was sent with.
     pub(crate) fn find_sent(
         &self,
         number: u64,
@@ -243,8 +243,8 @@ impl JobBoard {
         })
     }
 
-    /// How many heights a job is behind the newest one, at least, that was of this process and is
-    /// not known any more; `None` for every other number.
+    /// Returns a lower bound on how many heights a dropped job is behind the newest one, or `None`
+    /// if `number` is not a dropped job of this process.
     fn heights_late_of_dropped(&self, number: u64) -> Option<u64> {
         let known = self.known.read();
         let (oldest, newest) = (known.jobs.front()?, known.jobs.back()?);
@@ -252,23 +252,23 @@ impl JobBoard {
         is_dropped.then(|| newest.template.height.saturating_sub(known.dropped_height))
     }
 
-    /// A daemon has just given a template.
+    /// Records that a daemon has just supplied a template.
     pub(crate) fn note_template(&self) {
         self.known.write().told_at = Some(Instant::now());
     }
 
-    /// Whether no daemon has given a template for so long that work on any job is lost.
+    /// Returns whether no daemon has supplied a template for so long that all jobs are worthless.
     pub(crate) fn is_forsaken(&self) -> bool {
         let told_at = self.known.read().told_at;
         told_at.is_some_and(|told_at| told_at.elapsed() > SILENCE_MAX)
     }
 
-    /// Number of the oldest job that is still known.
+    /// Returns the number of the oldest retained job.
     pub(crate) fn oldest_number(&self) -> u64 {
         self.known.read().jobs.front().map_or(self.first_number, |job| job.number)
     }
 
-    /// How many heights the job is behind the newest one.
+    /// Returns how many heights `job` is behind the newest job.
     pub(crate) fn heights_late(&self, job: &Job) -> u64 {
         let newest = self.newest.borrow();
         newest
@@ -276,8 +276,10 @@ impl JobBoard {
             .map_or(0, |newest| newest.template.height.saturating_sub(job.template.height))
     }
 
-    /// Hands a template out to everybody. `clock_ms` is what its daemon's clock shows now; the job
-    /// gets this time, or that of its newest parent when that is later.
+    /// Publishes a template to all miners.
+    ///
+    /// `clock_ms` is the daemon's current time. The job's timestamp is the later of that and its
+    /// latest parent's timestamp.
     pub(crate) fn publish(&self, template: Arc<Template>, clock_ms: u64) -> Arc<Job> {
         let parents = self.parents_of(&template);
         parents.note_template(template.header.timestamp_ms);
@@ -300,31 +302,33 @@ impl JobBoard {
     }
 }
 
-/// Why a job is none whose shares are taken.
+/// The reason why shares for a job are not accepted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NoSuchJob {
-    /// It was not sent over this connection, or by another process.
+    /// The job was not sent on this connection, or belongs to another process.
     Unknown,
-    /// It was sent so long ago that the chain would take no block on it.
+    /// The job is too old for the chain to accept a block on it.
     TooOld { heights_late_min: u64 },
 }
 
-/// Which difficulty each job was sent with, on one connection. One entry per change, not per job.
+/// The difficulty with which each job was sent on a connection. Stores one entry per difficulty
+/// change.
 #[derive(Debug, Default)]
 pub(crate) struct SentJobs {
-    /// Number of the first job sent with a difficulty, oldest first.
+    /// Pairs of first job number and difficulty, oldest first.
     changes: VecDeque<(u64, u64)>,
-    /// `None` before the first.
+    /// `None` until a job is sent.
     oldest: Option<u64>,
     newest: u64,
 }
 
 impl SentJobs {
-    /// Notes that a job was sent; returns whether its difficulty is news to the miner.
+    /// Records that a job was sent, and returns whether the difficulty changed.
     pub(crate) fn sent(&mut self, job: u64, difficulty: u64, oldest_known: u64) -> bool {
         self.oldest = self.oldest.or(Some(job));
         self.newest = job;
-        // The last change before the oldest known job still holds for that job.
+        // Keep the last change before the oldest retained job, because it still applies to that
+        // job.
         while self.changes.get(1).is_some_and(|(first, _)| *first <= oldest_known) {
             self.changes.pop_front();
         }
@@ -335,13 +339,13 @@ impl SentJobs {
         is_news
     }
 
-    /// Whether the connection was sent the job, however long ago.
+    /// Returns whether the job was ever sent on this connection.
     pub(crate) fn was_sent(&self, job: u64) -> bool {
         let oldest = self.oldest.unwrap_or(u64::MAX);
         (oldest..=self.newest).contains(&job)
     }
 
-    /// The difficulty of a job, when the connection can know the job.
+    /// Returns a job's difficulty, or `None` if the job cannot have been sent on this connection.
     pub(crate) fn difficulty_of(&self, job: u64) -> Option<u64> {
         let change = self.changes.iter().rev().find(|(first, _)| *first <= job);
         change.filter(|_| job <= self.newest).map(|(_, difficulty)| *difficulty)

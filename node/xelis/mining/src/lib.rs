@@ -1,4 +1,5 @@
-//! XELIS for the mining server (`raftpool_stratum`): jobs, proof of work, blocks and three protocols.
+//! XELIS support for the mining server (`raftpool_stratum`): jobs, proof of work, block submission
+//! and three protocols. Start reading at [`start`].
 //!
 //! | Module | Contents |
 //! |---|---|
@@ -8,7 +9,7 @@
 //! | `block` | Submission of a found block |
 //! | `listeners` | Selects a connection's protocol; a stratum listener recognizes Xatum by the first line |
 //! | `stratum`, `xatum`, `getwork` | The protocols, each with its encoding (`messages`) and logic (`session`); getwork uses WebSockets |
-//! | `works`, `sent_works` | Look up the job of a complete work, which is what Xatum and getwork miners submit |
+//! | `work_tracker`, `sent_works` | Look up the job of a complete work, as submitted by Xatum and getwork miners |
 //! | `address` | Addresses and signatures |
 //!
 //! The integration tests of this crate also cover the coin-neutral server.

@@ -1,4 +1,4 @@
-//! Which protocol serves the connections of a listener.
+//! Selects the protocol handler for a listener.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,12 +12,13 @@ use crate::getwork::HttpPort;
 use crate::stratum::messages::{Level, write_print};
 use crate::{stratum, xatum};
 
-/// Xatum alone. A [`Protocol::STRATUM`] listener also serves miners whose first line is one of Xatum.
+/// Xatum only. A [`Protocol::STRATUM`] listener also serves Xatum, which it detects by the first
+/// line.
 pub const XATUM: Protocol = Protocol::new("xatum");
 /// The daemon's getwork WebSocket, at `/getwork/{address}/{worker}`.
 pub const GETWORK: Protocol = Protocol::new("getwork");
 
-/// Longest time from a connection to the handshake of Xatum.
+/// Maximum time from connecting to the Xatum handshake.
 const XATUM_HELLO: Duration = Duration::from_secs(5);
 
 pub(crate) fn handler(context: Arc<Context>, protocol: Protocol) -> Option<Arc<dyn Handler>> {
@@ -64,7 +65,7 @@ impl Handler for XatumPort {
     }
 }
 
-/// Whether the miner of this name keeps only the first line of each read (tnn-miner, since 2026).
+/// Returns whether this miner keeps only the first line of each read (tnn-miner, since 2026).
 pub(crate) fn loses_lines(agent: &str) -> bool {
     const NAME: &str = "tnn-miner";
     let begin = agent.get(..NAME.len());

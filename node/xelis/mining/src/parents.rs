@@ -1,8 +1,10 @@
-//! When the parents of the jobs were made: the chain takes no block that is older than its parents.
+//! Tracks the timestamps of each job's parents, because the chain rejects a block that is older
+//! than its parents.
 //!
-//! A template does not say it. Its own time is that of the daemon's clock, which may be up to two
-//! seconds behind the one of whoever found the newest parent; a block with that time would be
-//! refused. So a daemon is asked for the parents of each new template, and jobs are never earlier.
+//! Templates do not include these timestamps. A template carries the daemon's time, which may be up
+//! to two seconds behind the clock of the latest parent's miner, and a block with that time would
+//! be rejected. The parents of each new template are therefore fetched from a daemon, and jobs are
+//! never timestamped earlier.
 
 use std::future::{self, Future};
 use std::sync::Arc;
@@ -17,32 +19,32 @@ use tokio_util::sync::CancellationToken;
 
 use super::jobs::JobBoard;
 
-/// Operators filter the whole mining server by the name `raftpool_stratum`.
+/// Lets operators filter all mining server logs by `raftpool_stratum`.
 const LOG_TARGET: &str = "raftpool_stratum::xelis::parents";
 
-/// A daemon tells in a millisecond or two. Miners do not wait longer for a new job, which is
-/// corrected when the answer comes after all.
+/// Maximum time that a new job waits for its parents' timestamps. A daemon normally responds within
+/// a millisecond or two. After a late response, the job is reissued if necessary.
 const TOLD_WITHIN: Duration = Duration::from_millis(100);
-/// A daemon that lags behind the one of the template may know the parents a moment later.
+/// A daemon that lags behind the template's daemon may receive the parents a moment later.
 const TRIES_MAX: u32 = 10;
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
-/// Questions under way at once; when there are more, the older ones are given up.
+/// Maximum number of concurrent requests. Beyond it, the older ones are cancelled.
 const QUESTIONS_MAX: usize = 8;
 
-/// The parents that some jobs have in common.
+/// The parent blocks shared by one or more jobs.
 pub(crate) struct Parents {
     tips: Vec<Hash>,
     latest: watch::Sender<Latest>,
-    /// The earliest time of a template on them.
+    /// The earliest timestamp of any template on these parents.
     template_ms: AtomicU64,
 }
 
-/// When the latest of them was made, in milliseconds since the Unix epoch.
+/// The timestamp of the latest parent, in milliseconds since the Unix epoch.
 #[derive(Debug, Clone, Copy)]
 enum Latest {
-    /// Nobody has answered yet.
+    /// No daemon has responded yet.
     Asked,
-    /// No daemon knew it when it was asked last.
+    /// No daemon returned it on the last attempt.
     Untold,
     At(u64),
 }
@@ -60,7 +62,7 @@ impl Parents {
         self.tips == tips
     }
 
-    /// When the latest of them was made, if a daemon has told.
+    /// Returns the timestamp of the latest parent, if known.
     pub(crate) fn latest_ms(&self) -> Option<u64> {
         match *self.latest.borrow() {
             Latest::At(latest_ms) => Some(latest_ms),
@@ -76,35 +78,36 @@ impl Parents {
         self.template_ms.fetch_min(timestamp_ms, Ordering::Relaxed);
     }
 
-    /// The earliest time of a block on them, as far as it is known: as long as no daemon has told,
-    /// that of the first template.
+    /// Returns the earliest valid block timestamp: the latest parent's if known, otherwise the
+    /// earliest template's.
     pub(crate) fn earliest_ms(&self) -> u64 {
         let template_ms = || self.template_ms.load(Ordering::Relaxed);
         self.latest_ms().unwrap_or_else(template_ms)
     }
 
-    /// Waits for the first answer, but not for long.
+    /// Waits up to `RESPONSE_TIMEOUT` for the first response.
     pub(crate) async fn told(&self) {
         let mut latest = self.latest.subscribe();
         let is_answered = |latest: &Latest| !matches!(latest, Latest::Asked);
-        // Without an answer the job goes out as the template is.
+        // On timeout, the job is published with the template's timestamp.
         let _ = time::timeout(TOLD_WITHIN, latest.wait_for(is_answered)).await;
     }
 
-    /// Ends when it becomes known that a block of this time is older than its parents.
+    /// Completes when a parent is known to be later than `timestamp_ms`.
     pub(crate) async fn are_later_than(&self, timestamp_ms: u64) {
         let mut latest = self.latest.subscribe();
         let is_later =
             |latest: &Latest| matches!(latest, Latest::At(latest_ms) if *latest_ms > timestamp_ms);
         if latest.wait_for(is_later).await.is_err() {
-            // Never: the sender is ours.
+            // Unreachable, because `self` owns the sender.
             future::pending().await
         }
     }
 }
 
 impl JobBoard {
-    /// The parents of each new template, for whoever can tell when they were made.
+    /// Subscribes to the parents of each new template. The subscriber is expected to fetch their
+    /// timestamps.
     pub(crate) fn wanted_parents(&self) -> watch::Receiver<Option<Arc<Parents>>> {
         self.parents.subscribe()
     }
@@ -124,7 +127,7 @@ impl JobBoard {
         parents
     }
 
-    /// Waits a moment for whoever finds out when a template's parents were made.
+    /// Waits briefly for the timestamps of a template's parents, if a subscriber is fetching them.
     pub(crate) async fn learn_parents(&self, template: &Template) {
         let parents = self.parents_of(template);
         if self.parents.receiver_count() > 0 {
@@ -133,8 +136,9 @@ impl JobBoard {
     }
 }
 
-/// Asks for the parents of new jobs until it is cancelled. Whoever publishes jobs waits for the
-/// answers from now on.
+/// Returns a task that fetches the parents of new jobs until cancelled.
+///
+/// Subscribes immediately, so jobs published after this call wait for the responses.
 pub(crate) fn follow(
     board: Arc<JobBoard>,
     daemons: Arc<dyn MiningDaemon>,

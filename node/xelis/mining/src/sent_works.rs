@@ -1,7 +1,7 @@
-//! Which works a connection was sent, and whether a returned one can have come from one of them.
+//! Tracks the work sent on a connection and validates submitted work against it.
 //!
-//! The extra nonce tells which job a work is for, since several jobs may share a work hash. It
-//! was chosen before the miner hashed, so nobody can pick the difficulty that fits a hash best.
+//! Several jobs may share a work hash, so the extra nonce identifies the job. It is fixed before
+//! hashing, so a miner cannot choose the difficulty that best fits a hash.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -12,15 +12,15 @@ use super::extra_nonce::{ExtraNonces, FIXED_SIZE, number_in};
 use super::jobs::Job;
 use super::work::Work;
 
-/// Jobs remembered. A connection gets one with each template and after each share; beyond, the
-/// oldest is forgotten, and its shares are refused as stale.
+/// Maximum number of jobs tracked. A connection receives a job for each template and after each
+/// share. Beyond the limit the oldest job is evicted, and its shares are rejected as stale.
 const SENT_MAX: usize = 1_024;
 
-/// How far a timestamp may be ahead of the daemon's clock. Daemons refuse more than 2000 ms, and
-/// the block still has to get there.
+/// How far a timestamp may be ahead of the daemon's clock. Daemons reject more than 2000 ms; the
+/// difference is a margin for delivering the block.
 const TIMESTAMP_AHEAD_MS_MAX: u64 = 1_500;
 
-/// Why a work cannot be a share of this connection.
+/// The reason why submitted work is not a valid share on this connection.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Unfit {
     #[error("job not found")]
@@ -46,20 +46,20 @@ struct Sent {
     difficulty: u64,
 }
 
-/// The jobs that were sent over one connection.
+/// The jobs sent on one connection.
 #[derive(Default)]
 pub(crate) struct SentWorks {
     /// Newest last.
     known: VecDeque<Sent>,
-    /// Extra nonce of the first job ever sent.
+    /// The extra nonce number of the first job ever sent.
     first: Option<u64>,
-    /// Largest height of a job that was forgotten.
+    /// The greatest height of any evicted job.
     forgotten_height: u64,
 }
 
 impl SentWorks {
-    /// Notes that a job was sent with the extra nonce of this number; forgets jobs whose numbers
-    /// are below `oldest_known`.
+    /// Records that a job was sent with the given extra nonce number, and evicts jobs numbered
+    /// below `oldest_known`.
     pub(crate) fn note(
         &mut self,
         extra_nonce: u64,
@@ -79,10 +79,7 @@ impl SentWorks {
         self.known.push_back(Sent { extra_nonce, job: job.clone(), difficulty });
     }
 
-    /// The job that `work` was found for, and the difficulty it was sent with.
-    ///
-    /// # Errors
-    /// When the work cannot have come from a job that was sent and is still known.
+    /// Returns the job that `work` belongs to, and the difficulty it was sent with.
     pub(crate) fn find(
         &self,
         work: &Work,
@@ -113,7 +110,7 @@ impl SentWorks {
         let sent =
             candidates.find(|sent| sent.extra_nonce == number).ok_or(match is_forgotten {
                 true => Unfit::Forgotten(self.forgotten_height),
-                // Of an earlier connection.
+                // The work belongs to an earlier connection.
                 false if number < oldest => Unfit::JobNotFound,
                 false => Unfit::ExtraNonce,
             })?;
@@ -122,8 +119,10 @@ impl SentWorks {
     }
 }
 
-/// Miners write their own clocks, which may be behind the daemon's that made the template. The
-/// job's own time is right in any case, also when a parent puts it far ahead of the daemon's clock.
+/// Checks a share's timestamp.
+///
+/// Miners use their own clocks, which may be behind the daemon's. The job's own timestamp is always
+/// valid, even if a parent has pushed it far ahead of the daemon's clock.
 fn check_timestamp(job: &Job, timestamp_ms: u64) -> Result<(), Unfit> {
     let earliest_ms = job.earliest_ms();
     if timestamp_ms < earliest_ms {

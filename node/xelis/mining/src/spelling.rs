@@ -1,20 +1,22 @@
-//! What the algorithm is called: miners know it by different names.
+//! The different names by which miners know the algorithm.
 
 use raftpool_pow::Algorithm;
 
-/// How a miner wants the algorithm to be spelled.
+/// The form of the algorithm name that a miner expects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) enum Spelling {
-    /// As the daemon does: `xel/v3`.
+    /// The daemon's form: `xel/v3`.
     #[default]
     Daemon,
-    /// The older one: `xel/2`.
+    /// The older form: `xel/2`.
     Legacy,
 }
 
 impl Spelling {
-    /// Which spelling of the present algorithm the miner understands. One that named none, or came
-    /// before the first template, is taken at its word.
+    /// Selects a spelling of the current algorithm that the miner supports.
+    ///
+    /// A miner that lists no algorithms gets the default. Before the first template, any XELIS
+    /// algorithm is accepted.
     pub(crate) fn choose(names: Option<&[String]>, now: Option<Algorithm>) -> Result<Self, String> {
         let Some(names) = names.filter(|names| !names.is_empty()) else {
             return Ok(Self::default());

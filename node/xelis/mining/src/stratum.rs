@@ -1,4 +1,4 @@
-//! The stratum dialect: lines of JSON.
+//! The stratum protocol: newline-delimited JSON.
 
 pub(crate) mod messages;
 mod session;

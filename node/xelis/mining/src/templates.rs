@@ -1,5 +1,5 @@
-//! Templates become jobs: at once when the chain has moved on, and after some time when only the
-//! transactions or the time are others.
+//! Turns templates into jobs: immediately when the chain advances, and after a delay when only the
+//! transactions or the time have changed.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,21 +11,22 @@ use tokio_util::sync::CancellationToken;
 
 use super::jobs::{Job, JobBoard, milliseconds};
 
-/// Operators filter the whole mining server by the name `raftpool_stratum`.
+/// Lets operators filter all mining server logs by `raftpool_stratum`.
 const LOG_TARGET: &str = "raftpool_stratum::xelis::templates";
 
-/// Times of [`follow`].
+/// Timing parameters of [`follow`].
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Pace {
-    /// A job of this age is sent again with a fresh timestamp.
+    /// The age at which a job is reissued with a fresh timestamp.
     pub(crate) refresh: Duration,
-    /// Earliest time between two jobs on the same tips.
+    /// Minimum interval between two jobs on the same tips.
     pub(crate) same_tips: Duration,
 }
 
-/// Turns templates into jobs until it is cancelled. A template on new tips becomes a job at once;
-/// one that only has other transactions waits until the present job has some age, because each
-/// job makes every miner start over.
+/// Turns templates into jobs until cancelled.
+///
+/// A template on new tips is published immediately. One that differs only in its transactions waits
+/// until the current job reaches a minimum age, because every new job restarts all miners.
 pub(crate) async fn follow(
     board: Arc<JobBoard>,
     mut templates: watch::Receiver<Option<Arc<Template>>>,
@@ -81,7 +82,7 @@ async fn is_too_early(current: Option<&Current>) {
     }
 }
 
-/// The template miners work on, and the one that waits to replace it.
+/// The template being mined, and its pending replacement.
 struct Current {
     job: Arc<Job>,
     template: Arc<Template>,
@@ -124,8 +125,10 @@ impl Current {
         }
     }
 
-    /// The daemon's clock decides which timestamps are valid, so the time that passed is added to
-    /// its timestamp instead of asking this machine's clock.
+    /// Publishes a new job for the pending or current template.
+    ///
+    /// The daemon's clock determines which timestamps are valid, so the elapsed time is added to
+    /// the template's timestamp instead of reading the local clock.
     fn republish(mut self, board: &JobBoard) -> Self {
         let now = Instant::now();
         if let Some((template, received)) = self.waiting.take() {

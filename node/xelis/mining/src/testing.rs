@@ -1,4 +1,4 @@
-//! A network without daemons, and a job that no daemon gave.
+//! Unit test fixtures that need no daemon.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::jobs::{Job, JobBoard};
 
 const POOL: &str = "xet:pg6nn3q3fqqaw0h7p689ul4a0tz9z76kkj6ys2umexs08flsrvmsqg4eea0";
 
-/// No daemon and no template.
+/// Returns dependencies with no daemon and no template.
 pub(crate) fn parts() -> XelisParts {
     XelisParts {
         daemons: DaemonSet::start(Vec::new(), Network::Devnet),
@@ -33,7 +33,7 @@ impl Clock for StoppedClock {
     }
 }
 
-/// A server over an empty ledger.
+/// Starts a server with an empty ledger.
 pub(crate) async fn server() -> StratumServer {
     let server_parts = StratumParts {
         cluster: Arc::new(MemoryCluster::new()),
@@ -45,7 +45,8 @@ pub(crate) async fn server() -> StratumServer {
     crate::start(config, server_parts, parts()).await.unwrap()
 }
 
-/// A template with so many transactions, on a tip that all of its height have.
+/// Creates a template with the given number of transactions. Templates of the same height share
+/// their tip.
 pub(crate) fn template(height: u64, timestamp_ms: u64, transactions: u8) -> Arc<Template> {
     let header = BlockHeader {
         version: 6,
@@ -68,7 +69,6 @@ pub(crate) fn template(height: u64, timestamp_ms: u64, transactions: u8) -> Arc<
     })
 }
 
-/// Publishes a job.
 pub(crate) fn job(jobs: &JobBoard) -> Arc<Job> {
     jobs.publish(template(1, 1, 0), 1)
 }

@@ -1,4 +1,4 @@
-//! What a miner hashes, and what its hash is worth.
+//! The work that a miner hashes, and difficulty checks on its hash.
 
 use std::fmt::Display;
 
@@ -10,21 +10,18 @@ use raftpool_pow::{Difficulty, WORK_SIZE};
 
 use super::jobs::Job;
 
-/// Base64 as Go and C++ write it; whether it is padded makes no difference.
+/// Standard base64, as written by Go and C++ miners. Padding is optional.
 const BASE64: GeneralPurpose = GeneralPurpose::new(
     &STANDARD,
     GeneralPurposeConfig::new().with_decode_padding_mode(DecodePaddingMode::Indifferent),
 );
 
-/// The bytes that one miner hashed for one share.
+/// The bytes that a miner hashed for one share.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Work(pub(crate) MinerWork);
 
 impl Work {
-    /// Reads a work in hexadecimal digits.
-    ///
-    /// # Errors
-    /// A sentence for the miner.
+    /// Parses hex-encoded work. The error is a message for the miner.
     pub(crate) fn from_hex(text: &str) -> Result<Self, &'static str> {
         if text.len() != 2 * WORK_SIZE {
             return Err("the work must have 224 hexadecimal digits");
@@ -39,10 +36,7 @@ impl Work {
         hex::encode(self.0.to_bytes())
     }
 
-    /// Reads a work in base64.
-    ///
-    /// # Errors
-    /// A sentence for the miner.
+    /// Parses base64-encoded work. The error is a message for the miner.
     pub(crate) fn from_base64(text: &str) -> Result<Self, &'static str> {
         const PROBLEM: &str = "the data must be 112 bytes in base64";
         if text.len() > WORK_SIZE.div_ceil(3) * 4 {
@@ -57,7 +51,8 @@ impl Work {
         BASE64.encode(self.0.to_bytes())
     }
 
-    /// Tells it from every other work: half of a hash of it, and not the one that is mined.
+    /// Returns a unique identifier for the work: the first half of its block hash, which is not the
+    /// proof-of-work hash.
     pub(crate) fn fingerprint(&self) -> u128 {
         let mut head = [0; 16];
         head.copy_from_slice(&self.0.block_hash().0[..16]);
@@ -65,7 +60,7 @@ impl Work {
     }
 }
 
-/// Hashes works. Each thread has one of its own, with a scratchpad.
+/// A proof-of-work hasher. Each thread has its own, with its own scratchpad.
 pub(crate) struct Hasher(raftpool_pow::Hasher);
 
 impl Hasher {
@@ -73,20 +68,20 @@ impl Hasher {
         Self(raftpool_pow::Hasher::new())
     }
 
-    /// The hash that decides about a work of a job; `None` when it has none.
+    /// Returns the proof-of-work hash under the job's algorithm, or `None` if hashing fails.
     pub(crate) fn hash(&mut self, job: &Job, work: &Work) -> Option<[u8; 32]> {
         let bytes = work.0.to_bytes();
         self.0.hash(job.template.algorithm, &bytes).ok()
     }
 }
 
-/// Whether a hash is good enough for a share of this difficulty.
+/// Returns whether `hash` meets `difficulty`.
 pub(crate) fn meets(hash: &[u8; 32], difficulty: u64) -> bool {
     Difficulty::from_u64(difficulty).is_ok_and(|difficulty| difficulty.target().is_met_by(hash))
 }
 
-/// Whether a hash that a miner has written meets a difficulty in either order of its bytes: one
-/// miner writes it backwards on some machines.
+/// Returns whether a hash claimed by a miner meets `difficulty` in either byte order. One miner
+/// reverses the bytes on some machines.
 pub(crate) fn may_meet(mut hash: [u8; 32], difficulty: u64) -> bool {
     let Ok(difficulty) = Difficulty::from_u64(difficulty) else {
         return true;
@@ -98,7 +93,7 @@ pub(crate) fn may_meet(mut hash: [u8; 32], difficulty: u64) -> bool {
     }
 }
 
-/// The largest difficulty that a hash meets.
+/// Returns the highest difficulty that `hash` meets.
 pub(crate) fn difficulty_of(hash: &[u8; 32]) -> impl Display + use<> {
     Difficulty::of_hash(hash)
 }

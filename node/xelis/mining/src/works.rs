@@ -1,5 +1,5 @@
-//! What getwork and Xatum have in common: the miner is sent a whole work and returns a whole
-//! work, of which it may have changed the nonce, the timestamp and the end of the extra nonce.
+//! Share handling common to getwork and Xatum. The miner receives and submits the complete work,
+//! and may change the nonce, the timestamp and the end of the extra nonce.
 
 use std::sync::Arc;
 
@@ -12,17 +12,17 @@ use crate::jobs::Job;
 use crate::sent_works::{SentWorks, Unfit};
 use crate::work::{Work, may_meet};
 
-/// The works of one connection.
+/// Issues work and validates submissions for one connection.
 pub(crate) struct Works {
     client: Arc<Client>,
     sent: SentWorks,
 }
 
-/// A share as a miner sent it.
+/// An unverified share.
 pub(crate) struct ReturnedWork {
-    /// What it hashed, or what is wrong with its text.
+    /// The work, or its parse error.
     pub(crate) work: Result<Work, &'static str>,
-    /// The hash it says the work has. It can only speak against the share.
+    /// The hash claimed by the miner. Only ever used to reject the share.
     pub(crate) claimed_hash: Option<[u8; 32]>,
 }
 
@@ -31,8 +31,8 @@ impl Works {
         Self { client, sent: SentWorks::default() }
     }
 
-    /// The work of a job, with an extra nonce it shares with no other, and how hard its shares
-    /// are; `None` until the miner is authorized.
+    /// Returns the work for a job, with a unique extra nonce, and its share difficulty. Returns
+    /// `None` until the miner is authorized.
     pub(crate) fn draw(&mut self, job: &Arc<Job>, context: &Context) -> Option<(Work, u64)> {
         let difficulty = context.difficulty_for(&self.client, job)?;
         let number = context.unique_number();
@@ -43,11 +43,11 @@ impl Works {
         Some((work, difficulty))
     }
 
-    /// Sends a share on its way.
+    /// Queues a share for verification. The result is delivered on the client's channel.
     ///
     /// # Errors
-    /// What the miner is told when the share fails a cheap check; otherwise its answer comes out
-    /// of the miner's channel.
+    ///
+    /// Returns the rejection immediately if the share fails a cheap check.
     pub(crate) fn submit(&self, returned: ReturnedWork, context: &Context) -> Result<(), Refusal> {
         let refuse = |reason, message: &str| Err(context.reject(&self.client, reason, message));
         let work = match returned.work {
@@ -67,7 +67,7 @@ impl Works {
                 let heights_late = newest.unwrap_or(height).saturating_sub(height);
                 return Err(context.reject_expired_job(&self.client, heights_late));
             }
-            // A clock that is wrong is no attack.
+            // A wrong clock does not count towards a ban.
             Err(unfit @ (Unfit::Early(_) | Unfit::Late(_))) => {
                 let (reason, message) = (RejectReason::Malformed, unfit.to_string());
                 return Err(context.reject_without_fault(&self.client, reason, &message));

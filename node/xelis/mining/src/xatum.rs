@@ -1,11 +1,11 @@
-//! The Xatum dialect: lines of a word, a tilde and JSON, meant to be spoken over TLS.
+//! The Xatum protocol: lines of the form `type~JSON`, normally over TLS.
 //!
-//! It carries what getwork does, so a share is compared with the jobs that were sent over its
-//! connection in the same way (module `works`). The hash that a miner sends along can only
-//! speak against its share; what is credited is always hashed here.
+//! It carries the same data as getwork, so shares are matched against the jobs sent on their
+//! connection in the same way (module `work_tracker`). The hash that a miner includes is only used
+//! to reject a share early; credited shares are always hashed by the pool.
 //!
-//! There is no request for a password in it. A handshake may have one all the same, as `pass`, for
-//! what stratum miners say in theirs.
+//! The protocol has no password. As an extension, the handshake may have a `pass` field with the
+//! options of a stratum password.
 
 mod messages;
 mod session;

@@ -1,9 +1,10 @@
-//! Fuzz targets for everything a stranger's bytes reach: each a test that begins with its corpus,
-//! goes on with mutations of it for `RAFTPOOL_FUZZ_SECONDS` (2), and keeps what brought a new
-//! outcome. Nothing but stable Rust is needed; `make fuzz SECONDS=3600` runs them for long.
+//! Fuzz targets for all code reachable by untrusted input.
 //!
-//! `RAFTPOOL_TEST_SEED` repeats a run. An input that fails is made as small as it gets and printed;
-//! put into the corpus, it stays a test for ever.
+//! Each test runs its corpus, then mutates it for `RAFTPOOL_FUZZ_SECONDS` (default 2), keeping the
+//! inputs that produce a new outcome. Only stable Rust is required. `make fuzz SECONDS=3600` starts
+//! a long run, and `RAFTPOOL_TEST_SEED` reproduces a run.
+//!
+//! A failing input is minimized and printed. Add it to the corpus as a regression test.
 
 mod corpus;
 mod engine;

@@ -1,4 +1,4 @@
-//! The mining protocols over real connections, and their fuzz targets.
+//! Integration tests and fuzz targets for the mining protocols.
 
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]

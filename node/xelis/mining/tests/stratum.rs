@@ -1,5 +1,5 @@
-//! The miners' side as miners see it: scripts over real TCP, real hashing, the real ledger in
-//! memory.
+//! Tests the mining server with scripted miners, using real TCP, real hashing and the real ledger
+//! in memory.
 
 pub mod harness;
 

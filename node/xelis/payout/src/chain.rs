@@ -1,4 +1,4 @@
-//! The rules of XELIS for payouts, and the pool's account on its daemons.
+//! XELIS payout rules, and access to the pool's account through the daemons.
 
 use std::sync::Arc;
 
@@ -17,13 +17,15 @@ use crate::daemon::adapt;
 use crate::errors::daemon_error;
 use crate::integrated;
 
-/// Most fees that are believed when one daemon says so and no other one agrees: 50 XEL, ten calls of
-/// contracts that use all the gas they may. Transfers hardly count: a full one (255 payees, 84 KiB)
-/// costs its miner 0.02 XEL, and 0.28 XEL if all its payees are new. Without a bound one wrong daemon
-/// could make the pool owe more than it has; above it an operator can confirm the block.
+/// Maximum block fees accepted from a single daemon without confirmation by another: 50 XEL, or ten
+/// contract calls at the gas limit.
+///
+/// Transfers add little: a full one (255 payees, 84 KiB) costs 0.02 XEL, or 0.28 XEL if all payees
+/// are new. Without this limit, one faulty daemon could make the pool owe more than it has. An
+/// operator can confirm a block above the limit.
 const FEES_OF_ONE_DAEMON_MAX_ATOMIC: u64 = 10 * CALL_GAS_MAX_ATOMIC;
 
-/// Most gas that one call of a contract may use (`MAX_GAS_USAGE_PER_TX` of the daemon): 5 XEL.
+/// Maximum gas for one contract call (the daemon's `MAX_GAS_USAGE_PER_TX`): 5 XEL.
 const CALL_GAS_MAX_ATOMIC: u64 = 500_000_000;
 
 pub(crate) struct XelisChain {
@@ -104,7 +106,7 @@ impl PayoutChain for XelisChain {
         checked.map_err(|error| error.to_string())
     }
 
-    /// The data of integrated addresses is limited per transaction.
+    /// The total data size of integrated addresses is limited per transaction.
     fn fitting_into_transaction(&self, payees: &[(String, u64)]) -> usize {
         let mut bytes = 0;
         let fits = |(address, _): &&(String, u64)| {

@@ -1,4 +1,4 @@
-//! A XELIS daemon, as the payout service reads it.
+//! Adapts a XELIS daemon to the payout service's `Daemon` trait.
 
 use std::sync::Arc;
 

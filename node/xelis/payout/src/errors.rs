@@ -1,12 +1,12 @@
-//! Why a call failed, and who can do something about it.
+//! Classifies wallet and daemon errors for the payout service.
 //!
-//! The kind never excludes a payee by itself; it decides how soon and with which amounts the payout
-//! service probes the payees.
+//! An error kind never excludes a payee by itself. It determines how soon, and with which amounts,
+//! the service probes the payees.
 
 use raftpool_chain::ChainError;
 use raftpool_coin::payout::{DaemonError, WalletError, WalletErrorKind};
 
-/// Kinds of refusals that are about whom a transaction pays.
+/// RPC error kinds that are caused by a transaction's recipients.
 const ABOUT_PAYEES: [&str; 4] = [
     "SENDER_IS_RECEIVER",
     "INVALID_NETWORK",
@@ -14,7 +14,7 @@ const ABOUT_PAYEES: [&str; 4] = [
     "EXTRA_DATA_AND_INTEGRATED_ADDRESS",
 ];
 
-/// HTTP's responses to a wrong user name or password.
+/// HTTP statuses for a wrong user name or password.
 const DENIALS: [u16; 2] = [401, 403];
 
 pub(crate) fn wallet_error(error: ChainError) -> WalletError {

@@ -1,7 +1,7 @@
-//! Finding the integrated address that a transfer in the wallet's history paid.
+//! Identifies the integrated address that a transfer in the wallet's history paid.
 //!
-//! The history shows the plain address and the data as untagged JSON, in which several addresses of one
-//! key can look alike.
+//! The history shows the plain address and the data as untagged JSON, so several integrated
+//! addresses of one key can be indistinguishable.
 
 use raftpool_chain::{Address, Network};
 use raftpool_coin::payout::{Attribution, SpentTo};
@@ -9,13 +9,16 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
 use serde_json::Value;
 
-/// Miners read at a time while looking for the integrated addresses of one key.
+/// Number of miners read at a time while searching for the integrated addresses of one key.
 const PAGE: usize = 256;
-/// The search ends with this many addresses that look alike.
+/// Number of matching addresses at which the search stops.
 const CANDIDATES_MAX: usize = 16;
 
-/// The only miner that looks like the transfer, or else the address that the official wallet creates for
-/// its data. Both are guesses if the data has other encodings: the ledger may have lost that miner.
+/// Attributes a transfer to the only matching miner or, if there is none, to the address that the
+/// official wallet creates for its data.
+///
+/// If the data has several encodings, either result is a guess, because the ledger may have lost
+/// the miner that was really paid.
 pub(crate) fn attribute(
     view: &LedgerView<'_>,
     transfer: &SpentTo,
@@ -42,8 +45,10 @@ pub(crate) fn attribute(
     })
 }
 
-/// Whether a transfer to `address` would look like this one. If its data cannot be rebuilt, any address
-/// of its key is accepted, so that the operator can always record the transaction (promise P12).
+/// Returns whether a transfer to `address` would appear in the history as `transfer`.
+///
+/// If the data cannot be re-encoded, any address with the same key is accepted, so that the
+/// operator can always record the transaction (guarantee P12).
 pub(crate) fn may_have_paid(transfer: &SpentTo, address: &str, network: Network) -> bool {
     let Some((plain, data)) = parse(transfer, network) else {
         return transfer.address == address;

@@ -1,6 +1,8 @@
-//! XELIS for the payout service: the traits of [`raftpool_coin::payout`] over its daemons and wallets.
+//! XELIS support for the payout service: implements the traits of [`raftpool_coin::payout`] on
+//! XELIS daemons and wallets. Start reading at [`XelisPayouts`].
 //!
-//! A slot is a nonce of the pool's account, and a block of the pool is one that names the pool's address.
+//! A slot is a nonce of the pool's account. A block belongs to the pool if its miner is the pool's
+//! address.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
@@ -22,27 +24,29 @@ use raftpool_coin::payout::{self, PayoutCoin};
 use crate::chain::XelisChain;
 use crate::wallet::XelisWallet;
 
-/// Lists the wallets of the other nodes as of now; that of a node without one fails when it is called.
+/// Returns the current wallets of the other nodes. For a node without a wallet, calls to its entry
+/// fail.
 pub type PeerWallets = Arc<dyn Fn() -> Vec<Arc<dyn Wallet>> + Send + Sync>;
 
-/// What XELIS payouts are made with.
+/// The dependencies of XELIS payouts.
 pub struct XelisPayouts {
-    /// The daemons, as one.
+    /// All daemons, behind one interface.
     pub daemons: Arc<dyn PayoutDaemon>,
-    /// This node's wallet of the pool, if it has one.
+    /// This node's instance of the pool's wallet, if any.
     pub wallet: Option<Arc<dyn Wallet>>,
-    /// The other nodes' wallets, which sign while that one is missing or fails.
+    /// The other nodes' wallets, which sign while the local one is missing or failing.
     pub peer_wallets: PeerWallets,
-    /// The address that blocks pay to and payouts are made from.
+    /// The address that receives block rewards and sends payouts.
     pub pool_address: Address,
-    /// The network all of it must be on.
+    /// The network that daemons, wallets and addresses must be on.
     pub network: Network,
-    /// Whether a daemon needs peers to be trusted: alone on a branch, it calls its own blocks stable.
+    /// Whether a daemon must have peers to be trusted. An isolated daemon reports its own branch as
+    /// stable.
     pub peers_needed: PeersNeeded,
 }
 
 impl XelisPayouts {
-    /// The coin as the payout service takes it.
+    /// Converts this into the payout service's coin-neutral form.
     pub fn into_coin(self) -> PayoutCoin {
         let (pool_address, network) = (self.pool_address.clone(), self.network);
         let adapt = move |wallet| -> Arc<dyn payout::Wallet> {

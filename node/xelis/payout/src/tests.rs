@@ -1,4 +1,4 @@
-//! The control loops against a real ledger in memory and a chain that fits into a test.
+//! Tests the control loops against a real in-memory ledger and a fake chain.
 
 mod chain;
 mod endpoints;

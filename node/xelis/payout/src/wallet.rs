@@ -1,4 +1,5 @@
-//! A XELIS wallet, as the payout service uses it. What it builds is checked against the payout.
+//! Adapts a XELIS wallet to the payout service, and validates each built transaction against its
+//! payout.
 
 use std::sync::Arc;
 
@@ -142,8 +143,8 @@ fn convert(spend: raftpool_chain::WalletSpend) -> WalletSpend {
     }
 }
 
-/// Everything the wallet built must be what the row says; it is looked at before it is stored,
-/// and what is stored is all that is ever sent.
+/// Checks that a built transaction matches the payout record. This runs before the transaction is
+/// stored, and only stored transactions are ever sent.
 fn check(
     built: &BuiltTransaction,
     payout: &Payout,

@@ -5,11 +5,11 @@ use std::str::FromStr;
 
 use crate::error::{PowError, quote};
 
-/// Version of the proof of work. Always taken from the template, never from a height.
+/// Proof-of-work version. Always taken from the template, never derived from a height.
 ///
-/// `Display` gives the daemon's spelling (`xel/v1`, `xel/v2`, `xel/v3`). `FromStr` takes every
-/// spelling that daemons, pools and miners use, in any case. Mind the older one, which counts from
-/// zero: `xel/1` is version 2.
+/// `Display` uses the daemon's names (`xel/v1`, `xel/v2`, `xel/v3`). `FromStr` accepts all aliases
+/// used by daemons, pools and miners, ignoring case. The legacy names count from zero: `xel/1` is
+/// version 2.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Algorithm {
     /// Block version 0.
@@ -24,7 +24,7 @@ impl Algorithm {
     /// All versions, oldest first.
     pub const ALL: [Algorithm; 3] = [Algorithm::V1, Algorithm::V2, Algorithm::V3];
 
-    /// The daemon's spelling: `xel/v1`, `xel/v2`, `xel/v3`.
+    /// Returns the daemon's name: `xel/v1`, `xel/v2` or `xel/v3`.
     pub fn name(self) -> &'static str {
         match self {
             Algorithm::V1 => "xel/v1",
@@ -33,7 +33,7 @@ impl Algorithm {
         }
     }
 
-    /// The older stratum spelling: `xel/0`, `xel/1`, `xel/2`.
+    /// Returns the legacy stratum name: `xel/0`, `xel/1` or `xel/2`.
     pub fn legacy_name(self) -> &'static str {
         match self {
             Algorithm::V1 => "xel/0",
@@ -56,7 +56,7 @@ impl FromStr for Algorithm {
         match text.to_ascii_lowercase().as_str() {
             "xel/v1" | "xel/0" | "v1" | "xelishash" => Ok(Algorithm::V1),
             "xel/v2" | "xel/1" | "v2" | "xelishashv2" => Ok(Algorithm::V2),
-            // `xel/3` is a spelling some miners accept beside the regular `xel/2`.
+            // Some miners accept `xel/3` in addition to the regular `xel/2`.
             "xel/v3" | "xel/2" | "xel/3" | "v3" | "xelishashv3" => Ok(Algorithm::V3),
             _ => Err(PowError::UnknownAlgorithm(quote(text))),
         }

@@ -1,25 +1,25 @@
-//! The arithmetic that defines XelisHash v2 and v3, in the plainest form.
+//! Unoptimized arithmetic primitives of XelisHash v2 and v3.
 //!
-//! Everything here wraps at 64 bits as the reference implementation does in a release build.
+//! All operations wrap at 64 bits, like a release build of the reference implementation.
 
-/// Words of one half of the version 2 scratchpad.
+/// Number of words in each half of the version 2 scratchpad.
 pub(crate) const V2_HALF_WORDS: usize = 429 * 64;
-/// Words of one half of the version 3 scratchpad.
+/// Number of words in each half of the version 3 scratchpad.
 pub(crate) const V3_HALF_WORDS: usize = 531 * 64;
 
 const AES_KEY_V2: [u8; 16] = *b"xelishash-pow-v2";
 const AES_KEY_V3: [u8; 16] = *b"xelishash-pow-v3";
 
-/// The number `high * 2^64 + low`.
+/// Returns `high * 2^64 + low`.
 pub(crate) fn join(high: u64, low: u64) -> u128 {
     u128::from(high) << 64 | u128::from(low)
 }
 
-/// Version 3's square root.
+/// Computes the square root as defined by version 3.
 ///
-/// It is the integer square root up to (2^32 - 1)^2. From there on it is 2^32, and 2^32 + 1 for
-/// the last 1024 numbers, because the square of the next candidate wraps to something small. About
-/// one hash in 100,000 meets such a number, so correcting it would refuse good shares.
+/// This is the integer square root up to (2^32 - 1)^2. From there on it is 2^32, and 2^32 + 1 for
+/// the last 1024 numbers, because the square of the next candidate wraps to a small value. About
+/// one hash in 100,000 hits such a number, so correcting the result would reject valid shares.
 #[inline(always)]
 pub(crate) fn isqrt_v3(number: u64) -> u64 {
     let root = (number as f64).sqrt() as u64;
@@ -33,7 +33,7 @@ pub(crate) fn isqrt_v3(number: u64) -> u64 {
     }
 }
 
-/// Maps a word evenly onto the indices of one half of the version 3 scratchpad.
+/// Maps a word uniformly onto the indices of one half of the version 3 scratchpad.
 #[inline(always)]
 pub(crate) fn index_v3(word: u64) -> usize {
     index_of_folded_v3(fold_v3(word))
@@ -52,7 +52,7 @@ pub(crate) fn index_of_folded_v3(folded: u64) -> usize {
     ((u128::from(mixed) * V3_HALF_WORDS as u128) >> 64) as usize
 }
 
-/// The finalizer of MurmurHash3 with version 3's own shifts.
+/// The MurmurHash3 finalizer with the shift amounts of version 3.
 #[inline(always)]
 pub(crate) fn murmur(word: u64) -> u64 {
     let word = (word ^ (word >> 55)).wrapping_mul(0xff51_afd7_ed55_8ccd);
@@ -60,15 +60,15 @@ pub(crate) fn murmur(word: u64) -> u64 {
     word ^ (word >> 15)
 }
 
-/// Whether version 3 takes its extra word from the second half of the scratchpad.
+/// Returns whether version 3 reads its extra word from the second half of the scratchpad.
 #[inline(always)]
 pub(crate) fn picks_second_half(word: u64) -> bool {
     (murmur(word) >> 58) & 1 == 1
 }
 
-/// `base^exponent mod modulus`, nothing for a modulus of zero.
+/// Returns `base^exponent mod modulus`, or `None` if the modulus is zero.
 ///
-/// An exponent of zero gives 1, also for a modulus of 1, as in the reference implementation.
+/// An exponent of zero gives 1 even for a modulus of 1, as in the reference implementation.
 pub(crate) fn power_modulo(base: u64, exponent: u64, modulus: u64) -> Option<u64> {
     let modulus = u128::from(modulus);
     let mut square = u128::from(base).checked_rem(modulus)?;
@@ -84,12 +84,12 @@ pub(crate) fn power_modulo(base: u64, exponent: u64, modulus: u64) -> Option<u64
     Some(power as u64)
 }
 
-/// One AES round with version 2's key over two words, `low` first; both words of the result.
+/// Applies one AES round with the version 2 key to `(low, high)`.
 pub(crate) fn aes_round_v2(low: u64, high: u64) -> (u64, u64) {
     aes_round(low, high, AES_KEY_V2)
 }
 
-/// One AES round with version 3's key over two words, `low` first; both words of the result.
+/// Applies one AES round with the version 3 key to `(low, high)`.
 pub(crate) fn aes_round_v3(low: u64, high: u64) -> (u64, u64) {
     aes_round(low, high, AES_KEY_V3)
 }

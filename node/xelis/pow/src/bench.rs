@@ -1,4 +1,4 @@
-//! Hashes per second of this machine, for the operator and for the record.
+//! Measures the hash rate of this machine.
 
 use std::fmt;
 use std::sync::Barrier;
@@ -7,26 +7,25 @@ use std::time::{Duration, Instant};
 
 use crate::{Algorithm, Hasher, WORK_SIZE};
 
-/// Rounds of each kind. They alternate, so that a machine that slows down slows both kinds.
+/// Rounds per implementation. They alternate, so that a slowdown of the machine affects both.
 const ROUNDS: u32 = 15;
 
-/// What a measurement found; `Display` gives the lines to print.
+/// Result of a measurement. `Display` formats it as a report.
 #[derive(Debug, Clone, PartialEq)]
 pub struct BenchResult {
-    /// The version that was hashed.
     pub algorithm: Algorithm,
-    /// Threads that hashed at the same time, each with its own scratchpad.
+    /// Number of concurrent threads, each with its own scratchpad.
     pub threads: usize,
-    /// Which code the fast hasher runs on this processor.
+    /// The kernel that the fast hasher uses on this processor.
     pub kernel_name: &'static str,
-    /// Median over the rounds, all threads together, in hashes per second.
+    /// Median rate of the fast implementation over all rounds, summed over threads.
     pub fast_hashes_per_second: f64,
-    /// The same for the code that follows the definition line by line.
+    /// The same for the portable implementation.
     pub portable_hashes_per_second: f64,
-    /// How many times as fast the quick code is: the median over pairs of neighbouring rounds, so
-    /// that what else the machine does meanwhile touches both alike.
+    /// Speedup of the fast implementation: the median over pairs of adjacent rounds, so that
+    /// background load affects both equally.
     pub ratio: f64,
-    /// Rounds that were measured of each.
+    /// Number of rounds per implementation.
     pub rounds: u32,
 }
 
@@ -51,9 +50,10 @@ impl fmt::Display for BenchResult {
     }
 }
 
-/// Hashes for about `duration` on that many threads (at least one), half of it with each code.
+/// Hashes for about `duration` on `threads` threads (at least one), split evenly between the two
+/// implementations.
 ///
-/// Every thread does at least one hash in each round, so very short durations take longer.
+/// Every thread computes at least one hash per round, so very short durations are exceeded.
 pub fn measure(algorithm: Algorithm, threads: usize, duration: Duration) -> BenchResult {
     let threads = threads.max(1);
     let kernel_name = Hasher::new().kernel_name();
@@ -76,7 +76,7 @@ pub fn measure(algorithm: Algorithm, threads: usize, duration: Duration) -> Benc
     }
 }
 
-/// Hashes per second of all threads together.
+/// Returns the combined hash rate of all threads.
 fn measure_round(
     algorithm: Algorithm,
     threads: usize,
@@ -92,7 +92,7 @@ fn measure_round(
                     let mut hasher = new_hasher();
                     let mut work = [0; WORK_SIZE];
                     work[..8].copy_from_slice(&(thread_idx as u64).to_le_bytes());
-                    // The first hash pays for fresh memory.
+                    // Warm up: the first hash has to fault in the memory.
                     let _ = hasher.hash(algorithm, &work);
                     barrier.wait();
                     hashes_per_second(algorithm, &mut hasher, &mut work, duration)

@@ -1,4 +1,4 @@
-//! Difficulty and target, both 256 bits wide: the difficulty of real networks exceeds 64.
+//! Difficulty and target. Both are 256 bits wide, because real network difficulties exceed 64 bits.
 
 use std::fmt;
 use std::str::FromStr;
@@ -7,7 +7,7 @@ use ruint::aliases::U256;
 
 use crate::error::{PowError, quote};
 
-/// Most bytes of a refused number that an error repeats.
+/// Maximum number of bytes of an invalid number that an error quotes.
 const QUOTE_MAX_BYTES: usize = 40;
 
 /// Expected hashes per solution, 1 to 2^256 - 1. `Display` and `FromStr` are decimal.
@@ -15,21 +15,15 @@ const QUOTE_MAX_BYTES: usize = 40;
 pub struct Difficulty(U256);
 
 impl Difficulty {
-    /// The easiest difficulty: every hash is a solution.
+    /// The lowest difficulty, at which every hash is a solution.
     pub const MIN: Difficulty = Difficulty(U256::ONE);
 
-    /// The difficulty of that many expected hashes.
-    ///
-    /// # Errors
-    /// [`PowError::InvalidDifficulty`] for zero.
+    /// Creates a difficulty from the expected number of hashes, which must be nonzero.
     pub fn from_u64(hashes: u64) -> Result<Self, PowError> {
         Self::from_u128(u128::from(hashes))
     }
 
-    /// The difficulty of that many expected hashes.
-    ///
-    /// # Errors
-    /// [`PowError::InvalidDifficulty`] for zero.
+    /// Creates a difficulty from the expected number of hashes, which must be nonzero.
     pub fn from_u128(hashes: u128) -> Result<Self, PowError> {
         if hashes == 0 {
             return Err(PowError::InvalidDifficulty("0".to_owned()));
@@ -37,10 +31,11 @@ impl Difficulty {
         Ok(Self(U256::from(hashes)))
     }
 
-    /// Reads an unsigned big-endian number; leading zero bytes do not matter.
+    /// Parses an unsigned big-endian number, ignoring leading zero bytes.
     ///
     /// # Errors
-    /// [`PowError::InvalidDifficulty`] for zero (also no bytes at all) and for more than 256 bits.
+    ///
+    /// Returns [`PowError::InvalidDifficulty`] if the input is empty, zero or wider than 256 bits.
     pub fn from_be_bytes(bytes: &[u8]) -> Result<Self, PowError> {
         match U256::try_from_be_slice(trim_zeros(bytes)) {
             Some(hashes) if !hashes.is_zero() => Ok(Self(hashes)),
@@ -48,29 +43,29 @@ impl Difficulty {
         }
     }
 
-    /// The expected hashes, if they fit.
+    /// Returns the expected number of hashes if it fits in a `u128`.
     pub fn to_u128(self) -> Option<u128> {
         u128::try_from(self.0).ok()
     }
 
-    /// Big-endian, without leading zeros.
+    /// Returns the big-endian bytes without leading zeros.
     pub fn to_be_bytes_trimmed(self) -> Vec<u8> {
         trim_zeros(&self.0.to_be_bytes::<32>()).to_vec()
     }
 
-    /// Hashes per second that find one solution in `interval_ms` on average, rounded down.
+    /// Returns the hash rate that finds one solution per `interval_ms` on average, rounded down.
     pub fn per_second(self, interval_ms: u64) -> impl fmt::Display {
         let thousandfold = self.0.saturating_mul(U256::from(1_000_u64));
         thousandfold / U256::from(interval_ms.max(1))
     }
 
-    /// The largest hash that is a solution at this difficulty.
+    /// Returns the largest hash that is a solution at this difficulty.
     pub fn target(self) -> Target {
         Target(U256::MAX / self.0)
     }
 
-    /// The difficulty a hash achieves: the largest one whose target it meets, 2^256 - 1 for the
-    /// hash of zeros.
+    /// Returns the highest difficulty whose target the hash meets, or 2^256 - 1 for an all-zero
+    /// hash.
     pub fn of_hash(hash: &[u8; 32]) -> Self {
         let hash = U256::from_be_bytes(*hash);
         Self(U256::MAX.checked_div(hash).unwrap_or(U256::MAX))
@@ -88,7 +83,7 @@ impl FromStr for Difficulty {
 
     fn from_str(text: &str) -> Result<Self, PowError> {
         let invalid = || PowError::InvalidDifficulty(quote(text));
-        // The number parser alone would also take an empty text, signs and underscores.
+        // `from_str_radix` alone would also accept an empty string, signs and underscores.
         if text.is_empty() || !text.bytes().all(|byte| byte.is_ascii_digit()) {
             return Err(invalid());
         }
@@ -105,12 +100,11 @@ impl FromStr for Difficulty {
 pub struct Target(U256);
 
 impl Target {
-    /// Whether the hash is a solution.
+    /// Returns whether the hash is a solution.
     pub fn is_met_by(&self, hash: &[u8; 32]) -> bool {
         U256::from_be_bytes(*hash) <= self.0
     }
 
-    /// The largest hash that still is a solution.
     pub fn to_be_bytes(self) -> [u8; 32] {
         self.0.to_be_bytes()
     }

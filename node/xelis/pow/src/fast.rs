@@ -1,8 +1,8 @@
-//! Stage 3 as quick as the processor allows, with the same results as the portable code.
+//! Optimized stage 3, with the same results as the portable implementation.
 //!
-//! One generic source is compiled several times: for two ways to divide and for the instruction
-//! sets worth a copy of their own. Which copy is quickest cannot be told from the instruction sets
-//! alone, so [`Kernel::quickest`] measures it once per process.
+//! One generic implementation is compiled into several kernels, combining two division strategies
+//! with the instruction sets that benefit from it. CPU features alone do not determine which kernel
+//! is fastest, so [`Kernel::fastest`] measures it once per process.
 
 mod chacha;
 mod division;
@@ -24,9 +24,10 @@ pub(crate) type PadV2 = [Word; 2 * V2_HALF_WORDS];
 /// Scratchpad of version 3.
 pub(crate) type PadV3 = [Word; 2 * V3_HALF_WORDS];
 
-/// The branches both versions share, 3 to 15.
+/// Branches 3 to 15, which both versions share.
 ///
-/// `b` comes from memory last, so each branch does what it can without it.
+/// `b` is the last operand loaded from memory, so each branch computes as much as possible without
+/// it.
 #[inline(always)]
 fn common_branch<D: Division>(branch: u64, operands: &Operands) -> u64 {
     let Operands { a, b, c, r, result, .. } = *operands;
@@ -44,11 +45,11 @@ fn common_branch<D: Division>(branch: u64, operands: &Operands) -> u64 {
         13 => {
             let high = result.rotate_left(r as u32);
             let (dividend, divisor) = (join(high, b), join(a, c | 8));
-            // The high words alone nearly always decide, and are known before `b` is.
+            // The high words almost always decide the comparison, and are available before `b`.
             let exceeds = if high == a { dividend > divisor } else { high > a };
             if exceeds { D::quotient_of_pair(dividend, divisor) } else { a ^ b }
         }
-        // The high word of a product: partial products above 2^128 do not count.
+        // The high word of a product; partial products above 2^128 are discarded.
         14 => high_word(a, c).wrapping_add(b.wrapping_mul(c)),
         _ => {
             let rotated = result.rotate_right(r as u32);
@@ -58,7 +59,7 @@ fn common_branch<D: Division>(branch: u64, operands: &Operands) -> u64 {
     }
 }
 
-/// The upper half of a product.
+/// Returns the upper 64 bits of a product.
 #[inline(always)]
 fn high_word(left: u64, right: u64) -> u64 {
     ((u128::from(left) * u128::from(right)) >> 64) as u64

@@ -1,4 +1,4 @@
-//! The one entry point to hashing.
+//! The entry point for hashing.
 
 use std::fmt;
 
@@ -6,25 +6,26 @@ use crate::fast::{Kernel, PadV2, PadV3};
 use crate::scratchpad::{self, Word};
 use crate::{Algorithm, PowError, WORK_SIZE};
 
-/// Hashes one work at a time; owns its scratchpad, so make one per thread and keep it.
+/// Computes proof-of-work hashes. Owns its scratchpad, so create one per thread and reuse it.
 ///
-/// The scratchpad of 544 kB is overwritten by each hash, nothing is carried over.
+/// Each hash overwrites the 544 kB scratchpad; no state is carried over.
 pub struct Hasher {
     kernel: Kernel,
     pad: Box<PadV3>,
-    /// Version 1 has a scratchpad of its own, made when the first such work comes.
+    /// Separate scratchpad for version 1, allocated on first use.
     pad_v1: Option<Box<xelis_hash::ScratchPad>>,
 }
 
 impl Hasher {
-    /// A hasher with the quickest code for this processor.
+    /// Creates a hasher with the fastest kernel for this processor.
     ///
-    /// The first one in a process tries them out, which takes some 30 ms.
+    /// The first call in a process benchmarks the kernels, which takes about 30 ms.
     pub fn new() -> Self {
         Self::with_kernel(Kernel::quickest())
     }
 
-    /// A hasher with the code that follows the definition line by line. Same results, slower.
+    /// Creates a hasher that follows the specification line by line. It gives the same results, but
+    /// is slower.
     pub fn portable() -> Self {
         Self::with_kernel(Kernel::PORTABLE)
     }
@@ -33,15 +34,16 @@ impl Hasher {
         Self { kernel, pad: new_pad(), pad_v1: None }
     }
 
-    /// Which code it runs, for people to read.
+    /// Returns the human-readable name of the kernel in use.
     pub fn kernel_name(&self) -> &'static str {
         self.kernel.name
     }
 
-    /// The proof-of-work hash of a work. Never panics, whatever the bytes.
+    /// Returns the proof-of-work hash of `work`. Never panics on any input.
     ///
     /// # Errors
-    /// [`PowError::NoHash`] for the one work in 2^64 on which version 3 divides by zero.
+    ///
+    /// Returns [`PowError::NoHash`] for the one input in 2^64 on which version 3 divides by zero.
     pub fn hash(
         &mut self,
         algorithm: Algorithm,
@@ -63,7 +65,7 @@ impl Hasher {
     }
 
     fn hash_v2(&mut self, work: &[u8; WORK_SIZE]) -> Result<[u8; 32], PowError> {
-        // The shorter scratchpad uses the beginning of the longer one.
+        // The shorter version 2 scratchpad is a prefix of the version 3 buffer.
         let pad: &mut PadV2 = self.pad.first_chunk_mut().ok_or(PowError::NoHash)?;
         scratchpad::fill(pad, work, self.kernel.keystream)?;
         (self.kernel.stage3_v2)(pad);
@@ -89,7 +91,7 @@ impl fmt::Debug for Hasher {
     }
 }
 
-/// A scratchpad on the heap that never was on the stack.
+/// Allocates a scratchpad directly on the heap, without a copy on the stack.
 fn new_pad() -> Box<PadV3> {
     let words: Vec<Word> = vec![[0; 8]; size_of::<PadV3>() / size_of::<Word>()];
     words.into_boxed_slice().try_into().expect("the vector was made with the length of the array")

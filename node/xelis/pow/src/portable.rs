@@ -1,6 +1,6 @@
-//! Stage 3 of XelisHash v2 and v3 as it is defined, one line for each line of the definition.
+//! Stage 3 of XelisHash v2 and v3, following the specification line by line.
 //!
-//! This is what the fast code is compared with, and what runs when nothing faster is known.
+//! Serves as the reference for the optimized code, and as the fallback.
 
 use crate::PowError;
 use crate::arithmetic::{
@@ -12,7 +12,7 @@ use crate::scratchpad::{Word, get, set};
 pub(crate) const V2_ITERATIONS: u64 = 3;
 pub(crate) const V3_ITERATIONS: u64 = 2;
 
-/// What a branch of the inner loop may look at.
+/// Inputs to a branch of the inner loop.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Operands {
     pub(crate) a: u64,
@@ -28,7 +28,7 @@ pub(crate) struct Operands {
     pub(crate) j: u64,
 }
 
-/// Stage 3 of version 2 over a scratchpad of two halves.
+/// Runs stage 3 of version 2.
 pub(crate) fn stage3_v2(pad: &mut [Word]) {
     let (pad_a, pad_b) = pad.split_at_mut(V2_HALF_WORDS);
     let half = V2_HALF_WORDS as u64;
@@ -60,10 +60,7 @@ pub(crate) fn stage3_v2(pad: &mut [Word]) {
     }
 }
 
-/// Stage 3 of version 3 over a scratchpad of two halves.
-///
-/// # Errors
-/// [`PowError::NoHash`] when the work leads to a division by zero.
+/// Runs stage 3 of version 3. Returns [`PowError::NoHash`] if the work causes a division by zero.
 pub(crate) fn stage3_v3(pad: &mut [Word]) -> Result<(), PowError> {
     let (pad_a, pad_b) = pad.split_at_mut(V3_HALF_WORDS);
     let half = V3_HALF_WORDS as u64;
@@ -133,7 +130,7 @@ pub(crate) fn branch_v3(branch: u64, operands: &Operands) -> u64 {
     }
 }
 
-/// The branches both versions share, 3 to 15.
+/// Branches 3 to 15, which both versions share.
 fn common_branch(branch: u64, operands: &Operands) -> u64 {
     let Operands { a, b, c, r, result, .. } = *operands;
     match branch {
@@ -157,7 +154,7 @@ fn common_branch(branch: u64, operands: &Operands) -> u64 {
     }
 }
 
-/// The word at a position of the whole scratchpad.
+/// Returns the word at a position that spans both halves of the scratchpad.
 fn word_at(pad_a: &[Word], pad_b: &[Word], position: u64) -> u64 {
     let position = position as usize;
     match position.checked_sub(pad_a.len()) {

@@ -1,38 +1,33 @@
-//! The memory a hash works in: filled from the work, changed by stage 3, digested at the end.
+//! The working memory of a hash: filled from the work, mixed by stage 3, and then digested.
 
 use crate::{PowError, WORK_SIZE};
 
-/// Overwrites its last argument with the ChaCha8 key stream of a key and a nonce.
+/// Overwrites its last argument with the ChaCha8 key stream for a key and a nonce.
 pub(crate) type Keystream = fn(&[u8; 32], &[u8; 12], &mut [u8]) -> Result<(), PowError>;
 
-/// One word of the scratchpad, little-endian.
+/// One little-endian word of the scratchpad.
 ///
-/// Kept as bytes so that the same memory is bytes to the cipher and the digest and words to
-/// stage 3, without a cast; the conversions cost nothing on little-endian machines.
+/// Stored as bytes so that the cipher and the digest can treat the memory as bytes, and stage 3 as
+/// words, without a cast. The conversions are free on little-endian machines.
 pub(crate) type Word = [u8; 8];
 
-/// Bytes of the work that one step of the fill takes in.
+/// Bytes of the work consumed by each step of the fill.
 const CHUNK_BYTES: usize = 32;
-/// Steps of the fill; the last one takes what is left and zeros.
+/// Number of fill steps. The last chunk is padded with zeros.
 const CHUNKS: usize = WORK_SIZE.div_ceil(CHUNK_BYTES);
 const NONCE_BYTES: usize = 12;
 
-/// Reads a word.
 #[inline(always)]
 pub(crate) fn get(pad: &[Word], index: usize) -> u64 {
     u64::from_le_bytes(pad[index])
 }
 
-/// Writes a word.
 #[inline(always)]
 pub(crate) fn set(pad: &mut [Word], index: usize, word: u64) {
     pad[index] = word.to_le_bytes();
 }
 
 /// Stage 1: overwrites the whole scratchpad with a key stream derived from the work.
-///
-/// # Errors
-/// What the key stream returns.
 pub(crate) fn fill(
     pad: &mut [Word],
     work: &[u8; WORK_SIZE],
@@ -57,7 +52,7 @@ pub(crate) fn fill(
     Ok(())
 }
 
-/// Stage 4: the hash of the work is the digest of the scratchpad.
+/// Stage 4: digests the scratchpad into the final hash.
 pub(crate) fn digest(pad: &[Word]) -> [u8; 32] {
     *blake3::hash(pad.as_flattened()).as_bytes()
 }

@@ -1,4 +1,4 @@
-//! The quick code and the portable code give the same hashes.
+//! Tests that the fast and portable implementations produce the same hashes.
 
 use raftpool_pow::{Algorithm, Hasher, WORK_SIZE};
 use rand::rngs::StdRng;
@@ -22,7 +22,7 @@ fn check(seed: u64, works: usize) {
     let (mut fast, mut portable) = (Hasher::new(), Hasher::portable());
     for number in 0..works {
         let work: [u8; WORK_SIZE] = random.random();
-        // Version 2 shares most of its code with version 3, so a tenth of the works is enough.
+        // Version 2 shares most of its code with version 3, so a tenth of the inputs is enough.
         let algorithms: &[Algorithm] =
             if number % 10 == 0 { &[Algorithm::V3, Algorithm::V2] } else { &[Algorithm::V3] };
         for &algorithm in algorithms {

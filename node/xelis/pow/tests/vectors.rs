@@ -1,9 +1,9 @@
-//! Published and recorded hashes.
+//! Tests against published vectors and recorded solutions.
 
 use raftpool_pow::{Algorithm, Difficulty, Hasher, WORK_SIZE};
 use serde_json::Value;
 
-/// The hashers under test, each with its name for messages.
+/// Returns the hashers under test, each with a name for failure messages.
 fn hashers() -> Vec<(&'static str, Hasher)> {
     vec![("fast", Hasher::new()), ("portable", Hasher::portable())]
 }
@@ -36,7 +36,8 @@ fn hashes_match_the_vectors() {
     }
 }
 
-/// The published hash of version 1 is over 200 zero bytes, which is what a work of zeros becomes.
+/// The published version 1 vector hashes 200 zero bytes, which equals an all-zero work after
+/// padding.
 #[test]
 fn version_1_matches_the_published_hash_of_zeros() {
     for (kind, mut hasher) in hashers() {

@@ -1,4 +1,4 @@
-//! Faults of the links.
+//! Network faults.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ impl Nemesis {
     pub(super) async fn cut_off(&self, who: Who, passage: Passage, hold: Duration) -> Result<()> {
         let chosen = self.resolve(who).await?.id;
         let mut ids = self.ids();
-        // The chosen one first, so that it belongs to the minority.
+        // Sort the chosen node first, so that it is in the minority.
         ids.sort_by_key(|id| *id != chosen);
         let (minority, majority) = ids.split_at(ids.len().saturating_sub(1) / 2);
         self.part(minority, majority, passage);

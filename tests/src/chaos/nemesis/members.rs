@@ -1,4 +1,4 @@
-//! Changes of the membership, and long absences.
+//! Membership changes and long outages.
 
 use std::time::Duration;
 
@@ -9,9 +9,9 @@ use crate::chaos::fault::Who;
 use crate::cluster::{HEALING_DEADLINE, Member};
 use crate::wait;
 
-/// Longest time a node is kept away until the others have purged what it lacks.
+/// Maximum time that a node is kept offline for the others to purge the entries it lacks.
 const ABSENCE_DEADLINE: Duration = Duration::from_secs(120);
-/// The same when other faults may keep the log from growing.
+/// The same deadline when concurrent faults may keep the log from growing.
 const ABSENCE_PATIENCE: Duration = Duration::from_secs(30);
 
 impl Nemesis {
@@ -21,7 +21,7 @@ impl Nemesis {
     }
 
     pub(super) async fn add_and_remove(&self, leaves: Who) -> Result<()> {
-        // Chosen before the newcomer is there, which must not be the one that leaves.
+        // Resolved before the new node joins, so that the new node is not the one removed.
         let leaver = self.resolve(leaves).await?;
         let newcomer = self.pool.start_newcomer().await?;
         let (id, address) = (newcomer.id.to_string(), newcomer.address().to_string());
@@ -44,7 +44,7 @@ impl Nemesis {
         lost.wipe()?;
         self.timeline.note(format_args!("node {} has lost its disk", lost.id));
         if self.is_alone {
-            // Only while it can ask the others whether they know it.
+            // The wiped node only detects this if it can reach the other nodes.
             self.pool.write_configuration(&lost)?;
             let refusal = lost.process.start_in_vain().await?;
             ensure!(
@@ -55,7 +55,7 @@ impl Nemesis {
         self.replace(&lost).await
     }
 
-    /// Puts a new node in the place of one that does not run and never will again.
+    /// Replaces a permanently stopped node with a new one.
     pub(super) async fn replace(&self, lost: &Member) -> Result<()> {
         let newcomer = self.pool.start_newcomer().await?;
         let (old, new) = (lost.id.to_string(), newcomer.id.to_string());
@@ -66,7 +66,7 @@ impl Nemesis {
         self.expect_members(&newcomer, lost.id).await
     }
 
-    /// Keeps a node away until the others' logs no longer reach back to where it stopped.
+    /// Keeps a node offline until the other nodes have purged the log entries it needs.
     pub(super) async fn keep_away(&self, who: Who) -> Result<()> {
         let member = self.resolve(who).await?;
         self.expect_all_running().await;
@@ -80,7 +80,7 @@ impl Nemesis {
         let grown = wait::until("the log is purged", deadline, || async {
             Ok((self.applied_index().await? >= wanted).then_some(()))
         });
-        // Without a quorum nothing grows, and then it is just an absence.
+        // Without a quorum the log does not grow, and this is an ordinary outage.
         let has_grown = grown.await.is_ok();
         ensure!(has_grown || !self.is_alone, "the log does not grow");
         self.timeline.note(format_args!(
@@ -101,7 +101,7 @@ impl Nemesis {
         newest.context("no node answers")
     }
 
-    /// Waits until the status shows the new member with a vote and the old one no more.
+    /// Waits until the status lists the new member as a voter and no longer lists the old one.
     async fn expect_members(&self, new: &Member, old_id: u64) -> Result<()> {
         wait::until("the membership is as asked for", HEALING_DEADLINE, || async {
             let health = self.pool.health().await?;

@@ -1,4 +1,4 @@
-//! Faults of processes and disks.
+//! Process and disk faults.
 
 use std::time::Duration;
 
@@ -10,10 +10,10 @@ use crate::chaos::fault::Who;
 use crate::cluster::{HEALING_DEADLINE, Member};
 use crate::wait;
 
-/// Within this time a node under load must have noticed that its disk fails.
+/// Time within which a node under load must detect that its disk is failing.
 const STRIKE_DEADLINE: Duration = Duration::from_secs(90);
 
-/// So long a node is left with a failing disk at least, when other faults may keep it from writing.
+/// Minimum duration of a disk fault when concurrent faults may keep the node from writing.
 const STRIKE_PATIENCE: Duration = Duration::from_secs(5);
 
 impl Nemesis {
@@ -64,7 +64,7 @@ impl Nemesis {
         Ok(())
     }
 
-    /// Fills the disk that can be full. Where there is none, writes fail by order.
+    /// Fills the size-limited disk, or injects write failures if no node has one.
     pub(super) async fn fill_disk(&self, hold: Duration) -> Result<()> {
         self.expect_all_running().await;
         let members = self.pool.members();
@@ -103,7 +103,7 @@ impl Nemesis {
         member.order_faults("spoil_state\n")?;
         self.wait_for_end(&member, hold, || Ok(())).await?;
         let log = member.process.log();
-        // Other threads can still log between this message and the end of the process.
+        // Other threads can still log between this message and process exit.
         let (_, last_words) = log
             .rsplit_once("raftpool: the node has stopped: ")
             .context("the node does not say why it stopped")?;
@@ -122,14 +122,15 @@ impl Nemesis {
         self.restart_dead(member).await
     }
 
-    /// Starts a node again whose disk has failed. It may be about to end, so it is not asked.
+    /// Restarts a node after a disk fault. It may be about to exit, so it is killed without
+    /// checking.
     pub(super) async fn restart_dead(&self, member: &Member) -> Result<()> {
         member.process.kill().await;
         self.start_if_ended(member).await
     }
 
-    /// Waits for the end of a node whose disk fails. A node that is cut off writes nothing, so
-    /// only one that is left alone otherwise must end.
+    /// Waits for a node with a failing disk to exit. A partitioned node writes nothing, so the exit
+    /// is only required when there are no concurrent faults.
     async fn wait_for_end(
         &self,
         member: &Member,

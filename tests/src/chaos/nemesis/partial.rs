@@ -9,10 +9,7 @@ use crate::chaos::fault::{PartialFault, Who};
 use crate::proxy::Way;
 
 impl Nemesis {
-    /// Keeps a fault in place until `during` has ended.
-    ///
-    /// # Errors
-    /// When the fault cannot be imposed or lifted, or `during` fails.
+    /// Keeps a fault in place until `during` completes.
     pub async fn impose(
         &self,
         fault: PartialFault,
@@ -63,7 +60,8 @@ impl Nemesis {
         }
     }
 
-    /// Where no small disk is mounted, a node's writes fail by order.
+    /// Fills the size-limited disk until `during` completes, or injects write failures if no node
+    /// has one.
     async fn keep_disk_full(&self, during: impl Future<Output = Result<()>>) -> Result<()> {
         let mut members = self.pool.members().into_iter();
         let member = match members.find(|member| member.disk.is_some()) {

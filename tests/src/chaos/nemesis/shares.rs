@@ -13,10 +13,8 @@ use crate::switches::LOST_RESPONSE_VARIABLE;
 use crate::wait;
 
 impl Nemesis {
-    /// Submits one share under a fault, adds its response to `tallies`, and undoes the fault.
-    ///
-    /// # Errors
-    /// When the share gets no response, or the cluster does not recover.
+    /// Submits one share under a fault, adds its response to `tallies`, and undoes the fault. Fails
+    /// if the share gets no response or the cluster does not recover.
     pub async fn strike_share(&self, fault: ShareFault, tallies: &Tallies) -> Result<()> {
         self.timeline.note(format_args!("{fault:?}"));
         let member = self.resolve(Who::Follower(0)).await?;

@@ -1,4 +1,4 @@
-//! Clients that read and write the register through whichever node answers.
+//! Clients that read and write the register through random nodes.
 
 use std::collections::HashMap;
 use std::path::PathBuf;
@@ -20,21 +20,21 @@ use super::{Action, History};
 use crate::cluster::{ClusterPool, HEALING_DEADLINE};
 use crate::wait;
 
-/// Longest wait for one answer; a node waits less for a leader.
+/// Longer than the time that a node waits for a leader.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(8);
-/// Values that the ledger takes, and that leave a payout both payees of the tests. Each is written
-/// once, so that a read tells which write it saw.
+/// Range of values that the ledger accepts and that let a payout include both test payees. Each is
+/// written once, so that a read identifies the write it saw.
 const FIRST_VALUE: u32 = 2;
 const LAST_VALUE: u32 = 255;
-/// Between writes that are not accepted; each of them uses up a value.
+/// Interval between attempts at the first write, each of which uses up a value.
 const FIRST_WRITE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How much is asked.
+/// Configuration of the register clients.
 #[derive(Debug, Clone)]
 pub struct RegisterOptions {
-    /// Clients at the same time.
+    /// Number of concurrent clients.
     pub clients: u32,
-    /// Operations of each, at most: the check takes longer the longer the history is.
+    /// Maximum operations per client, which bounds the time of the linearizability check.
     pub operations_max: u32,
     /// Mean pause between two operations of a client.
     pub pause_ms: u64,
@@ -54,10 +54,7 @@ pub struct Clients {
 }
 
 impl Clients {
-    /// Writes the register for the first time, and starts clients.
-    ///
-    /// # Errors
-    /// When the first write fails.
+    /// Performs the initial write and starts the clients.
     pub async fn start(
         pool: &Arc<ClusterPool>,
         options: &RegisterOptions,
@@ -92,9 +89,6 @@ impl Clients {
     }
 
     /// Waits until the history has more than `count` reads and more than `count` writes.
-    ///
-    /// # Errors
-    /// When the deadline passes.
     pub async fn wait_for_operations(&self, count: usize) -> Result<()> {
         wait::until("the register is in use", HEALING_DEADLINE, || async {
             let (reads, writes, _) = self.history.counts();
@@ -104,8 +98,8 @@ impl Clients {
         .await
     }
 
-    /// Has the clients stop, and returns what they did, with the complaints of those who got an
-    /// answer that must not come.
+    /// Stops the clients. Returns the history, and the errors of clients that received an
+    /// unexpected response.
     pub async fn stop(mut self) -> (History, Vec<anyhow::Error>) {
         self.stop.send_replace(true);
         let mut complaints = Vec::new();
@@ -116,7 +110,6 @@ impl Clients {
     }
 }
 
-/// What is known of a write.
 enum Written {
     Yes,
     No,
@@ -159,7 +152,8 @@ impl Client {
         Ok(())
     }
 
-    /// The settings as they are, and a value that is certainly in force.
+    /// Loads the current settings, and writes the register until a write is known to have
+    /// succeeded.
     async fn write_first(&mut self) -> Result<()> {
         let members = self.pool.members();
         let member = members.first().context("no node")?;
@@ -207,7 +201,7 @@ impl Client {
 
     async fn read(&mut self, id: u64, socket: PathBuf) -> Result<()> {
         let call_time = self.history.now();
-        // A read that failed tells nothing.
+        // A failed read carries no information.
         let Ok((StatusCode::OK, answer)) = self.get(id, socket).await else {
             return Ok(());
         };
@@ -233,7 +227,7 @@ impl Client {
         let client = reqwest::Client::builder()
             .unix_socket(socket)
             .timeout(ANSWER_TIMEOUT)
-            // A connection that is kept may be to a process that is gone.
+            // A pooled connection may lead to a process that has exited.
             .pool_max_idle_per_host(0)
             .build()?;
         self.http.insert(id, client.clone());
@@ -251,7 +245,7 @@ async fn meaning_of(sent: reqwest::Result<reqwest::Response>) -> Result<Written>
     let text = answer.text().await.unwrap_or_default();
     match status {
         StatusCode::OK => Ok(Written::Yes),
-        // "Not accepted" and "busy": not in the log, and never will be.
+        // "Not accepted" or "busy": the write is not in the log and never will be.
         StatusCode::SERVICE_UNAVAILABLE => Ok(Written::No),
         // Another write came between the node's read and its proposal.
         StatusCode::CONFLICT => Ok(Written::No),

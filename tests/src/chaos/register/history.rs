@@ -1,23 +1,21 @@
-//! Who did what when, and whether there is an order that explains it.
+//! The history of register operations, and its linearizability check.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use porcupine_rs::{CheckResult, Model, Operation, check_operations_timeout};
 
-/// The search may take long for histories that have no explanation.
+/// The search can take a long time for histories that are not linearizable.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// What a client did, with what it saw.
+/// A register operation with the value written or read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Action {
-    /// Set the register.
     Write(u32),
-    /// Saw this value.
     Read(u32),
 }
 
-/// A single register, unknown until it is written.
+/// Model of a single register, whose value is unknown until the first write.
 #[derive(Debug, Clone)]
 struct Register;
 
@@ -38,18 +36,17 @@ impl Model for Register {
     }
 }
 
-/// What the checker found.
+/// Result of the linearizability check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Verdict {
-    /// There is an order that explains all answers.
     Linearizable,
-    /// There is none; the history in words.
+    /// The history is not linearizable. Contains the formatted history.
     Violated(String),
-    /// The search took too long.
+    /// The search timed out.
     Undecided,
 }
 
-/// What all clients did; every copy is the same.
+/// The operations of all clients. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct History {
     started: Instant,
@@ -63,18 +60,17 @@ impl Default for History {
 }
 
 impl History {
-    /// The present moment.
+    /// Returns the nanoseconds since the history was created.
     pub fn now(&self) -> i64 {
         i64::try_from(self.started.elapsed().as_nanos()).unwrap_or(i64::MAX)
     }
 
-    /// Takes note of something that a client began at `call_time` and that is known to have
-    /// happened by now.
+    /// Records an operation that started at `call_time` and has completed by now.
     pub fn done(&self, client_id: u32, call_time: i64, action: Action) {
         self.push(client_id, call_time, self.now(), action);
     }
 
-    /// Takes note of something that may happen at any time from `call_time` on, or never.
+    /// Records an operation that may take effect at any time after `call_time`, or never.
     pub fn unknown(&self, client_id: u32, call_time: i64, action: Action) {
         self.push(client_id, call_time, i64::MAX, action);
     }
@@ -89,7 +85,7 @@ impl History {
         });
     }
 
-    /// How many operations there are: reads, writes, and writes with an unknown end.
+    /// Returns the numbers of reads, writes, and writes with an unknown outcome.
     pub fn counts(&self) -> (usize, usize, usize) {
         let operations = self.lock();
         let count = |wanted: fn(&Operation<Register>) -> bool| {
@@ -102,8 +98,8 @@ impl History {
         )
     }
 
-    /// Looks for an order that explains everything. This takes a while: not for a runtime's
-    /// threads.
+    /// Checks the history for linearizability. This can be slow, so do not call it on an async
+    /// runtime thread.
     pub fn check(&self) -> Verdict {
         let operations = self.lock().clone();
         match check_operations_timeout(&operations, CHECK_TIMEOUT) {

@@ -1,4 +1,5 @@
-//! gRPC between nodes as raw bytes, so that no generated code of this version touches a message.
+//! A gRPC client and server that handle peer messages as raw bytes, so that no generated code of
+//! the current version touches them.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -28,7 +29,7 @@ use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use super::schema::SERVICE;
 
-/// Recorded headers and snapshots contain it, so recording and replay must agree on it.
+/// Appears in recorded headers and snapshots, so recording and replay must use the same value.
 const CLUSTER_ID: [u8; 16] = [0xc0; 16];
 
 /// gRPC status codes.
@@ -72,11 +73,11 @@ pub fn unavailable(reason: impl ToString) -> Reply {
     Err((UNAVAILABLE, reason.to_string()))
 }
 
-/// The certificates of nodes 1 to 4, with which a test can take the place of any of them.
+/// The certificates of nodes 1 to 4, with which a test can act as any of them.
 #[derive(Clone)]
 pub struct Certificates {
     root: PathBuf,
-    /// By destination and sender.
+    /// Open connections by destination and sender.
     connections: Arc<Mutex<BTreeMap<(SocketAddr, u64), Connection>>>,
 }
 
@@ -179,7 +180,7 @@ impl Certificates {
                     let handler = handler.clone();
                     async move {
                         let call = receive(id, request).await?;
-                        // In a task, so that a call is completed when its sender gives up.
+                        // Spawned so that the call completes even if its sender cancels it.
                         let reply = tokio::spawn(handler(call));
                         respond(reply.await?)
                     }
@@ -234,7 +235,7 @@ fn respond(
     Ok(response.body(body)?)
 }
 
-/// Each message follows a compression flag and its length.
+/// Prefixes each message with a compression flag and its length.
 fn frame(messages: &[Encoded]) -> Result<Bytes> {
     let mut body = Vec::new();
     for Encoded(message) in messages {

@@ -128,12 +128,12 @@ impl Recorder {
         self.certificates.serve(id, handler).await
     }
 
-    /// Runs a command of the released CLI until the cluster is ready for it.
+    /// Retries a command of the released CLI until it succeeds.
     async fn run(&self, node: &Node, command: &str) -> Result<String> {
         wait::until(command, DEADLINE, || async {
             let config = node.process.config_file();
             match tell_with(&self.program, command, &config) {
-                // Its exit code is the cluster's health, and most nodes lack a daemon.
+                // The exit code reflects the cluster's health, and most nodes have no daemon.
                 Err(error) if command == "cluster status" => Ok(Some(error.to_string())),
                 printed => printed.map(Some),
             }
@@ -141,8 +141,8 @@ impl Recorder {
         .await
     }
 
-    /// Has a follower propose what 0.1.0 tells apart: accepted and rejected shares, a settings
-    /// change, a rejected command and another success.
+    /// Has a follower propose a command for each outcome that 0.1.0 distinguishes: accepted and
+    /// rejected shares, a settings change, a rejected command and any other success.
     async fn forward_commands(&self, node: &Node) -> Result<()> {
         let mut paid = connect(node, "paid", "d=1").await?;
         let mut unpaid = connect(node, "unpaid", "d=1;scheme=solo").await?;
@@ -164,7 +164,7 @@ impl Recorder {
         self.run(node, "cluster remove 3 --force").await.map(drop)
     }
 
-    /// The exchanges since the last call, without the repetitions of heartbeats and polling.
+    /// Returns the exchanges since the last call, without repeated heartbeats and polls.
     async fn take(&self, schema: &Schema) -> Result<Vec<Exchange>> {
         let exchanges = std::mem::take(&mut *self.exchanges.lock().await);
         let (mut seen, mut kept) = (BTreeSet::new(), Vec::new());

@@ -1,5 +1,5 @@
-//! A current node in a recorded cluster: the test sends it the recorded requests, and serves its own
-//! requests with recorded responses.
+//! Runs a current node in a recorded cluster. The test sends it the recorded requests, and serves
+//! its requests with recorded responses.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -22,13 +22,13 @@ use super::grpc::{Call, Certificates, Encoded, Reply};
 use super::schema::{NODE_REQUEST, Schema, bytes, field, mismatch, number, variant};
 use super::{CONSENSUS, Exchange};
 
-/// The released nodes, as far as a recording can stand in for them.
+/// Emulates the released nodes from a recording.
 pub struct RecordedPeers {
     pub schema: Schema,
     pub exchanges: Vec<Exchange>,
-    /// The number of exchanges that are in the past.
+    /// The number of exchanges replayed so far.
     position: AtomicUsize,
-    /// What the current node has sent.
+    /// The calls received from the current node.
     pub received: Mutex<Vec<Call>>,
 }
 
@@ -83,7 +83,8 @@ impl RecordedPeers {
         Ok(found.context("not recorded")?.response.clone())
     }
 
-    /// With the recorded time, the majority would convince the node that its clock is wrong.
+    /// Returns a clock response with the current time. Given the recorded time, the node would
+    /// conclude from the majority that its own clock is wrong.
     fn current_time(&self) -> Result<Encoded> {
         let response = Some(Response::Clock(ClockResponse { wall_ms: now_ms() }));
         let response = NodeResponse { response }.encode_to_vec();
@@ -93,18 +94,18 @@ impl RecordedPeers {
     }
 }
 
-/// The current node.
+/// The current node under test.
 pub struct Replay {
     pub id: u64,
     pub node: NodeProcess,
     pub peers: Arc<RecordedPeers>,
     pub certificates: Certificates,
-    /// Where each node listens in this run.
+    /// The listen address of each node in this run.
     pub addresses: BTreeMap<u64, SocketAddr>,
 }
 
 impl Replay {
-    /// The recorded exchanges with this node, with their positions.
+    /// Returns the recorded exchanges addressed to this node, with their positions.
     pub fn exchanges(&self) -> impl Iterator<Item = (usize, &Exchange)> {
         let all = self.peers.exchanges.iter().enumerate();
         all.filter(|(_, exchange)| exchange.call.to == self.id)
@@ -169,7 +170,8 @@ impl Replay {
         self.send(call.context("no status request")?).await
     }
 
-    /// Replaces the addresses in membership entries: the recorded ports may be anybody's now.
+    /// Rewrites the addresses in membership entries, because the recorded ports may now belong to
+    /// other processes.
     fn readdress(&self, call: &Call) -> Result<Call> {
         if call.method != "AppendEntries" {
             return Ok(call.clone());

@@ -1,4 +1,4 @@
-//! A release's protobuf descriptors: they show a message as that release reads it.
+//! A release's protobuf descriptors, used to decode messages as that release would.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -18,7 +18,7 @@ pub const SERVICE: &str = "raftpool.peer.v1.Peer";
 pub const COMMAND: &str = "raftpool.command.v1.Command";
 pub const NODE_REQUEST: &str = "raftpool.node.v1.NodeRequest";
 pub const NODE_RESPONSE: &str = "raftpool.node.v1.NodeResponse";
-/// Current nodes write it for 0.1.0 and never read it.
+/// Current nodes write this message for 0.1.0 and never read it.
 const OUTCOME: &str = "raftpool.peer.v1.Outcome";
 const FIXTURE: &str = "peer-schema.pb";
 
@@ -55,7 +55,7 @@ impl Schema {
     }
 }
 
-/// The value at a dotted path of field names, with defaults for fields that are not set.
+/// Returns the value at a dotted path of field names, with defaults for unset fields.
 pub fn field(message: &DynamicMessage, path: &str) -> Result<Value> {
     let mut value = Value::Message(message.clone());
     for name in path.split('.') {
@@ -74,7 +74,7 @@ pub fn bytes(message: &DynamicMessage, path: &str) -> Result<Vec<u8>> {
     Ok(value.as_bytes().context("not bytes")?.to_vec())
 }
 
-/// The selected fields of nested `oneof`s, such as `daemon.template`.
+/// Returns the path of the selected fields in nested `oneof`s, such as `daemon.template`.
 pub fn variant(message: &DynamicMessage) -> String {
     let mut fields = message.fields();
     let selected = fields.find(|(field, _)| {
@@ -90,7 +90,7 @@ pub fn variant(message: &DynamicMessage) -> String {
     }
 }
 
-/// The fields that are set. A message's own `Debug` output is mostly its descriptor.
+/// Formats the fields that are set. The `Debug` output of a message is mostly its descriptor.
 pub fn describe(message: &DynamicMessage) -> String {
     fn text(value: &Value) -> String {
         match value {
@@ -108,7 +108,7 @@ pub fn mismatch(expected: &DynamicMessage, actual: &DynamicMessage) -> String {
     format!("expected {}, got {}", describe(expected), describe(actual))
 }
 
-/// Whether a field was skipped during decoding, at any depth.
+/// Returns whether decoding skipped a field, at any depth.
 pub fn has_unknown_fields(message: &DynamicMessage) -> bool {
     fn is_in(value: &Value) -> bool {
         match value {
@@ -121,7 +121,7 @@ pub fn has_unknown_fields(message: &DynamicMessage) -> bool {
     message.unknown_fields().next().is_some() || message.fields().any(|(_, value)| is_in(value))
 }
 
-/// The name of an enumerated field's value.
+/// Returns the name of an enum field's value.
 pub fn enum_name(message: &DynamicMessage, name: &str) -> Result<String> {
     let field = message.descriptor().get_field_by_name(name);
     let field = field.with_context(|| format!("there is no field {name}"))?;
@@ -151,7 +151,8 @@ fn record(release: Release) -> Result<Vec<u8>> {
     Ok(descriptors)
 }
 
-/// Finds what a reader loses of a writer's messages. Names are not on the wire, so they may change.
+/// Finds the fields of a writer's messages that a reader would lose. Names are not on the wire, so
+/// they may change.
 #[derive(Default)]
 struct Comparison {
     visited: BTreeSet<(String, String)>,
@@ -205,7 +206,7 @@ pub fn check_every_released_field_is_read(release: Release) -> Result<()> {
         comparison.compare(&old.input(), &new.input());
         comparison.compare(&old.output(), &new.output());
     }
-    // These travel in `bytes` fields.
+    // These messages are nested in `bytes` fields.
     for name in [COMMAND, NODE_REQUEST, NODE_RESPONSE] {
         comparison.compare(&released.message(name)?, &current.message(name)?);
     }

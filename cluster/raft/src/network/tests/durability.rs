@@ -1,4 +1,5 @@
-//! A response that the leader counts as a copy means that the copy is on disk (P1).
+//! Tests that a response which the leader counts as a replica is sent only once the data is on disk
+//! (P1).
 
 use std::io;
 use std::pin::pin;
@@ -16,10 +17,10 @@ use tokio::time::timeout;
 use super::scene::{DEADLINE, Scene, until};
 use crate::network::snapshot;
 
-/// Much longer than a response takes that waits for nothing.
+/// Much longer than an unblocked response takes.
 const UNANSWERED_FOR: Duration = Duration::from_secs(1);
 
-/// A disk whose `fsync` does not return while the lock is held.
+/// A disk whose `fsync` blocks while the lock is held.
 #[derive(Default)]
 struct SlowDisk(Mutex<()>);
 
@@ -55,7 +56,7 @@ async fn a_skipped_snapshot_is_acknowledged_only_when_the_log_it_covers_is_durab
     until("a snapshot covers the entry", is_covered).await;
     let files = leader.raft.get_snapshot().await.unwrap().unwrap();
 
-    // The learner hears that the entry is committed while its own fsync is still running.
+    // The learner is notified that the entry is committed while its own fsync is still running.
     let (vote, last) = (metrics().vote, files.meta.last_log_id);
     let mut heartbeat = pin!(learner.raft.append_entries(AppendEntriesRequest {
         vote,

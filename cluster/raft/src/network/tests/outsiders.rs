@@ -1,5 +1,5 @@
-//! Every call of `peer.proto` from a node that was removed and still has its certificate, at the leader
-//! and at a follower.
+//! Makes every `peer.proto` call, to the leader and to a follower, with the certificate of a
+//! removed node or with a revoked one.
 
 use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest, VoteRequest};
 use raftpool_ledger::testing::{change_settings, sample_settings};
@@ -11,7 +11,7 @@ use crate::membership::Change;
 use crate::network::{AskError, PeerClient, convert, peer};
 use crate::testing::assert_says;
 
-/// Makes one call to a node, and says how it ended.
+/// Makes one call to a node, and returns the method's name and the result.
 macro_rules! call {
     ($thief:expr, $peer:expr, $name:ident, $message:expr) => {{
         let call = $thief.call(&$peer, $message, PeerClient::$name);
@@ -19,7 +19,7 @@ macro_rules! call {
     }};
 }
 
-/// All calls but the one for the status.
+/// Makes every call except `status`.
 async fn commands(
     thief: &Holder,
     id: u64,
@@ -99,14 +99,15 @@ async fn a_removed_nodes_certificate_is_good_for_the_status_and_for_nothing_else
         assert_refused(calls, at, "node 3 was permanently removed from the cluster");
         thief.status(&peer).await.unwrap();
     }
-    // One that waits to be added asks those it knows.
+    // A node that is waiting to be added checks the caller with its seeds.
     let newcomer = (4, scene.address(4));
     let (_, admitted) = call!(thief, newcomer, admit, peer::AdmitRequest {});
     assert_says(admitted.unwrap_err(), "reports that it is not a member");
     assert_eq!(one.leadership(), before);
     assert_eq!(two.leadership().term, before.term);
 
-    // A member that has not heard of it yet, or is of an older program, passes nothing on for it.
+    // Requests from the removed node are also rejected when forwarded by a member that has not seen
+    // the removal yet or runs an older binary.
     let member = scene.holder(2);
     let passed_on = peer::ChangeMembersRequest {
         change: Some(Change::Transfer(peer::Transfer { node_id: 2 })),
@@ -132,7 +133,7 @@ async fn revoked_certificates_are_refused_by_every_node_and_after_a_restart() {
     assert_says(early, "raftpool cluster finalize");
     one.finalize(raftpool_ledger::COMMAND_VERSION, "test", "all are new").await.unwrap();
 
-    // The thief has read the old certificate, and the node gets a new one.
+    // The attacker holds the old certificate, and the node gets a new one.
     let stolen = scene.holder(2);
     let directory = scene.certificates(2);
     let issued = scene.authority.issue(&directory, 2, &[], now_ms() + 60_000);
@@ -152,7 +153,7 @@ async fn revoked_certificates_are_refused_by_every_node_and_after_a_restart() {
     scene.start(3, Vec::new()).await;
     let status = stolen.status(&scene.peer(3)).await;
     assert_says(status.unwrap_err(), "was revoked");
-    // The node itself goes on, and is spoken to.
+    // The real node keeps working and stays reachable.
     two.linearize().await.unwrap();
     until("node 2 leads", async || one.transfer(2).await.is_ok()).await;
     scene.shutdown().await;

@@ -1,4 +1,4 @@
-//! Nodes on loopback, and whoever wants to speak to them.
+//! A test cluster on loopback, and clients that call its nodes.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -17,10 +17,10 @@ use crate::testing::{CLUSTER, config, identity};
 use crate::{CertificateAuthority, PeerSettings, RaftNode};
 
 pub const DEADLINE: Duration = Duration::from_secs(10);
-/// For what may take an election.
+/// Timeout for conditions that may require an election.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Whom a call is for, and where it goes.
+/// A call's target node ID and address.
 pub type Peer = (u64, String);
 
 pub struct Scene {
@@ -44,7 +44,7 @@ pub async fn until(what: &str, condition: impl AsyncFn() -> bool) {
 }
 
 impl Scene {
-    /// Node 1 has founded the cluster.
+    /// Starts a cluster that node 1 has bootstrapped.
     pub async fn of_one() -> Self {
         let root = tempfile::tempdir().unwrap();
         let authority = CertificateAuthority::create(&root.path().join("ca"), CLUSTER, now_ms());
@@ -54,7 +54,7 @@ impl Scene {
         scene
     }
 
-    /// Nodes 1 to 3 vote.
+    /// Starts a cluster in which nodes 1 to 3 are voters.
     pub async fn of_three() -> Self {
         let mut scene = Self::of_one().await;
         let one = scene.nodes[&1].clone();
@@ -69,7 +69,7 @@ impl Scene {
         scene
     }
 
-    /// Another authority under the cluster's name.
+    /// Creates another CA for the same cluster ID.
     pub fn authority(&self, name: &str) -> CertificateAuthority {
         CertificateAuthority::create(&self.root.path().join(name), CLUSTER, now_ms()).unwrap()
     }
@@ -128,7 +128,7 @@ impl Scene {
     }
 }
 
-/// Whoever has a node's certificate.
+/// A client that holds a node's certificate.
 pub struct Holder(pub Channels);
 
 impl Holder {
@@ -147,7 +147,7 @@ impl Holder {
         self.0.call((*id, address), Purpose::Control, DEADLINE, message, method).await
     }
 
-    /// Which node answers.
+    /// Queries the status, and returns the ID of the node that responded.
     pub async fn status(&self, peer: &Peer) -> Result<u64, AskError> {
         let status = self.call(peer, peer::StatusRequest {}, PeerClient::status);
         Ok(status.await?.node_id)

@@ -19,7 +19,7 @@ use crate::files;
 #[derive(Default)]
 pub(in crate::backup) struct Attached {
     pub(in crate::backup) files: Vec<BackupFile>,
-    /// Files that the ledger records and of which no intact copy was found.
+    /// Files that the ledger records but that have no intact copy.
     pub(in crate::backup) missing: Vec<BackupFile>,
 }
 
@@ -28,7 +28,7 @@ pub(super) type Plan = BTreeMap<String, Wanted>;
 
 #[derive(Default)]
 pub(super) struct Wanted {
-    /// What the ledger says about it, or else the previous backup.
+    /// Size and hash according to the ledger, or else the previous backup.
     expected: Option<BackupFile>,
     pub(super) size_bytes: u64,
     is_recorded: bool,
@@ -80,8 +80,8 @@ impl Filler<'_> {
         plan
     }
 
-    /// Adds the previous backup's attachments that the node no longer has, because retention would
-    /// otherwise delete what may be their last copy. A file with a new extension is not lost.
+    /// Adds attachments of the previous backup that the node no longer has, because retention could
+    /// otherwise delete their last copy. A file whose extension changed does not count as lost.
     fn plan_lost(&self, plan: &mut Plan) {
         let before = self.attached_before.values();
         let absent = Vec::from_iter(before.filter(|file| !plan.contains_key(&file.name)));
@@ -98,7 +98,7 @@ impl Filler<'_> {
         }
     }
 
-    /// Makes the target hold exactly the planned files that have an intact copy, durably.
+    /// Durably updates the target to hold exactly the planned files that have an intact copy.
     pub(super) fn attach_all(
         &mut self,
         attachments: &[Attachment],
@@ -139,7 +139,8 @@ impl Filler<'_> {
         Ok(attached)
     }
 
-    /// Notes which planned files the target has, removes the others, and returns their names.
+    /// Marks the planned files that the target already has, removes all others, and returns the
+    /// removed names.
     fn remove_unplanned(
         &self,
         attachments: &[Attachment],
@@ -165,7 +166,8 @@ impl Filler<'_> {
         Ok(removed)
     }
 
-    /// Takes a file from an earlier backup, or else from the node; `None` if neither has it intact.
+    /// Takes a file from an earlier backup, or else from the node. Returns `None` if neither has an
+    /// intact copy.
     fn attach(
         &mut self,
         name: &str,
@@ -195,7 +197,8 @@ impl Filler<'_> {
         Ok(Some(file))
     }
 
-    /// The newest intact copy in this node's backups. A copy that several share is read once.
+    /// Returns the newest intact copy in this node's backups. A copy shared by several backups is
+    /// read once.
     fn find_intact(&mut self, file: &BackupFile) -> Option<PathBuf> {
         let mut tried = BTreeSet::new();
         for backup in self.earlier.iter().rev() {
@@ -212,7 +215,7 @@ impl Filler<'_> {
     }
 }
 
-/// Hashes the node's file; `None` if it is unreadable or differs from the ledger's record.
+/// Hashes the node's file. Returns `None` if it is unreadable or differs from the ledger's record.
 fn read_source(name: &str, source: &Path, wanted: &Wanted) -> Option<BackupFile> {
     match BackupFile::read(name, source) {
         Ok(file) if !wanted.is_recorded || wanted.expected.as_ref() == Some(&file) => {
@@ -227,7 +230,8 @@ fn read_source(name: &str, source: &Path, wanted: &Wanted) -> Option<BackupFile>
     None
 }
 
-/// Collects the names below `directory` other than directories, and whether each is a regular file.
+/// Recursively collects the names of all non-directories under `directory`, and whether each is a
+/// regular file.
 fn walk(name: &str, directory: &Path, found: &mut Vec<(String, bool)>) -> io::Result<()> {
     for entry in fs::read_dir(directory)? {
         let entry = entry?;

@@ -1,4 +1,4 @@
-//! The blocks of the pool, or those that one miner found.
+//! Lists the blocks of the pool or of one miner.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::Currency;
@@ -22,10 +22,10 @@ const STATES: [(&str, BlockState); 3] = [
     ("orphaned", BlockState::Orphaned),
 ];
 
-/// A pending block must not look confirmed while the pool has yet to settle it.
+/// A pending block must not appear confirmed before the pool has settled it.
 const PENDING_PROGRESS_MAX: f64 = 0.99;
 
-/// What all rows of a response share.
+/// Data shared by all rows of a response.
 struct Context<'a> {
     pool_id: &'a str,
     currency: Currency,
@@ -62,7 +62,8 @@ pub(super) async fn blocks(Routed(app, request): Routed) -> Reply {
     .await
 }
 
-/// Blocks are numbered without gaps, so every page of the unfiltered list costs one seek.
+/// Returns a page of the unfiltered list. Blocks are numbered without gaps, so any page costs one
+/// seek.
 fn all_blocks(
     view: &LedgerView<'_>,
     context: &Context<'_>,

@@ -1,4 +1,4 @@
-//! One miner: balance, worker hashrates and payout threshold.
+//! Miner endpoints: balance, worker hashrates and payout threshold.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -23,7 +23,7 @@ const MODES: [(&str, (Step, u64)); 3] = [
     ("Month", (Step::Day, 30 * DAY_MS)),
 ];
 
-/// The most workers whose series one request reads, as on a page of `/api/v1`.
+/// Maximum number of worker series that one request reads, as on a page of `/api/v1`.
 const CHARTED_WORKERS_MAX: usize = ROWS_MAX;
 
 pub(super) async fn summary(Routed(app, request): Routed) -> Reply {
@@ -85,7 +85,8 @@ pub(super) async fn settings(Routed(app, request): Routed) -> Reply {
     respond(found.await?.or_not_found(|| "no settings for this address".into())?)
 }
 
-/// The ledger bounds the number of workers per miner.
+/// Returns all of a miner's workers, highest hashrate first. The ledger limits the number of
+/// workers per miner.
 fn fastest_first(view: &LedgerView<'_>, address: &str) -> Result<Vec<view::Worker>, StateError> {
     let mut workers = view.workers(address, None, usize::MAX)?;
     workers.sort_by_key(|worker| Reverse((worker.hashrate, worker.last_share_ms)));
@@ -140,7 +141,7 @@ fn sample(time_ms: u64, rates: Map<String, Value>) -> Value {
     json!({ "created": iso_time(time_ms), "workers": rates })
 }
 
-/// The newest payment, and the sum of those of the current UTC day.
+/// Returns the latest payment and the total paid on the current UTC day.
 fn recent_payments(
     view: &LedgerView<'_>,
     address: &str,
@@ -158,7 +159,8 @@ fn recent_payments(
     Ok((newest, today_atomic))
 }
 
-/// The ledger has no count per miner, so it is unknown once there are more blocks than one scan covers.
+/// Counts a miner's settled blocks. The ledger has no per-miner count, so this returns `None` once
+/// there are more blocks than one scan covers.
 fn settled_blocks(view: &LedgerView<'_>, address: &str) -> Result<Option<u64>, StateError> {
     if view.totals()?.blocks > BLOCKS_SCANNED_MAX as u64 {
         return Ok(None);

@@ -18,7 +18,7 @@ use crate::facts::About;
 /// A request stops scanning payouts after this many transfers; each costs a privacy lookup.
 const TRANSFERS_SCANNED_MAX: usize = 10_000;
 
-/// The most statement lines that one request scans.
+/// Maximum number of statement lines that one request scans.
 const LINES_SCANNED_MAX: usize = 1_000;
 
 pub(super) async fn payments(Routed(app, request): Routed) -> Reply {
@@ -57,7 +57,7 @@ pub(super) async fn daily_earnings(Routed(app, request): Routed) -> Reply {
         let mut days = BTreeMap::<u64, u128>::new();
         scan_payments(view, Some(address), |payment| {
             *days.entry(payment.time_ms / DAY_MS).or_default() += payment.amount_atomic();
-            // The last day of the page is complete once an older one has begun.
+            // The last day on the page is complete once the scan reaches an older day.
             Ok(pager.is_counted() || days.len() <= days_needed)
         })?;
         for (day, amount_atomic) in days.into_iter().rev() {
@@ -69,7 +69,7 @@ pub(super) async fn daily_earnings(Routed(app, request): Routed) -> Reply {
     .await
 }
 
-/// Changes of what `pendingBalance` reports, so a payout appears when it is confirmed.
+/// Lists changes to `pendingBalance`, so a payout appears when it is confirmed.
 pub(super) async fn balance_changes(Routed(app, request): Routed) -> Reply {
     let mut pager = request.pager()?;
     read(&app, move |view, _| {

@@ -1,4 +1,4 @@
-//! The pool, its hashrate chart and its fastest miners.
+//! Pool endpoints: summary, hashrate chart and top miners.
 
 use axum::extract::State;
 use raftpool_ledger::StateError;
@@ -119,7 +119,7 @@ fn describe_coin(coin: &Coin, about: &About) -> Value {
     })
 }
 
-/// The stratum ports of this node.
+/// Returns the Stratum ports of this node.
 fn ports(status: ClusterStatus) -> Map<String, Value> {
     let node = status.nodes.into_iter().find(|node| node.id == status.node_id);
     let public = node.and_then(|node| node.public).unwrap_or_default();
@@ -169,7 +169,7 @@ fn top_miners(
     let recent = Chart::recent(now_ms);
     let mut rows = Vec::new();
     for (miner, hashrate) in census.by_hashrate.iter().skip(offset).take(size) {
-        // The census is cached, so the miner may have become hidden since.
+        // The ranking is cached, so the miner may have been hidden since it was computed.
         if !is_listed(view, &miner.address)? {
             continue;
         }
@@ -183,7 +183,7 @@ fn top_miners(
     Ok(rows.into())
 }
 
-/// What the newest settled block paid.
+/// Returns the reward of the latest settled block.
 fn last_reward_atomic(view: &LedgerView<'_>) -> Result<Option<u64>, StateError> {
     let mut reward = None;
     scan_blocks(view, |block| {

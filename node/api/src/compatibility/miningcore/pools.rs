@@ -1,4 +1,4 @@
-//! The pools of this API, one for each coin, and their ids.
+//! Maps Miningcore pool IDs to coins. Each coin is one pool.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,14 +10,14 @@ use crate::coins::Coins;
 use crate::problem::{self, Problem};
 use crate::typed::shorten;
 
-/// The state of every coin's handlers.
+/// Handler state for all coins.
 #[derive(Clone)]
 pub(super) struct Pools {
     coins: Arc<Coins>,
     apps: Arc<BTreeMap<CoinId, App>>,
 }
 
-/// One coin under one of its pool ids.
+/// A coin, identified by one of its pool IDs.
 pub(super) struct Pool {
     pub(super) id: String,
     pub(super) coin: Coin,
@@ -30,8 +30,8 @@ impl Pools {
         Self { coins: Arc::clone(coins), apps: Arc::new(apps.collect()) }
     }
 
-    /// Every served coin under its first id: the others are aliases, and a listing would count them
-    /// twice. Without a configured id, it is the coin's name.
+    /// Returns every served coin under its first pool ID, which defaults to the coin's name. Other
+    /// IDs are aliases and are omitted, so that listing sites do not count the pool twice.
     pub(super) async fn all(&self) -> Vec<Pool> {
         let coins = self.coins.served().await;
         let pools = coins.into_iter().filter_map(|coin| {
@@ -43,7 +43,7 @@ impl Pools {
         pools.collect()
     }
 
-    /// The pool that has this id or alias.
+    /// Looks up a pool by ID or alias.
     pub(super) async fn find(&self, id: String) -> Result<Pool, Problem> {
         let mut known = Vec::new();
         for pool in self.all().await {

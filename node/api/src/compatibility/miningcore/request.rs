@@ -1,4 +1,4 @@
-//! The pool id, address and query of a request.
+//! Extracts the pool ID, address and query from a request.
 //!
 //! As in ASP.NET, query keys and enum values are case-insensitive and unknown keys are ignored.
 
@@ -22,12 +22,12 @@ use crate::typed::shorten;
 /// Miningcore's default page size.
 pub(super) const PAGE_SIZE_DEFAULT: usize = 15;
 
-/// A request, with the state of the coin that its pool id stands for.
+/// A request, with the handler state of the coin that its pool ID selects.
 pub(super) struct Routed(pub(super) App, pub(super) Request);
 
-/// A request for a pool id that is configured.
+/// A request for a configured pool ID.
 pub(super) struct Request {
-    /// The id in the path.
+    /// The ID as it appears in the path.
     pub(super) pool_id: String,
     pub(super) currency: Currency,
     address: Option<String>,
@@ -35,14 +35,14 @@ pub(super) struct Request {
     is_v2: bool,
 }
 
-/// Whose data a request may read.
+/// The data that a request may read.
 #[derive(Clone, Copy)]
 pub(super) enum Scope<'a> {
-    /// The path names no address.
+    /// The path contains no address.
     Pool,
-    /// The path names a visible miner.
+    /// The path contains the address of a visible miner.
     Miner(&'a str),
-    /// The path names an unknown or hidden address.
+    /// The path contains an address that is not in the ledger.
     Nobody,
 }
 
@@ -77,7 +77,8 @@ impl Request {
         })
     }
 
-    /// The requested page. A size above the limit is reduced, because front ends request 500 rows.
+    /// Returns a pager for the requested page. Oversized pages are clamped rather than rejected,
+    /// because front ends request 500 rows.
     pub(super) fn pager(&self) -> Result<Pager, Problem> {
         let size = self.number("pageSize")?.unwrap_or(PAGE_SIZE_DEFAULT);
         if size == 0 {
@@ -87,7 +88,7 @@ impl Request {
         Ok(Pager::new(page, size.min(ROWS_MAX), self.is_v2))
     }
 
-    /// The values of a repeatable enum parameter.
+    /// Parses a repeatable enum parameter.
     pub(super) fn choices<T: Copy>(
         &self,
         key: &str,
@@ -104,7 +105,7 @@ impl Request {
         self.values(key).map(parse).collect()
     }
 
-    /// The value of an enum parameter; the first option is the default.
+    /// Parses an enum parameter. The first option is the default.
     pub(super) fn choice<T: Copy, const N: usize>(
         &self,
         key: &str,
@@ -122,7 +123,7 @@ impl Request {
             let detail = format!("must be a whole number, not \"{}\"", shorten(text));
             return Err(Problem::parameter(key, detail));
         }
-        // Digits only fail to parse when they overflow.
+        // A string of digits fails to parse only on overflow.
         Ok(Some(text.parse().unwrap_or(usize::MAX)))
     }
 

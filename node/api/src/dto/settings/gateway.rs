@@ -1,4 +1,4 @@
-//! The terms of the payment gateways, as operators write them.
+//! The `[settings.gateway]` configuration section.
 
 use raftpool_ledger::command::{GatewaySettings, Provider};
 use schemars::JsonSchema;
@@ -45,7 +45,7 @@ impl Default for GatewaySection {
 }
 
 impl From<GatewaySection> for Option<Box<GatewaySettings>> {
-    /// The defaults are stored as nothing, so that they do not require a finalized upgrade.
+    /// The defaults are stored as `None`, so that they do not require a finalized upgrade.
     fn from(section: GatewaySection) -> Self {
         let mut providers: Vec<i32> = section.providers.into_iter().map(i32::from).collect();
         providers.sort_unstable();
@@ -85,7 +85,8 @@ impl From<Option<Box<GatewaySettings>>> for GatewaySection {
     }
 }
 
-/// The panel's inputs for the section. A dot in a key separates the section from its field.
+/// Returns the panel's form fields for the section. A dot in a key separates the section from its
+/// field.
 #[rustfmt::skip]
 pub(super) fn fields(group: &'static str) -> Vec<SettingField> {
     const PROVIDERS: &[(&str, &str)] = &[("paypal", "PayPal"), ("stripe", "Stripe")];

@@ -1,4 +1,5 @@
-//! The rules of rebates, referrals and the bonus as operators write them, and what they would have cost.
+//! The `[settings.incentives]` configuration section, and the cost forecast for proposed
+//! incentives.
 
 use std::collections::BTreeMap;
 
@@ -102,10 +103,11 @@ pub struct IncentivesCost {
     pub miners_with_rebate: u64,
 }
 
-/// Converts the addresses of fee recipients and of rebates to the spelling that the ledger uses.
+/// Converts the addresses of fee recipients and rebates to their canonical form.
 ///
 /// # Errors
-/// When `canonical` rejects one, or two are the same.
+///
+/// Fails if `canonical` rejects an address, or if two addresses in a table are the same.
 pub fn spell_addresses(
     settings: &mut Settings,
     canonical: impl Fn(&str) -> Result<String, String>,
@@ -126,7 +128,8 @@ pub fn spell_addresses(
 }
 
 impl From<IncentivesSection> for Option<Box<Incentives>> {
-    /// Rules that say nothing are none: they need neither a daily run nor a finalized upgrade.
+    /// Empty rules are stored as `None`, so that they require neither a daily run nor a finalized
+    /// upgrade.
     fn from(section: IncentivesSection) -> Self {
         let tiers = section.tiers.into_iter().map(|tier| FeeTier {
             hashrate_min: tier.hashrate_min,

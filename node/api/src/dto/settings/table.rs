@@ -1,5 +1,5 @@
-//! The one table of the pool's settings. The configuration's section and its reference, what the admin
-//! socket says and the panel's form are made of it.
+//! The single definition of the pool settings. The configuration section, its reference
+//! documentation, the admin socket's format and the panel's form are all generated from it.
 
 use std::collections::BTreeMap;
 
@@ -18,10 +18,10 @@ const PERCENT: Input = Number(2);
 const SCHEMES: &[(&str, &str)] =
     &[("pplns", "PPLNS"), ("solo", "Solo"), ("pps", "PPS"), ("fpps", "FPPS")];
 
-/// The settings that apply to all coins, and that only the default coin has.
+/// Settings that apply to all coins and are stored only with the default coin.
 const POOL_WIDE: [&str; 2] = ["registration", "operator_second_factor"];
 
-/// The panel's form for a coin.
+/// Returns the fields of the panel's settings form for a coin.
 pub(crate) fn fields(params: &CoinParams) -> Vec<SettingField> {
     let mut fields = all_fields(params.currency.symbol());
     fields.retain(|field| params.id.is_default() || !POOL_WIDE.contains(&field.key));
@@ -37,8 +37,9 @@ fn default_threshold_atomic(params: &CoinParams) -> u64 {
     params.currency.one_atomic().div_ceil(10)
 }
 
-/// A row is a field of the ledger's [`Settings`] with the text of the reference, its type and default in
-/// the configuration, and its input, label and perhaps a hint in the panel.
+/// Generates the settings section and form. Each row has the reference documentation, a field of
+/// the ledger's [`Settings`], its type and default in the configuration, and its input, label and
+/// optional hint in the panel.
 macro_rules! settings {
     ($($group:literal {$(
         $(#[$about:meta])+
@@ -69,7 +70,7 @@ macro_rules! settings {
         }
 
         impl SettingsSection {
-            /// As the ledger holds them, which has yet to judge them.
+            /// Converts to the ledger's representation. Validation is left to the ledger.
             pub fn held(self, network: String, pool_address: String) -> Settings {
                 let mut held = Settings {
                     network,

@@ -1,4 +1,4 @@
-//! What a setting can be: how it is written, and how the panel asks for it.
+//! Value types of settings, and their input types in the panel.
 
 use std::borrow::Cow;
 
@@ -38,15 +38,16 @@ pub(super) enum Input {
     Fixed,
 }
 
-/// One of a closed set, written as its word in any case of letters.
+/// An enum value that is written as its name. Parsing ignores case.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Choice<T>(pub T);
 
 impl<T: Words> Choice<T> {
-    /// The one that a text names.
+    /// Parses a value by name.
     ///
     /// # Errors
-    /// When it names none: which there are.
+    ///
+    /// Returns a message that lists the valid names.
     pub fn named(text: &str) -> Result<Self, String> {
         let named = T::all().find(|one| one.word().eq_ignore_ascii_case(trimmed(text)));
         named.map(Self).ok_or_else(|| {
@@ -92,7 +93,7 @@ impl<T: Words> JsonSchema for Choice<T> {
     }
 }
 
-/// A list of choices, or one text with commas between them.
+/// Deserializes choices from a list or a comma-separated string.
 pub(super) fn several<'de, D: Deserializer<'de>, T: Words>(
     value: D,
 ) -> Result<Vec<Choice<T>>, D::Error> {

@@ -41,7 +41,7 @@ async fn only_the_session_of_the_owning_account_does_what_owners_do() -> Result<
     browser.post("/api/v1/miners/xet:alice/tokens", json!({})).await?.expect(201)?;
     browser.get("/api/v1/miners/xet:bob/settings").await?.expect(401)?;
 
-    // The wallet has the last word, also over an account that was stolen.
+    // The wallet can always reassign ownership, even away from a stolen account.
     pool.register("shed").await?.own("shed", ALICE).await?;
     browser.patch(SETTINGS, change).await?.expect(401).map(drop)
 }

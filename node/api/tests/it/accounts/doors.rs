@@ -1,4 +1,5 @@
-//! Who gets in by which way: sites, transports, tokens and links, and nodes that must not serve.
+//! Account access control: origins, transport security, tokens, links, and nodes that must not
+//! serve accounts.
 
 use raftpool_api::ApiConfig;
 use raftpool_secrets::Keyring;
@@ -67,7 +68,7 @@ async fn passwords_and_sessions_are_taken_only_where_nobody_can_read_them() -> R
         reply.headers["set-cookie"].to_str()?.split_once("; ").context("rules")?;
     assert_eq!(rules, "Path=/; Max-Age=2419200; HttpOnly; SameSite=Strict; Secure");
     assert_eq!(security(&safe).await?["sessions"][1]["client"], "Unknown client, 192.0.2.7");
-    // Any host of the domain could have set one without the prefix.
+    // Any host in the domain could have set a cookie without the prefix.
     let planted = cookie.strip_prefix("__Host-").context("the prefix")?;
     let victim = through_proxy(&proxied, "https", "192.0.2.8").with("cookie", planted);
     victim.get(ACCOUNT).await?.expect(401).map(drop)
@@ -101,7 +102,7 @@ async fn a_network_that_tries_too_often_waits_and_others_do_not() -> Result<()> 
     other.log_in(NAME, PASSWORD).await?.expect(201).map(drop)
 }
 
-/// What a request needs; each of these may do all that those before it may.
+/// The access that a request requires. Each level includes the previous ones.
 #[derive(Debug, Clone, Copy, PartialEq, PartialOrd)]
 enum Right {
     Nothing,

@@ -1,4 +1,4 @@
-//! The authenticator app, recovery codes, and showing again who one is.
+//! TOTP, recovery codes and step-up authentication.
 
 use super::*;
 

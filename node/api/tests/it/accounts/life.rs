@@ -1,4 +1,4 @@
-//! From registering to deleting, and what is kept meanwhile.
+//! The account lifecycle from registration to deletion, and the data that is stored.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::manage_user::Action;
@@ -142,7 +142,7 @@ async fn no_secret_and_no_contact_is_in_commands_books_or_export() -> Result<()>
     assert_eq!(places(&hash), [false; 3]);
     assert_eq!(places(&phone.secret), [false; 3]);
     assert_eq!(places(b"127.0.0.1"), [false, false, true]);
-    // The search finds what is there.
+    // Control: the search finds data that is present.
     assert_eq!(places(b"in clear"), [true; 3]);
     assert_eq!(places(&user.sealed_password), [true, true, false]);
     Ok(())

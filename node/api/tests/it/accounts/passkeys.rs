@@ -1,4 +1,4 @@
-//! Challenges, counters and owners of passkeys. What browsers really write is in the tests of
+//! Passkey challenges, counters and ownership. Output from real browsers is tested in
 //! `raftpool-secrets`.
 
 use base64::Engine;
@@ -41,7 +41,7 @@ impl Authenticator {
         Ok(this)
     }
 
-    /// The public key serves as the credential's id as well.
+    /// Returns a registration response. The public key doubles as the credential ID.
     fn create(&self, challenge: &str) -> Value {
         let key = self.key.public_key().as_ref();
         let object = [
@@ -87,7 +87,7 @@ async fn a_passkey_logs_in_by_itself_on_any_node_until_it_is_removed() -> Result
     let (pool, browser) = begin().await?;
     let (laptop, other) = (Authenticator::add(&browser, 1).await?, other_node(&pool).await?);
     assert_eq!(pool.browser().log_in(NAME, PASSWORD).await?.code(), "second_factor_required");
-    // With no app set up, no six digits are right.
+    // Without TOTP set up, no code is valid.
     let of_nothing = totp::code(&[], totp::step_at(pool.clock.now_ms()));
     log_in_with(pool.browser(), &of_nothing).await?.expect(401)?;
     let answer = laptop.get(&challenge(&pool).await?, 0);

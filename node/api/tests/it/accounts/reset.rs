@@ -1,4 +1,4 @@
-//! A forgotten password.
+//! Password reset.
 
 use std::time::{Duration, Instant};
 
@@ -15,7 +15,7 @@ async fn by_wallet(pool: &TestPool, name: &str, address: &str) -> Result<Value> 
     Ok(json!({"password": NEW_PASSWORD, "wallet": wallet}))
 }
 
-/// Asks for a mail, and takes the link of the next one that is sent.
+/// Requests a reset email and builds a reset request from the link in the next message sent.
 async fn by_mail(pool: &TestPool) -> Result<Value> {
     let before = pool.courier.sent().len();
     pool.browser().post(&path("reset-mail"), json!({"name": "Farm"})).await?.expect(202)?;

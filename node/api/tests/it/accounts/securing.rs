@@ -1,4 +1,4 @@
-//! Securing an account, logins by mailbox, and keys that must not seal.
+//! Securing an account, login by email address, and wrong sealing keys.
 
 use raftpool_secrets::Keyring;
 

@@ -1,4 +1,4 @@
-//! Logging in, wrong guesses, and the end of sessions.
+//! Login, failed attempts and session expiry.
 
 use std::time::{Duration, Instant};
 
@@ -96,7 +96,7 @@ async fn an_unknown_name_gets_the_words_the_hash_and_the_wait_of_a_wrong_passwor
     for name in [NAME, "nobody", "no name at all"] {
         let began = Instant::now();
         let mut reply = pool.browser().log_in(name, NEW_PASSWORD).await?;
-        // A bound from below, which no load can break.
+        // Only a lower bound is checked, so load cannot make this flaky.
         assert!(began.elapsed() >= Duration::from_millis(400), "{name}");
         reply.headers.remove("date");
         answers.push((reply.expect(401)?, reply.headers));
@@ -112,7 +112,7 @@ async fn an_unknown_name_gets_the_words_the_hash_and_the_wait_of_a_wrong_passwor
 #[tokio::test]
 async fn wrong_passwords_lock_it_on_every_node_without_telling_the_right_one() -> Result<()> {
     let (pool, browser) = begin().await?;
-    // With a second factor, asking for it would tell that the password was right.
+    // A prompt for the second factor would reveal that the password was correct.
     let phone = Phone::set_up(&pool, &browser).await?;
     let guesser = pool.browser();
     let guesses = (0..7).map(|_| guesser.log_in(NAME, NEW_PASSWORD));

@@ -12,7 +12,7 @@ use crate::panel::scene::{Scene, code, column};
 use crate::socket::by_otto;
 use crate::support::{ALICE, BOB, TestPool};
 
-/// Each coin has a payout that awaits approval: number 3 of XELIS and number 1 of Monero.
+/// Creates a fixture in which XELIS payout 3 and Monero payout 1 await approval.
 async fn with_open_payouts() -> Result<Scene> {
     let scene = Scene::begin().await?;
     let pool = &scene.pool;
@@ -54,7 +54,7 @@ async fn the_public_summary_lists_every_open_payout() -> Result<()> {
     Ok(())
 }
 
-/// P3: a request that could mean several payouts cancels none of them.
+/// P3: a request that could refer to several payouts cancels none of them.
 #[tokio::test]
 async fn a_decision_applies_to_the_open_payout_that_it_names() -> Result<()> {
     let scene = with_open_payouts().await?;

@@ -1,4 +1,4 @@
-//! A hidden miner appears in no list, and keeps its own paths.
+//! A hidden miner appears in no list, but its own endpoints keep working.
 
 use anyhow::Result;
 use serde_json::json;

@@ -1,4 +1,4 @@
-//! Choosing a payout method, and who can see it.
+//! Payout method selection and visibility.
 
 use super::*;
 use crate::browser::PASSWORD;

@@ -1,4 +1,5 @@
-//! Promise P13: a destination needs the wallet's signature, and its owner and the operators can see it.
+//! Guarantee P13: a destination requires the wallet's signature and is visible to its owner and to
+//! operators.
 
 use super::*;
 use crate::browser::PASSWORD;
@@ -17,7 +18,7 @@ async fn submit(who: &Browser, body: Value) -> Result<Reply> {
     who.put(&path, body).await
 }
 
-/// A browser without an account, which has signed in with the wallet.
+/// Returns a browser that is signed in with the wallet and has no account.
 async fn wallet(pool: &TestPool) -> Result<Browser> {
     let browser = pool.browser();
     let proof = signed(&challenge(&browser, "challenge").await?);

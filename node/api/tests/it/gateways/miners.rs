@@ -1,4 +1,4 @@
-//! What a miner's public page learns about its sales.
+//! Sales in a miner's public endpoints.
 
 use super::*;
 use crate::support::BOB;

@@ -1,4 +1,4 @@
-//! What is added up for a group, against what the public API says of its workers and addresses.
+//! Compares group aggregates with the public API's values for the group's workers and addresses.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use super::{GROUPS, HOUR_MS, WORKERS, change, column, farm, listed, make, propos
 use crate::browser::Browser;
 use crate::support::{ALICE, BOB, TestPool, decimal};
 
-/// Shares, work and stale shares by time.
+/// Shares, work and stale shares, keyed by interval start.
 type Sums = BTreeMap<u64, (u64, u128, u64)>;
 
 fn add(sums: &mut Sums, series: &Value) -> Result<()> {
@@ -36,7 +36,8 @@ async fn earned_by(pool: &TestPool, miner: &str) -> Result<u128> {
 #[tokio::test]
 async fn figures_and_charts_of_a_group_are_the_sums_of_its_workers() -> Result<()> {
     let (pool, farm) = farm().await?;
-    // Most of one address and little of the other, which are added up in different ways.
+    // The group has most workers of one address and few of the other, since the two cases are
+    // summed differently.
     let id = make(&farm, "North", &["n", "attic"]).await?;
     let members = [(ALICE, "attic"), (ALICE, "n1"), (ALICE, "n2"), (BOB, "n3")];
     let others = [(ALICE, "garage"), (BOB, "rig"), (BOB, "s1")];
@@ -76,9 +77,10 @@ async fn figures_and_charts_of_a_group_are_the_sums_of_its_workers() -> Result<(
 async fn each_days_credits_are_divided_by_the_work_of_that_day() -> Result<()> {
     let (pool, farm) = farm().await?;
     let id = make(&farm, "North", &["attic"]).await?;
-    // 200 of the address's 1,000 on the first day, which has payouts too.
+    // Day 1: the group does 200 of the address's 1,000 units of work. The day also has payouts.
     let first = earned_by(&pool, ALICE).await?;
-    // Three quarters on the second, in more lines than are read at once.
+    // Day 2: the group does three quarters of the work, and the statement lines exceed a single
+    // read.
     pool.clock.advance(24 * HOUR_MS);
     work(&pool, ALICE, &["attic"], 600)?;
     for number in 10..210 {
@@ -87,7 +89,7 @@ async fn each_days_credits_are_divided_by_the_work_of_that_day() -> Result<()> {
         propose(&pool, settle_block([number; 32], 1_000_000, 400 + u64::from(number)))?;
     }
     let second = earned_by(&pool, ALICE).await? - first;
-    // A block is settled on a third day without any work.
+    // Day 3: a block settles, but there is no work.
     pool.clock.advance(24 * HOUR_MS);
     propose(&pool, settle_block([4; 32], 1_000_000, 900))?;
     let third = earned_by(&pool, ALICE).await? - first - second;

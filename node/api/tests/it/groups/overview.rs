@@ -1,4 +1,4 @@
-//! The totals of an account, against what the public API says of its addresses.
+//! Compares an account's totals with the public API's values for its addresses.
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};

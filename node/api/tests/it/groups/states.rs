@@ -1,4 +1,4 @@
-//! Every response agrees on the state of a worker.
+//! Checks that all responses agree on a worker's state.
 
 use anyhow::Result;
 use raftpool_ledger::Clock;

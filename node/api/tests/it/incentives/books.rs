@@ -43,7 +43,7 @@ async fn statement_table_and_earnings_add_up_with_all_three_kinds() -> Result<()
     Ok(())
 }
 
-/// P4.
+/// Guarantee P4.
 #[tokio::test]
 async fn the_pools_accounts_hold_what_came_in_while_fees_are_set_aside() -> Result<()> {
     let scene = Scene::new().await?;

@@ -1,4 +1,4 @@
-//! Rules, standings, credits and bonuses.
+//! Incentive rules, tier status, credits and bonuses.
 
 use super::*;
 
@@ -85,7 +85,7 @@ async fn credits_have_what_they_came_from_and_stay_when_incentives_are_off() -> 
     Ok(())
 }
 
-/// P8.
+/// Guarantee P8.
 #[tokio::test]
 async fn a_bonus_is_computed_again_from_its_parts_among_which_no_hidden_miner_is() -> Result<()> {
     let scene = Scene::credited(BOB).await?;

@@ -1,10 +1,11 @@
-//! What must stay private, looked for in the answer of every path that the document has.
+//! Searches the response of every documented path for private data.
 
 use std::collections::BTreeMap;
 
 use super::*;
 
-/// All that somebody is told, refusals too, by path; the stream of events repeats these answers.
+/// Returns every response that `browser` gets, including errors, keyed by path. The event stream is
+/// skipped because it repeats these responses.
 async fn everything(scene: &Scene, who: &Browser) -> Result<BTreeMap<String, String>> {
     let document: Value = serde_json::from_str(raftpool_api::openapi_json())?;
     let hashes = column(&scene.public("blocks").await?["items"], "hash");
@@ -38,7 +39,7 @@ async fn everything(scene: &Scene, who: &Browser) -> Result<BTreeMap<String, Str
     Ok(told)
 }
 
-/// Bob and Dave have done the same, so that whatever differs would tell which of them is referred.
+/// Bob and Dave have identical activity, so any difference would reveal which of them is referred.
 #[tokio::test]
 async fn the_public_and_the_referrer_are_told_the_same_whoever_is_referred() -> Result<()> {
     let mut worlds = Vec::new();
@@ -62,7 +63,7 @@ async fn nobody_else_is_told_an_accounts_name_code_addresses_or_joint_figures() 
     for miner in [ALICE, ANNA, DAVE] {
         mine(&scene.pool, miner, 11)?;
     }
-    // The hashrate of Friday and of today, and the work of this week.
+    // Friday's hashrate, today's hashrate and this week's work.
     let joint = [JOINT_HASHRATE, JOINT_HASHRATE + 22, work(22)].map(|each| each.to_string());
     let mut secrets = vec!["farm", &scene.code, "\"addresses\":2"];
     secrets.extend(joint.iter().map(String::as_str));
@@ -82,7 +83,8 @@ async fn nobody_else_is_told_an_accounts_name_code_addresses_or_joint_figures() 
             if !is_own {
                 secrets.extend(["to_referrer", "to_pot", "shed"]);
             }
-            // Alice is the referrer's payee and Anna's fellow; Carol has a rebate by hand.
+            // Alice is the referrer's payee and shares an account with Anna. Carol has a manually
+            // set rebate.
             let has_rules = ["/api/v1/pool", "/api/v1/incentives", "/api/v1/incidents"];
             if is_own || path.contains("xet:") || has_rules.contains(&path.as_str()) {
                 secrets.extend([ALICE, CAROL].into_iter().filter(|each| !path.contains(each)));

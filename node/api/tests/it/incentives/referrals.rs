@@ -1,4 +1,4 @@
-//! Codes: who makes one, who binds to it, and what both see of it.
+//! Referral codes: creation, binding, and visibility to both parties.
 
 use super::*;
 use crate::browser::signed;

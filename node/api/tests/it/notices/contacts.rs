@@ -1,4 +1,4 @@
-//! Contacts: nobody gets what he has not asked for.
+//! Contacts receive notifications only after opting in.
 
 use anyhow::{Context, Result};
 use raftpool_api::notices::unsubscribe_url;

@@ -1,4 +1,4 @@
-//! Switches, hours and history, judged by what gets into the outbox.
+//! Notification rules, quiet hours and history, verified through the outbox.
 
 use anyhow::{Context, Result};
 use raftpool_ledger::command::command::Body;
@@ -97,7 +97,7 @@ async fn zone_and_quiet_hours_are_taken_as_people_write_them() -> Result<()> {
         farm.put(&path, wrong).await?.expect(400)?;
     }
     assert_eq!(settings(&farm).await?["hours"], hours("America/New_York", "22:00", "07:30"));
-    // Chromium lists zones by names such as this former one.
+    // Chromium lists some zones under legacy names such as this one.
     farm.put(&path, json!({ "time_zone": "Asia/Calcutta" })).await?.expect(204)?;
     assert_eq!(settings(&farm).await?["hours"]["quiet_from"], Value::Null);
     Ok(())

@@ -1,4 +1,4 @@
-//! Approvals and settings.
+//! Payout approvals and settings changes.
 
 use serde_json::{Value, json};
 

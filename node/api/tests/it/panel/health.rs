@@ -1,4 +1,4 @@
-//! Findings: from which metrics and reports, in which order, with which runbook.
+//! Health findings: their source metrics and reports, their order and their runbooks.
 
 use prometheus::{IntGauge, Registry};
 use raftpool_api::ClusterControl;
@@ -15,7 +15,8 @@ use crate::support::{NOW_MS, TestControl};
 
 const RULES: &str = include_str!("../../../../../ops/prometheus/raftpool.rules.yml");
 
-/// Three nodes that are well, but for what the last one says.
+/// Returns the status of three healthy nodes, with the last node's health report replaced by the
+/// given one.
 async fn cluster(vitals: Vitals) -> ClusterStatus {
     let mut status = TestControl::default().status().await;
     let node = |id| ClusterNode { id, vitals: Some(Vitals::default()), ..status.nodes[0].clone() };

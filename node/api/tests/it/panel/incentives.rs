@@ -1,4 +1,4 @@
-//! The rules of incentives over the socket and in the panel, and their cost.
+//! Incentive rules and cost forecasts, over the admin socket and in the panel.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BatchId, CreditShares, Share};
@@ -15,7 +15,7 @@ use crate::support::{ALICE, NOW_MS};
 const SETTINGS: &str = "/admin/v1/settings";
 const FORECAST: &str = "/admin/v1/settings/forecast";
 
-/// A body with the settings in force and these rules.
+/// Returns a request body with the current settings and the given incentive rules.
 async fn with(scene: &Scene, rules: Value) -> anyhow::Result<Value> {
     let mut settings = scene.socket.get(SETTINGS).await?["settings"].take();
     settings["incentives"] = rules;
@@ -103,7 +103,7 @@ async fn a_forecast_takes_an_owner_but_no_fresh_proof_and_changes_nothing() -> a
     Ok(())
 }
 
-/// `RAFTPOOL_TEST_MINERS=100000` tries a larger pool.
+/// Set `RAFTPOOL_TEST_MINERS=100000` to test a larger pool.
 #[tokio::test]
 async fn two_forecasts_of_many_miners_go_on_beside_each_other() -> anyhow::Result<()> {
     let miners: u64 =

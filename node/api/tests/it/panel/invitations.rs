@@ -1,4 +1,4 @@
-//! Inviting an operator, and accepting.
+//! Creating and accepting operator invitations.
 
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! Who gets as far as the log-in, and who past it.
+//! Access control on the panel's listener, before and after login.
 
 use std::sync::Arc;
 
@@ -199,7 +199,7 @@ async fn a_panel_that_is_cut_off_shows_nothing() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A certificate for [`NAME`], and a client of HTTP/2 that trusts it.
+/// Creates a certificate for [`NAME`] and an HTTP/2 connector that trusts it.
 fn certified() -> anyhow::Result<(ApiTls, TlsConnector)> {
     let pair = rcgen::KeyPair::generate()?;
     let certificate = rcgen::CertificateParams::new(vec![NAME.to_owned()])?.self_signed(&pair)?;

@@ -1,4 +1,4 @@
-//! The figures with which the panel opens.
+//! The panel's overview endpoint.
 
 use super::scene::Scene;
 use crate::gateways::offer;

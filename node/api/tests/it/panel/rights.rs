@@ -1,4 +1,4 @@
-//! Each role against each path.
+//! Checks every role against every path.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,7 @@ use crate::support::{ALICE, BOB, NOW_MS};
 
 const IP: &str = "192.0.2.7";
 
-/// Every change with the least role that may make it, in an order in which all can be made.
+/// Returns every change with its minimum role, ordered so that all of them can succeed in sequence.
 #[rustfmt::skip]
 fn changes(settings: &Value, deposit_index: u64) -> Vec<(&'static str, &'static str, Value)> {
     let token = hex::encode(token_id(&token_hash("a token")));

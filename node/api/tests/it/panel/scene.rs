@@ -1,5 +1,5 @@
-//! A panel over a filled pool, with an operator of each role. Each is named after the role, and has a
-//! session whose text is that name.
+//! A panel over a populated pool, with one operator per role. An operator's name and session token
+//! both equal the name of the role.
 
 use std::sync::{Arc, Mutex};
 
@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 use crate::socket::{AdminSocket, coin_parts, parts};
 use crate::support::{NOW_MS, TestPool};
 
-/// From the least to the greatest; their ids count from 1.
+/// Roles in ascending order of privilege. The operators' user IDs start at 1.
 pub const ROLES: [&str; 4] = ["viewer", "support", "cashier", "owner"];
 pub const CASHIER_ID: u64 = 3;
 pub const OWNER_ID: u64 = 4;
@@ -66,26 +66,26 @@ impl Scene {
         Ok(Self { pool, socket, panel, cluster })
     }
 
-    /// A request without any header.
+    /// Builds a request without headers.
     pub fn bare(&self, method: Method, path: &str) -> RequestBuilder {
         let url = format!("http://{}{path}", self.panel.local_addr());
         self.pool.http.request(method, url)
     }
 
-    /// A request below `/admin/v1` with the cookie of a session.
+    /// Builds a request under `/admin/v1` with a session cookie.
     pub fn by(&self, session: &str, method: Method, path: &str) -> RequestBuilder {
         let request = self.bare(method, &format!("/admin/v1{path}"));
         request.header("cookie", format!("raftpool-panel={session}"))
     }
 
-    /// What a viewer reads.
+    /// Reads `path` as the viewer.
     pub async fn read(&self, path: &str) -> anyhow::Result<Value> {
         let (code, body) = answer(self.by("viewer", Method::GET, path)).await?;
         ensure!(code == "ok", "{path}: {body}");
         Ok(body)
     }
 
-    /// Posts as the panel's pages do, for the reason "a try", and checks the code of the answer.
+    /// Posts like the panel frontend, with the reason "a try", and checks the response code.
     pub async fn post(
         &self,
         session: &str,
@@ -100,7 +100,7 @@ impl Scene {
         Ok(body)
     }
 
-    /// The command that changes the settings in force.
+    /// Returns a command that applies `change` to the current settings.
     pub fn setting(&self, change: impl FnOnce(&mut Settings)) -> anyhow::Result<Body> {
         let mut settings = LedgerView::new(&self.pool.cluster.state()).settings()?;
         change(settings.as_mut().context("settings")?);
@@ -108,7 +108,7 @@ impl Scene {
         Ok(Body::ChangeSettings(ChangeSettings { settings, reason, replaces: None }))
     }
 
-    /// Has every payout from number 3 on wait for approval.
+    /// Requires approval for payout 3 and all later payouts.
     pub fn want_approvals(&self, are_two: bool) -> anyhow::Result<()> {
         self.pool.confirm(2)?;
         self.pool.propose(self.setting(|settings| {
@@ -118,7 +118,7 @@ impl Scene {
         Ok(())
     }
 
-    /// Has a command reach the log just before the next one of the panel.
+    /// Commits `body` immediately before the panel's next command.
     pub fn overtake_with(&self, body: Body) {
         *self.cluster.first.lock().expect("no panic") = Some(body);
     }
@@ -133,7 +133,7 @@ pub fn config(listen: &str) -> anyhow::Result<PanelConfig> {
     })
 }
 
-/// "ok" or the code of the problem, and the body.
+/// Sends the request and returns "ok" or the problem code, together with the body.
 pub async fn answer(request: RequestBuilder) -> anyhow::Result<(String, Value)> {
     let response = request.send().await?;
     let is_ok = response.status().is_success();
@@ -146,7 +146,7 @@ pub async fn code(request: RequestBuilder) -> anyhow::Result<String> {
     Ok(answer(request).await?.0)
 }
 
-/// One field of every row.
+/// Returns the given field of every row.
 pub fn column<'a>(rows: &'a Value, field: &str) -> Vec<&'a Value> {
     let rows = rows.as_array().expect("rows").iter();
     rows.map(|row| &row[field]).collect()

@@ -1,4 +1,4 @@
-//! Finding miners, accounts and changes.
+//! Searching miners, accounts and the audit log.
 
 use raftpool_ledger::command::Registration;
 use raftpool_ledger::testing::{follow_address, register_user};

@@ -1,4 +1,4 @@
-//! What an owner learns about a change of the settings or the price before it applies.
+//! Validation that an owner sees before a settings or price change is applied.
 
 use anyhow::Result;
 use reqwest::Method;
@@ -51,7 +51,7 @@ async fn only_the_panels_review_reports_what_needs_the_command_line() -> Result<
     Ok(())
 }
 
-/// P13
+/// Guarantee P13.
 #[tokio::test]
 async fn an_owner_sets_the_price_until_two_approvals_are_required() -> Result<()> {
     let scene = Scene::begin().await?;

@@ -1,4 +1,4 @@
-//! Commands that fill the books of a test.
+//! Commands that populate a test's ledger.
 
 use std::sync::atomic::Ordering;
 
@@ -80,7 +80,7 @@ impl TestPool {
         Ok(())
     }
 
-    /// A block that was expected to pay something, so that the journal has it.
+    /// Records a block with an expected reward, so that it appears in the journal.
     pub fn record_block_worth(&self, number: u8, expected_atomic: u64) -> anyhow::Result<()> {
         let mut found = share(ALICE, "garage", 100);
         found.expected_reward_atomic = expected_atomic;
@@ -116,7 +116,7 @@ impl TestPool {
         Ok(())
     }
 
-    /// Reserves a payout; 1,000 of each debit are for the network's fee.
+    /// Reserves a payout. Each debit includes 1,000 atomic units for the network fee.
     pub fn reserve(&self, payout_id: u64, debits: &[(&str, u64)]) -> anyhow::Result<()> {
         let payees = debits.iter().map(|(address, debit_atomic)| Payee {
             address: (*address).into(),
@@ -133,7 +133,7 @@ impl TestPool {
         Ok(())
     }
 
-    /// Reserves and signs a payout; 1,000 of each debit are for the network's fee.
+    /// Reserves and signs a payout. Each debit includes 1,000 atomic units for the network fee.
     pub fn pay(&self, payout_id: u64, debits: &[(&str, u64)]) -> anyhow::Result<()> {
         self.reserve(payout_id, debits)?;
         self.propose(Body::SignPayout(SignPayout {

@@ -10,89 +10,85 @@ use crate::difficulty::wide;
 use crate::template::{EXTRA_NONCE_BYTES, RawTemplate};
 use crate::{Address, Block, BlockTemplate, ChainError, Difficulty, Failure, Hash};
 
-/// The most headers of one call, which is the limit of `--restricted-rpc`.
+/// Maximum number of headers per call, as limited by `--restricted-rpc`.
 pub const HEADERS_MAX: u64 = 1000;
 
 const TOO_BIG_HEIGHT: i64 = -2;
-/// A block that cannot be decoded, that breaks a rule, or that is too large.
+/// Error codes for a block that cannot be decoded, violates a rule, or is too large.
 const BLOCK_REJECTED: [i64; 3] = [-6, -7, -10];
 
-/// A block that a daemon has.
+/// A block header as reported by a daemon.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct BlockHeader {
-    /// Its ID.
+    /// The block ID.
     pub hash: Hash,
-    /// Its height.
     pub height: u64,
-    /// The ID of its parent.
+    /// The parent block's ID.
     pub prev_hash: Hash,
-    /// Its version.
     pub major_version: u8,
-    /// Its timestamp, in seconds since the Unix epoch.
+    /// Seconds since the Unix epoch.
     pub timestamp: u64,
-    /// Its difficulty.
     #[serde(rename = "wide_difficulty")]
     pub difficulty: Difficulty,
-    /// What it pays, including fees.
+    /// The block reward, including fees.
     #[serde(rename = "reward")]
     pub reward_atomic: u64,
-    /// The ID of its miner transaction, under which the wallet lists the reward.
+    /// The ID of the miner transaction, under which the wallet lists the reward.
     pub miner_tx_hash: Hash,
-    /// The number of its transactions, without the miner transaction.
+    /// The number of transactions, excluding the miner transaction.
     #[serde(rename = "num_txes")]
     pub transaction_count: u64,
-    /// The height of the tip minus its own; meaningless for an orphan.
+    /// The tip's height minus this block's height. Meaningless for an orphan.
     pub depth: u64,
-    /// Whether it is outside the main chain.
+    /// Whether the block is outside the main chain.
     #[serde(rename = "orphan_status")]
     pub is_orphan: bool,
 }
 
-/// Whether a block is in a daemon's main chain. Any reorganization can change it.
+/// Whether a block is in a daemon's main chain. A reorganization can change this.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum BlockStatus {
-    /// It is; this is its header.
     InMainChain(BlockHeader),
-    /// The main chain has this other block at its height.
+    /// The main chain has the given other block at that height.
     Displaced(BlockHeader),
-    /// The main chain is not that long.
+    /// The main chain has not reached that height.
     NotReached,
 }
 
-/// What became of a submitted block.
+/// The result of submitting a block.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum BlockOutcome {
-    /// It is in the main chain.
+    /// The block is in the main chain.
     Accepted(BlockHeader),
-    /// The daemon did not reject it, but it is not in the main chain. It is a sibling, which can still
-    /// win a reorganization, or its parent is unknown.
+    /// The block was not rejected but is not in the main chain. Either it is a sibling, which can
+    /// still win a reorganization, or its parent is unknown.
     NotInMainChain,
-    /// The daemon did not reject it, and the query for its header failed.
+    /// The block was not rejected, but the query for its header failed.
     Unverified(ChainError),
-    /// The daemon found it invalid.
+    /// The daemon rejected the block as invalid.
     Rejected(ChainError),
 }
 
-/// What a range of blocks paid to their miners.
+/// The total paid to miners by a range of blocks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 pub struct CoinbaseSum {
-    /// The new coins.
+    /// Newly emitted coins.
     #[serde(rename = "wide_emission_amount", deserialize_with = "wide")]
     pub emission_atomic: u128,
-    /// The transaction fees.
     #[serde(rename = "wide_fee_amount", deserialize_with = "wide")]
     pub fees_atomic: u128,
 }
 
 impl Daemon {
-    /// A template that pays `address`, which must not be a subaddress. For an unknown block version, see
-    /// [`ChainError::unsupported_fork`].
+    /// Returns a template that pays `address`, which must not be a subaddress. For an unknown block
+    /// version, see [`ChainError::unsupported_fork`].
     pub async fn block_template(&self, address: &Address) -> Result<BlockTemplate, ChainError> {
         const METHOD: &str = "get_block_template";
         let params = json!({"wallet_address": address.as_str(), "reserve_size": EXTRA_NONCE_BYTES});
         let result: Value = self.call(METHOD, params).await?;
         let unusable = |error| self.rpc.error(METHOD, Failure::Template(error));
-        // A fork may change the other fields as well, and must still be reported as a fork.
+        // Check the version first: a fork may change other fields too, and must still be reported
+        // as a fork.
         let version = result["blocktemplate_blob"].as_str();
         if let Some(version) = version.and_then(|blob| u8::from_str_radix(blob.get(..2)?, 16).ok())
         {
@@ -102,8 +98,8 @@ impl Daemon {
         BlockTemplate::new(&raw).map_err(unusable)
     }
 
-    /// Submits a block and checks the main chain for it, because the daemon also responds `OK` to a
-    /// sibling and to a block on an unknown parent. It is safe to repeat.
+    /// Submits a block and checks whether it is in the main chain, because the daemon also responds
+    /// `OK` to a sibling and to a block with an unknown parent. Safe to retry.
     pub async fn submit_block(&self, block: &Block) -> Result<BlockOutcome, ChainError> {
         let params = json!([hex::encode(&block.blob)]);
         if let Err(error) = self.call::<IgnoredAny>("submit_block", params).await {
@@ -119,7 +115,7 @@ impl Daemon {
         })
     }
 
-    /// Whether the block with this ID and height is in the main chain.
+    /// Returns whether the block with this ID and height is in the main chain.
     pub async fn block_status(&self, id: Hash, height: u64) -> Result<BlockStatus, ChainError> {
         Ok(match self.header_by_height(height).await? {
             Some(header) if header.hash == id => BlockStatus::InMainChain(header),
@@ -128,12 +124,12 @@ impl Daemon {
         })
     }
 
-    /// The newest block.
+    /// Returns the header of the newest block.
     pub async fn tip(&self) -> Result<BlockHeader, ChainError> {
         self.header("get_last_block_header", json!({}), |_| true).await
     }
 
-    /// The main chain's block at a height; `None` above the tip.
+    /// Returns the main chain's header at `height`, or `None` above the tip.
     pub async fn header_by_height(&self, height: u64) -> Result<Option<BlockHeader>, ChainError> {
         let fits = |header: &BlockHeader| header.height == height && !header.is_orphan;
         let params = json!({"height": height});
@@ -143,15 +139,17 @@ impl Daemon {
         }
     }
 
-    /// A block of the main chain or of an alternative chain. An unknown ID has the same error code as an
-    /// internal failure, so use [`Self::block_status`] to decide what became of a block.
+    /// Returns a header from the main chain or an alternative chain.
+    ///
+    /// An unknown ID has the same error code as an internal failure, so use [`Self::block_status`]
+    /// to determine a block's outcome.
     pub async fn header_by_hash(&self, id: Hash) -> Result<BlockHeader, ChainError> {
         let fits = |header: &BlockHeader| header.hash == id;
         self.header("get_block_header_by_hash", json!({"hash": id}), fits).await
     }
 
-    /// Up to [`HEADERS_MAX`] blocks of the main chain, each the parent of the next. The call fails if the
-    /// range goes beyond the tip.
+    /// Returns up to [`HEADERS_MAX`] main-chain headers, each the parent of the next. Fails if the
+    /// range extends beyond the tip.
     pub async fn headers(
         &self,
         heights: RangeInclusive<u64>,
@@ -177,8 +175,9 @@ impl Daemon {
         }
     }
 
-    /// The emission and fees of `count` blocks from `height` on. The daemon leaves out blocks above its
-    /// tip without saying so, and `--restricted-rpc` rejects the call.
+    /// Returns the emission and fees of `count` blocks starting at `height`.
+    ///
+    /// The daemon silently omits blocks above its tip. Not available with `--restricted-rpc`.
     pub async fn coinbase_sum(&self, height: u64, count: u64) -> Result<CoinbaseSum, ChainError> {
         let params = json!({"height": height, "count": count});
         self.call("get_coinbase_tx_sum", params).await

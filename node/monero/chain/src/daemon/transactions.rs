@@ -1,4 +1,4 @@
-//! Sending transactions, and finding out what became of them.
+//! Transaction submission and status queries.
 
 use monero::blockdata::transaction::{TransactionPrefix, TxIn};
 use monero::consensus::encode::deserialize_partial;
@@ -9,22 +9,23 @@ use super::{Daemon, FLUSH_TXPOOL};
 use crate::{ChainError, Hash, KeyImage};
 
 const GET_TRANSACTIONS: &str = "/get_transactions";
-/// The limits of `--restricted-rpc` for one call.
+/// Per-call limits of `--restricted-rpc`.
 const TRANSACTIONS_MAX: usize = 100;
 const KEY_IMAGES_MAX: usize = 5000;
 
-/// A daemon's verdict on a transaction.
+/// A daemon's response to a submitted transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SendOutcome {
-    /// It entered the transaction pool.
+    /// The transaction entered the mempool.
     Accepted,
-    /// The daemon took it without relaying it, normally because it is already in the pool or in a block.
-    /// [`Daemon::transactions`] tells which.
+    /// The daemon accepted the transaction without relaying it, normally because it is already in
+    /// the mempool or in a block. Use [`Daemon::transactions`] to find out which.
     AlreadyKnown,
-    /// A transaction in the pool or in a block has one of its key images.
+    /// A transaction in the mempool or in a block already uses one of the key images.
     DoubleSpend,
-    /// The daemon rejected it. Without flags, the daemon has probably dropped it from its pool before; it
-    /// then rejects it until it restarts, while other daemons may accept it.
+    /// The daemon rejected the transaction. If there are no flags, it has probably dropped the
+    /// transaction from its mempool earlier. It then rejects it until restarted, while other
+    /// daemons may accept it.
     Rejected(Vec<RejectionFlag>),
 }
 
@@ -33,23 +34,20 @@ pub enum SendOutcome {
 pub enum RejectionFlag {
     /// An input is invalid, for example because a reorganization removed a member of its ring.
     InvalidInput,
-    /// An output is invalid.
     InvalidOutput,
     /// The fee is below the daemon's minimum.
     FeeTooLow,
     /// A ring has the wrong size.
     LowMixin,
-    /// It spends more than its inputs.
+    /// The transaction spends more than its inputs.
     Overspend,
-    /// It is too large.
     TooBig,
-    /// It has fewer than two outputs.
+    /// The transaction has fewer than two outputs.
     TooFewOutputs,
-    /// It cannot be decoded, or its rings are implausible.
+    /// The transaction cannot be decoded, or its rings are implausible.
     SanityCheckFailed,
-    /// Its `extra` field is too large.
+    /// The `extra` field is too large.
     ExtraTooBig,
-    /// It has an unlock time.
     NonzeroUnlockTime,
 }
 
@@ -66,31 +64,32 @@ const FLAGS: [(&str, RejectionFlag); 10] = [
     ("nonzero_unlock_time", RejectionFlag::NonzeroUnlockTime),
 ];
 
-/// Where a daemon has a transaction.
+/// A transaction's status at a daemon.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TransactionStatus {
-    /// Nowhere. With `--restricted-rpc`, a daemon also hides transactions that it has not yet broadcast.
+    /// The daemon does not have the transaction. With `--restricted-rpc`, it also hides
+    /// transactions that it has not yet broadcast.
     Unknown,
-    /// In the transaction pool.
+    /// In the mempool.
     InPool {
-        /// Whether it has been passed on. Until then, the daemon leaves it out of its templates.
+        /// Whether the transaction has been relayed. Until then, the daemon omits it from its
+        /// templates.
         is_relayed: bool,
     },
     /// In a block of the main chain.
     InBlock {
-        /// The block's height.
         height: u64,
     },
 }
 
-/// Whether an output is spent. The daemon says neither by which transaction nor at which height.
+/// Whether an output is spent. The daemon reports neither the spending transaction nor its height.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum KeyImageStatus {
-    /// No transaction that the daemon knows spends it.
+    /// Not spent by any transaction known to the daemon.
     Unspent,
-    /// A transaction in the main chain spends it.
+    /// Spent by a transaction in the main chain.
     SpentInChain,
-    /// A transaction in the pool spends it.
+    /// Spent by a transaction in the mempool.
     SpentInPool,
 }
 
@@ -100,7 +99,7 @@ pub struct FeeEstimate {
     /// The fee per unit of weight at the lowest priority.
     #[serde(rename = "fee")]
     pub per_weight_atomic: u64,
-    /// The fee per unit of weight at each priority, from the lowest.
+    /// The fee per unit of weight at each priority, lowest first.
     #[serde(default, rename = "fees")]
     pub by_priority_atomic: Vec<u64>,
     /// Fees are rounded up to a multiple of this.
@@ -108,7 +107,7 @@ pub struct FeeEstimate {
     pub quantum_atomic: u64,
 }
 
-/// The daemon omits empty lists.
+/// The response of `/get_transactions`. The daemon omits empty lists.
 #[derive(Deserialize)]
 struct Found {
     #[serde(default)]
@@ -129,11 +128,11 @@ struct Entry {
 }
 
 impl Daemon {
-    /// Sends a signed transaction. It is safe to repeat.
+    /// Sends a signed transaction. Safe to retry.
     pub async fn send_raw_transaction(&self, blob: &[u8]) -> Result<SendOutcome, ChainError> {
         const METHOD: &str = "/send_raw_transaction";
-        // The sanity check compares the rings with the current chain, so stored bytes could fail it later
-        // although they are valid.
+        // The sanity check compares the rings with the current chain, so a valid stored transaction
+        // could fail it later.
         let params = json!({
             "tx_as_hex": hex::encode(blob), "do_not_relay": false, "do_sanity_checks": false,
         });
@@ -153,14 +152,14 @@ impl Daemon {
         })
     }
 
-    /// Removes a transaction from the pool, if it is there. The daemon validates it if it is sent again.
-    /// A daemon with `--restricted-rpc` does not have this call.
+    /// Removes a transaction from the mempool, if present, so that it is validated again when
+    /// resubmitted. Not available with `--restricted-rpc`.
     pub async fn flush_transaction(&self, id: Hash) -> Result<(), ChainError> {
         let flushed = self.call::<IgnoredAny>(FLUSH_TXPOOL, json!({"txids": [id]}));
         flushed.await.map(drop)
     }
 
-    /// The status of each transaction, in the order of `ids`.
+    /// Returns the status of each transaction, in the order of `ids`.
     pub async fn transactions(&self, ids: &[Hash]) -> Result<Vec<TransactionStatus>, ChainError> {
         let status = |entry: Option<Entry>| {
             let Some(entry) = entry else {
@@ -176,7 +175,7 @@ impl Daemon {
         self.entries(ids).await?.into_iter().map(status).collect()
     }
 
-    /// The key images that a transaction spends; `None` if the daemon does not have it.
+    /// Returns the key images that a transaction spends, or `None` if the daemon does not have it.
     pub async fn transaction_key_images(
         &self,
         id: Hash,
@@ -189,7 +188,8 @@ impl Daemon {
         spent_key_images(&blob).ok_or_else(invalid).map(Some)
     }
 
-    /// Transactions without their signatures, in the order of `ids`. The call fails if one is unknown.
+    /// Returns the transactions without their signatures, in the order of `ids`. Fails if any is
+    /// unknown.
     pub async fn pruned_transactions(&self, ids: &[Hash]) -> Result<Vec<Vec<u8>>, ChainError> {
         let blob = |entry: Option<Entry>| {
             let blob = entry.and_then(|entry| hex::decode(entry.pruned_as_hex).ok());
@@ -198,7 +198,7 @@ impl Daemon {
         self.entries(ids).await?.into_iter().map(blob).collect()
     }
 
-    /// The sum of the fees of a block's transactions. It also works with `--restricted-rpc`.
+    /// Returns the total fees of a block's transactions. Also works with `--restricted-rpc`.
     pub async fn block_fees_atomic(&self, id: Hash) -> Result<u64, ChainError> {
         #[derive(Deserialize)]
         struct Response {
@@ -212,7 +212,7 @@ impl Daemon {
         sum.ok_or_else(|| self.rpc.invalid(GET_TRANSACTIONS, "a fee cannot be decoded"))
     }
 
-    /// The status of each key image, in the order of `key_images`.
+    /// Returns the status of each key image, in the order of `key_images`.
     pub async fn is_key_image_spent(
         &self,
         key_images: &[KeyImage],
@@ -240,12 +240,13 @@ impl Daemon {
         Ok(statuses)
     }
 
-    /// The current transaction fees.
+    /// Returns the current transaction fees.
     pub async fn fee_estimate(&self) -> Result<FeeEstimate, ChainError> {
         self.call("get_fee_estimate", json!({})).await
     }
 
-    /// A transaction counts as unknown only if the daemon says so.
+    /// Fetches the entries for `ids`. An entry is `None` only if the daemon explicitly reports it
+    /// as missing.
     async fn entries(&self, ids: &[Hash]) -> Result<Vec<Option<Entry>>, ChainError> {
         let mut entries = Vec::new();
         for chunk in ids.chunks(TRANSACTIONS_MAX) {
@@ -263,7 +264,8 @@ impl Daemon {
     }
 }
 
-/// The key images that a whole or pruned transaction spends; `None` if it cannot be decoded.
+/// Returns the key images that a full or pruned transaction spends, or `None` if it cannot be
+/// decoded.
 pub fn spent_key_images(blob: &[u8]) -> Option<Vec<KeyImage>> {
     let (prefix, _) = deserialize_partial::<TransactionPrefix>(blob).ok()?;
     let key_image = |input: &TxIn| match input {

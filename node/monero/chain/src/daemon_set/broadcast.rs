@@ -1,4 +1,4 @@
-//! Sending to all daemons, and combining their verdicts.
+//! Broadcasts to all daemons and combines their results.
 
 use futures_util::future::join_all;
 
@@ -6,13 +6,14 @@ use super::{Health, MemberStatus, unhealthy};
 use crate::daemon::{BlockOutcome, SendOutcome};
 use crate::{ChainError, Daemon};
 
-/// The rank of a result that leaves open whether the daemon took the block or transaction.
+/// The rank of a result that does not show whether the daemon accepted the block or transaction.
 const UNKNOWN: u8 = 4;
 
-/// A daemon's verdict on a block or transaction.
+/// A daemon's response to a submitted block or transaction.
 pub trait Outcome: Clone {
-    /// Among several verdicts, the highest rank counts. Rejections rank from 1 to 3, an unknown outcome
-    /// 4, and a daemon that has the block or transaction above that.
+    /// Returns the precedence for combining results; the highest wins. Rejections rank from 1 to 3,
+    /// an unknown outcome is 4, and results in which the daemon has the block or transaction rank
+    /// higher.
     fn rank(&self) -> u8;
 }
 
@@ -42,8 +43,9 @@ impl Outcome for SendOutcome {
 /// The results of sending to all members.
 #[derive(Debug, Clone)]
 pub struct Broadcast<T> {
-    /// Each member's name and result, in order of preference. Members on a wrong network are not called.
-    /// For them, and for a rejection by any unhealthy member, the result is [`crate::Failure::Unhealthy`].
+    /// Each member's name and result, in order of preference. Members on the wrong network are not
+    /// called. Their result is [`crate::Failure::Unhealthy`], as is a rejection by any unhealthy
+    /// member.
     pub results: Vec<(String, Result<T, ChainError>)>,
 }
 
@@ -61,17 +63,20 @@ impl<T: Outcome> Broadcast<T> {
         Self { results: join_all(calls).await }
     }
 
-    /// The result for the set. It is a rejection only if no member has, or may have, accepted.
+    /// Returns the combined result, which is a rejection only if no member has or may have
+    /// accepted.
     ///
     /// # Errors
-    /// When the outcome is unknown ([`ChainError::may_have_executed`]), or no member gave a verdict.
+    ///
+    /// Fails if the outcome is unknown ([`ChainError::may_have_executed`]), or if no member
+    /// accepted or rejected.
     pub fn outcome(&self) -> Result<T, ChainError> {
         let rank = |result: &&Result<T, ChainError>| match result {
             Ok(outcome) => outcome.rank(),
             Err(error) if error.may_have_executed() => UNKNOWN,
             Err(_) => 0,
         };
-        // Of equal ranks, `max_by_key` returns the last.
+        // Reverse, because `max_by_key` returns the last of equal ranks.
         let results = self.results.iter().rev().map(|(_, result)| result);
         let decisive = results.max_by_key(rank).cloned();
         decisive.unwrap_or_else(|| Err(unhealthy(&[])))
@@ -87,7 +92,7 @@ async fn result_of<T: Outcome>(
         return (name, Err(unhealthy(&[member])));
     };
     match pending.await {
-        // A daemon that is behind rejects valid transactions whose rings it does not have yet.
+        // A lagging daemon rejects valid transactions whose ring members it does not have yet.
         Ok(outcome) if outcome.rank() < UNKNOWN && member.health != Health::Healthy => {
             (name, Err(unhealthy(&[member])))
         }

@@ -1,44 +1,41 @@
-//! Whether a daemon's view of the chain can be used.
+//! Daemon health: whether a daemon's view of the chain is usable.
 
 use std::{fmt, mem::discriminant};
 
 use crate::{ChainError, Daemon, Network, daemon::Info};
 
-/// A daemon that is more blocks than this behind another member is lagging.
+/// Maximum number of blocks that a daemon may be behind another member without counting as lagging.
 pub const LAG_BLOCKS_MAX: u64 = 2;
 
 /// The result of a daemon's last poll.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Health {
-    /// It has not been polled yet.
+    /// Not polled yet.
     Unchecked,
-    /// It can be used.
     Healthy,
     /// The poll failed.
     Unreachable(ChainError),
-    /// It is on this other network.
+    /// The daemon is on the given network instead of the expected one.
     WrongNetwork(Network),
-    /// It is still downloading the chain.
+    /// The daemon is still downloading the chain.
     NotSynchronized,
-    /// It learns of no blocks, and its own reach nobody.
+    /// The daemon can neither receive nor relay blocks.
     NoPeers,
-    /// It is this many blocks behind another member.
+    /// The daemon is the given number of blocks behind another member.
     Lagging(u64),
 }
 
 /// A member of a [`crate::DaemonSet`].
 #[derive(Debug, Clone)]
 pub struct MemberStatus {
-    /// The daemon.
     pub daemon: Daemon,
-    /// Its health.
     pub health: Health,
-    /// Its response to the last poll.
+    /// The response to the last poll.
     pub info: Option<Info>,
 }
 
 impl Health {
-    /// A daemon's health without regard to the other members.
+    /// Evaluates a poll result without considering the other members.
     pub(super) fn of(poll: &Result<Info, ChainError>, network: Network) -> Self {
         match poll {
             Err(error) => Self::Unreachable(error.clone()),
@@ -75,14 +72,14 @@ impl MemberStatus {
         }
     }
 
-    /// The height of its tip, if nothing but lag could be wrong with it.
+    /// Returns the tip's height if the daemon is healthy or only lagging.
     fn comparable_height(&self) -> Option<u64> {
         let is_sound = matches!(self.health, Health::Healthy | Health::Lagging(_));
         self.info.as_ref().filter(|_| is_sound).map(|info| info.tip_height)
     }
 }
 
-/// Compares the otherwise healthy members with the highest of them.
+/// Marks otherwise healthy members as lagging or healthy, relative to the highest tip among them.
 pub(super) fn mark_lagging(members: &mut [MemberStatus]) {
     let highest = members.iter().filter_map(MemberStatus::comparable_height).max();
     for member in members {

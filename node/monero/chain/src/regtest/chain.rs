@@ -1,4 +1,4 @@
-//! The daemon of a private chain.
+//! Runs `monerod` on a private regtest chain.
 
 use std::path::Path;
 
@@ -13,7 +13,8 @@ use crate::daemon::TransactionStatus;
 use crate::template::{ExtraNonce, Nonce, RawTemplate};
 use crate::{Address, Daemon, Hash, Login};
 
-/// A block emits what is left of 2^64 atomic units, divided by 2^19, until that is below the tail emission.
+/// Each block emits the remaining supply (out of 2^64 atomic units) divided by 2^19, until that
+/// falls below the tail emission.
 const EMISSION_SHIFT: u32 = 19;
 const TAIL_EMISSION_ATOMIC: u64 = 600_000_000_000;
 
@@ -27,39 +28,39 @@ pub struct RegtestDaemon {
 impl RegtestDaemon {
     /// Starts a daemon on a free port, with its data and logs in `directory`.
     ///
-    /// The difficulty is 1, so that every nonce solves a block. To tell shares from blocks, first generate
-    /// the blocks that fund the wallet, and then call [`Self::restart_with_difficulty`].
+    /// The difficulty is 1, so every nonce solves a block. To distinguish shares from blocks, first
+    /// generate the blocks that fund the wallet, then call [`Self::restart_with_difficulty`].
     pub async fn start(directory: &Path) -> Result<Self, RegtestError> {
         let process = Process::start("monerod", directory, arguments(1)?).await?;
         Ok(Self { client: Daemon::new(process.transport()), process, difficulty: 1 })
     }
 
-    /// Its URL, without the login.
+    /// Returns the RPC URL, without credentials.
     pub fn url(&self) -> String {
         self.process.url()
     }
 
-    /// The login that it requires.
     pub fn login(&self) -> &Login {
         &self.process.login
     }
 
-    /// A client. Clones of it keep working after a restart, though their first call may fail.
+    /// Returns the RPC client. Clones keep working after a restart, though their first call may
+    /// fail.
     pub fn client(&self) -> &Daemon {
         &self.client
     }
 
-    /// Kills it with `SIGKILL`.
+    /// Kills the daemon with `SIGKILL`.
     pub fn kill(&mut self) {
         self.process.kill();
     }
 
-    /// Kills it if it runs, and starts it on the same port.
+    /// Kills the daemon if it is running and restarts it on the same port.
     pub async fn restart(&mut self) -> Result<(), RegtestError> {
         self.restart_with_difficulty(self.difficulty).await
     }
 
-    /// Restarts it with this difficulty for all further blocks.
+    /// Restarts the daemon with a fixed difficulty for all subsequent blocks.
     pub async fn restart_with_difficulty(&mut self, difficulty: u64) -> Result<(), RegtestError> {
         self.difficulty = difficulty.max(1);
         self.process.arguments = arguments(self.difficulty)?;
@@ -68,8 +69,8 @@ impl RegtestDaemon {
         Ok(())
     }
 
-    /// Mines blocks with the relayed transactions of the pool, and returns their IDs. Above difficulty 1
-    /// the daemon has to search for each nonce, at about 15 hashes per second.
+    /// Mines blocks that include the relayed mempool transactions and returns their IDs. Above
+    /// difficulty 1 the daemon has to search for each nonce, at about 15 hashes per second.
     pub async fn generate(&self, count: u64, to: &Address) -> Result<Vec<Hash>, RegtestError> {
         #[derive(Deserialize)]
         struct Generated {
@@ -92,10 +93,10 @@ impl RegtestDaemon {
         Ok(ids)
     }
 
-    /// Replaces the newest `depth` blocks with `depth + 1` empty ones, and returns their IDs. The
-    /// transactions of the old blocks return to the pool. With a depth of 0, it adds one empty block.
+    /// Replaces the newest `depth` blocks with `depth + 1` empty ones and returns their IDs.
     ///
-    /// It requires difficulty 1 for the old and the new blocks.
+    /// Transactions of the replaced blocks return to the mempool. A depth of 0 appends one empty
+    /// block. Requires difficulty 1 for both the old and the new blocks.
     pub async fn reorganize(&self, depth: u64, to: &Address) -> Result<Vec<Hash>, RegtestError> {
         if self.difficulty != 1 {
             return Err(Impossible("cannot reorganize: the difficulty is not 1"));
@@ -119,7 +120,7 @@ impl RegtestDaemon {
         }
     }
 
-    /// Waits until the next block would include a transaction that has been sent, or one already has.
+    /// Waits until a submitted transaction is eligible for the next block or is already mined.
     pub async fn wait_until_relayed(&self, id: Hash) -> Result<(), RegtestError> {
         use TransactionStatus::{InBlock, InPool};
         let is_ready = || async {
@@ -129,7 +130,7 @@ impl RegtestDaemon {
         wait_for(&format!("transaction {id} to be relayed"), is_ready).await
     }
 
-    /// Waits until the chain has a block at this height.
+    /// Waits until the chain has a block at `height`.
     pub async fn wait_for_height(&self, height: u64) -> Result<(), RegtestError> {
         let header = || self.client.header_by_height(height);
         wait_for(&format!("block {height}"), header).await.map(drop)
@@ -139,8 +140,10 @@ impl RegtestDaemon {
         self.process.port
     }
 
-    /// The daemon fills a template from its pool even for an older parent, on which those transactions can
-    /// be invalid. So they are removed, and their fees with them.
+    /// Submits an empty block on top of `parent`.
+    ///
+    /// The daemon fills templates from its mempool even for an older parent, where those
+    /// transactions may be invalid. They are removed here, along with their fees.
     async fn add_empty_block(
         &self,
         parent: Hash,

@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep};
 use super::{POLL_INTERVAL, RegtestError, TIMEOUT};
 use crate::{HttpTransport, Login, Transport, hash::keccak, rpc::Rpc};
 
-/// Another process can still bind a reserved port by its number.
+/// Startup is retried because another process can still bind a reserved port explicitly.
 const START_ATTEMPTS: u32 = 3;
 const OUTPUT_LINES: usize = 5;
 
@@ -30,12 +30,13 @@ pub(super) struct Process {
 
 struct Running {
     child: Child,
-    /// Dropping it ends the thread that started the child.
+    /// Dropping this ends the thread that spawned the child.
     _parent: mpsc::Sender<()>,
 }
 
 impl Process {
-    /// Returns once the program responds. Relative paths in `arguments` are inside `directory`.
+    /// Starts the program and waits until it responds. Relative paths in `arguments` resolve
+    /// against `directory`.
     pub(super) async fn start(
         program: &'static str,
         directory: &Path,
@@ -43,7 +44,8 @@ impl Process {
     ) -> Result<Self, RegtestError> {
         fs::create_dir_all(directory)?;
         let directory = directory.canonicalize()?;
-        // A login per directory keeps tests from using each other's programs after a clash of ports.
+        // Per-directory credentials keep tests from using each other's processes after a port
+        // collision.
         let password = hex::encode(&keccak(&[directory.as_os_str().as_encoded_bytes()])[..8]);
         let username = "regtest".to_owned();
         let mut process = Self {
@@ -73,10 +75,10 @@ impl Process {
         Arc::new(transport.expect("a valid URL and login"))
     }
 
-    /// Sends `SIGKILL` and waits for the process to end.
+    /// Sends `SIGKILL` and waits for the process to exit.
     pub(super) fn kill(&mut self) {
         if let Some(mut running) = self.running.take() {
-            // Both fail only if the process has already ended.
+            // Both calls fail only if the process has already exited.
             let _ = running.child.kill();
             let _ = running.child.wait();
         }
@@ -133,8 +135,8 @@ impl Drop for Process {
     }
 }
 
-/// The kernel sends the parent-death signal when the starting *thread* ends, so each child gets a thread
-/// that lives as long as it does.
+/// Spawns the child from a dedicated thread that lives as long as the child, because the kernel
+/// sends the parent-death signal when the spawning *thread* exits.
 fn spawn(mut command: Command) -> io::Result<Running> {
     let (started, result) = mpsc::channel();
     let (_parent, released) = mpsc::channel();
@@ -146,8 +148,10 @@ fn spawn(mut command: Command) -> io::Result<Running> {
     Ok(Running { child, _parent })
 }
 
-/// The port stays reserved until this process ends, so also while a program restarts: Linux assigns a
-/// bound port to nobody else, but lets Monero's programs listen on it, because they set `SO_REUSEADDR`.
+/// Reserves a free port for the lifetime of this process, including across child restarts.
+///
+/// Linux never assigns a bound port automatically, but Monero's programs can still listen on it
+/// because they set `SO_REUSEADDR`.
 pub(super) fn free_port() -> io::Result<u16> {
     let socket = TcpSocket::new_v4()?;
     socket.set_reuseaddr(true)?;

@@ -1,4 +1,4 @@
-//! A wallet on a private chain.
+//! Runs `monero-wallet-rpc` on a private regtest chain.
 
 mod variants;
 
@@ -11,8 +11,8 @@ use super::{RegtestDaemon, RegtestError, process::Process};
 use crate::{Address, Hash, Login, Network, Wallet};
 
 const PROGRAM: &str = "monero-wallet-rpc";
-/// A wallet that has this option needs it, because a private chain does not follow mainnet's fork heights.
-/// Older wallets reject it.
+/// Required by wallets that support it, because a private chain does not follow mainnet's fork
+/// heights. Older wallets reject it.
 const ANY_FORK_OPTION: &str = "--allow-mismatched-daemon-version";
 const FILE: &str = "wallet";
 const KEYS_FILE: &str = "wallet.keys";
@@ -22,13 +22,14 @@ const KEYS_FILE: &str = "wallet.keys";
 pub enum SigningKey {
     /// The spend key, which proves ownership.
     Spend,
-    /// The view key, which does not.
+    /// The view key, which does not prove ownership.
     View,
 }
 
-/// A running `monero-wallet-rpc` with one open wallet. Like a real one, it scans new blocks every 20
-/// seconds; [`Wallet::refresh`] does it at once. After a restart of the daemon, the wallet's first call
-/// to it fails.
+/// A running `monero-wallet-rpc` with one open wallet.
+///
+/// As in production, it scans for new blocks every 20 seconds; [`Wallet::refresh`] scans
+/// immediately. The wallet's first call to the daemon after a daemon restart fails.
 pub struct RegtestWallet {
     process: Process,
     client: Wallet,
@@ -48,7 +49,8 @@ impl RegtestWallet {
         Self::new(process, client).await
     }
 
-    /// Restores a wallet from its [`Self::seed`] into an empty directory. It has scanned no blocks yet.
+    /// Restores a wallet from its [`Self::seed`] into an empty directory, without scanning any
+    /// blocks.
     pub async fn restore(
         directory: &Path,
         daemon: &RegtestDaemon,
@@ -57,7 +59,7 @@ impl RegtestWallet {
         Self::restore_from(directory, daemon, seed, 0).await
     }
 
-    /// The same with a restore height, below which the wallet sees nothing.
+    /// Like [`Self::restore`], but the wallet ignores blocks below `height`.
     pub async fn restore_from(
         directory: &Path,
         daemon: &RegtestDaemon,
@@ -89,27 +91,27 @@ impl RegtestWallet {
         Ok(Self { address: client.address().await?, process, client })
     }
 
-    /// Its URL, without the login.
+    /// Returns the RPC URL, without credentials.
     pub fn url(&self) -> String {
         self.process.url()
     }
 
-    /// The login that it requires.
     pub fn login(&self) -> &Login {
         &self.process.login
     }
 
-    /// A client. Clones of it keep working after a restart, though their first call may fail.
+    /// Returns the RPC client. Clones keep working after a restart, though their first call may
+    /// fail.
     pub fn client(&self) -> &Wallet {
         &self.client
     }
 
-    /// Its primary address.
+    /// Returns the primary address.
     pub fn address(&self) -> &Address {
         &self.address
     }
 
-    /// The words from which it can be restored.
+    /// Returns the mnemonic seed.
     pub async fn seed(&self) -> Result<String, RegtestError> {
         let params = json!({"key_type": "mnemonic"});
         Ok(self.client.field("query_key", params, "key").await?)
@@ -121,8 +123,8 @@ impl RegtestWallet {
         Ok(self.client.address_from("create_address", params).await?)
     }
 
-    /// Scans the chain, and returns the sum that each of its addresses has received in blocks. A payment
-    /// with a payment ID counts for the integrated address.
+    /// Scans the chain and returns the total that each of the wallet's addresses has received in
+    /// blocks. A payment with a payment ID is attributed to the integrated address.
     pub async fn received(&self) -> Result<BTreeMap<String, u64>, RegtestError> {
         #[derive(Deserialize)]
         struct Incoming {
@@ -145,7 +147,8 @@ impl RegtestWallet {
         Ok(sums)
     }
 
-    /// What a transaction paid an address, according to the wallet's check of a hexadecimal transaction key.
+    /// Returns the amount that a transaction paid to `address`, as verified by the wallet with the
+    /// hex-encoded transaction key.
     pub async fn check_tx_key(
         &self,
         id: Hash,
@@ -171,12 +174,12 @@ impl RegtestWallet {
         Ok(self.client.field("sign", params, "signature").await?)
     }
 
-    /// Kills it with `SIGKILL`. It forgets everything since the last [`Wallet::store`].
+    /// Kills the wallet with `SIGKILL`, losing all state since the last [`Wallet::store`].
     pub fn kill(&mut self) {
         self.process.kill();
     }
 
-    /// Kills it if it runs, starts it on the same port, and opens the wallet.
+    /// Kills the process if it is running, restarts it on the same port and opens the wallet.
     pub async fn restart(&mut self) -> Result<(), RegtestError> {
         self.process.restart().await?;
         self.client = Wallet::new(self.process.transport(), Network::Regtest);
@@ -209,7 +212,8 @@ async fn launch(
     Ok((process, client))
 }
 
-/// A missing program is reported when it is started.
+/// Returns whether the wallet supports [`ANY_FORK_OPTION`]. A missing binary is reported later, at
+/// startup.
 fn has_any_fork_option() -> bool {
     static IS_LISTED: LazyLock<bool> = LazyLock::new(|| {
         let help = Command::new(PROGRAM).arg("--help").output();

@@ -1,4 +1,4 @@
-//! Addresses, signatures and the coin's definition.
+//! Tests for addresses, signatures and the coin definition.
 
 use curve25519_dalek::{EdwardsPoint, Scalar};
 use raftpool_coin::Addresses;
@@ -87,7 +87,8 @@ fn only_the_spend_key_proves_ownership() {
     assert_eq!(result, Ok(()));
 }
 
-/// No current wallet creates them, so the test follows `crypto::generate_signature`.
+/// No current wallet creates version 1 signatures, so the test mirrors
+/// `crypto::generate_signature`.
 #[test]
 fn version_1_signs_the_plain_hash() {
     let (secret, nonce) = (Scalar::from(7_u8), Scalar::from(11_u8));

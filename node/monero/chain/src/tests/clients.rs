@@ -1,4 +1,4 @@
-//! The daemon and wallet clients against recorded responses.
+//! Tests the daemon and wallet clients against recorded responses.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! Health, order and broadcasts of a set of daemons.
+//! Tests for health checks, query order and broadcasts in a daemon set.
 
 use std::sync::Arc;
 

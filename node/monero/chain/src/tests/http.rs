@@ -1,4 +1,4 @@
-//! What the HTTP transport says about requests that fail.
+//! Tests for error reporting in the HTTP transport.
 
 use std::time::Duration;
 
@@ -13,7 +13,8 @@ async fn call(url: &str, path: &str) -> Result<Bytes, TransportError> {
     transport.post(path, Bytes::new()).await
 }
 
-/// Never responds. The paused clock jumps to the client's timeout, now that the request has arrived.
+/// Never responds. Pausing the clock once the request has arrived makes it jump to the client's
+/// timeout.
 async fn silent() {
     tokio::time::pause();
     std::future::pending().await

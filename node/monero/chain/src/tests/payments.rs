@@ -1,4 +1,4 @@
-//! Recognizing rewards and verifying payments that the real programs created.
+//! Tests reward detection and payment verification with data from the real daemon and wallet.
 
 use serde_json::Value;
 

@@ -1,4 +1,4 @@
-//! One chain with the real daemon and wallet.
+//! End-to-end test with the real daemon and wallet.
 
 use std::{sync::Arc, time::Duration};
 
@@ -55,7 +55,7 @@ async fn check_login(chain: &RegtestDaemon) -> Result<()> {
 }
 
 async fn check_signatures(wallet: &RegtestWallet) -> Result<()> {
-    // Long enough for a length of two bytes.
+    // Long enough to need a two-byte varint length.
     let message = "Grüße\n".repeat(20);
     for (index, address) in [(0, wallet.address()), (1, &wallet.create_subaddress().await?)] {
         for (key, expected) in
@@ -68,7 +68,7 @@ async fn check_signatures(wallet: &RegtestWallet) -> Result<()> {
     Ok(())
 }
 
-/// Builds two transactions from one output, and sends both.
+/// Builds two transactions from the same output and sends both.
 async fn pay(chain: &RegtestDaemon, wallet: &RegtestWallet) -> Result<SignedTransaction> {
     let (daemon, wallet) = (chain.client(), wallet.client());
     wallet.refresh().await?;

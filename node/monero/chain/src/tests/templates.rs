@@ -1,4 +1,4 @@
-//! Templates and difficulties.
+//! Tests for templates and difficulty.
 
 use monero::consensus::{deserialize, serialize};
 

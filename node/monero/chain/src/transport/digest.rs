@@ -1,11 +1,11 @@
-//! HTTP digest authentication (RFC 2617) with MD5 and `qop=auth`, which is what Monero's servers offer.
+//! HTTP digest authentication (RFC 2617) with MD5 and `qop=auth`, as offered by Monero's servers.
 
 use md5::{Digest, Md5};
 
 use super::Login;
 
-/// A server's challenge. Monero keeps the nonce and its count per connection, and requires the count to
-/// rise by exactly one.
+/// A server challenge. Monero tracks the nonce and its count per connection, and requires the count
+/// to increase by exactly one.
 pub(super) struct Challenge {
     realm: String,
     nonce: String,
@@ -14,7 +14,7 @@ pub(super) struct Challenge {
 }
 
 impl Challenge {
-    /// Reads a `WWW-Authenticate` header; `None` if it asks for another method.
+    /// Parses a `WWW-Authenticate` header. Returns `None` if it requires an unsupported method.
     pub(super) fn parse(header: &str) -> Option<Self> {
         let (scheme, rest) = header.trim().split_once(' ')?;
         let mut is_quoted = false;
@@ -41,13 +41,13 @@ impl Challenge {
         })
     }
 
-    /// The `Authorization` header of the next POST request.
+    /// Returns the `Authorization` header for the next POST request.
     pub(super) fn authorization(&mut self, login: &Login, path: &str) -> String {
         self.count = self.count.wrapping_add(1);
         let (realm, nonce, username) = (&self.realm, &self.nonce, &login.username);
         let count = format!("{:08x}", self.count);
         let secret = md5(&[username, realm, &login.password]);
-        // The secret makes it unpredictable without a source of randomness.
+        // Including the secret makes the client nonce unpredictable without a source of randomness.
         let cnonce = md5(&[nonce, &count, &secret]);
         let request = md5(&["POST", path]);
         let response = md5(&[&secret, nonce, &count, &cnonce, "auth", &request]);

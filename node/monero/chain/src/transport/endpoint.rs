@@ -10,9 +10,7 @@ use url::Url;
 /// The user name and password of `--rpc-login`.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Login {
-    /// The user name.
     pub username: String,
-    /// The password.
     pub password: String,
 }
 
@@ -22,16 +20,16 @@ impl fmt::Debug for Login {
     }
 }
 
-/// A URL or login that cannot be used. The message does not repeat the URL, which may contain a password.
+/// An invalid URL or login. The message omits the URL, which may contain a password.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invalid daemon or wallet URL: {0}")]
 pub struct InvalidEndpoint(String);
 
-/// Where requests go.
+/// A parsed daemon or wallet URL with its credentials.
 pub(super) struct Endpoint {
     /// Host and port.
     pub(super) authority: String,
-    /// What a reverse proxy needs before each path; usually empty.
+    /// Path prefix required by a reverse proxy; usually empty.
     pub(super) base_path: String,
     pub(super) tls: Option<(TlsConnector, ServerName<'static>)>,
     pub(super) login: Option<Login>,
@@ -73,7 +71,8 @@ impl Endpoint {
     }
 }
 
-/// Trusts the system's certificate authorities, or those of `SSL_CERT_FILE`.
+/// Creates a TLS connector that trusts the system's certificate authorities, or those in
+/// `SSL_CERT_FILE`.
 fn tls(host: &str) -> Result<(TlsConnector, ServerName<'static>), InvalidEndpoint> {
     let name = ServerName::try_from(host.trim_matches(['[', ']']).to_owned())
         .map_err(|error| InvalidEndpoint(error.to_string()))?;

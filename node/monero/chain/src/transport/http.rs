@@ -1,4 +1,5 @@
-//! The transport over HTTP. It manages its own connections, because a login is valid for only one.
+//! The HTTP transport. It manages its own connections because digest authentication is per
+//! connection.
 
 use std::time::Duration;
 
@@ -20,10 +21,10 @@ use super::{Transport, TransportError, digest::Challenge, endpoint::Endpoint};
 /// By default, `monerod` accepts 25 connections from one private address.
 const CONNECTIONS_MAX: usize = 8;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-/// Shorter than any server's, so that no request meets a closing connection.
+/// Shorter than any server's idle timeout, so that no request is sent on a closing connection.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// A daemon or wallet at a URL. It follows no redirects and uses no proxy.
+/// HTTP transport to a daemon or wallet. Follows no redirects and uses no proxy.
 pub struct HttpTransport {
     endpoint: Endpoint,
     name: String,
@@ -38,10 +39,8 @@ struct Connection {
 }
 
 impl HttpTransport {
-    /// The login can also be part of the URL. `timeout` applies to a whole call.
-    ///
-    /// # Errors
-    /// When the URL or the login is invalid.
+    /// Creates a transport. The login may also be embedded in the URL. `timeout` covers a whole
+    /// call.
     pub fn new(
         url: &str,
         login: Option<Login>,
@@ -76,7 +75,7 @@ impl HttpTransport {
         match response.status() {
             StatusCode::OK => Ok(response.into_body()),
             StatusCode::UNAUTHORIZED => Err(Denied),
-            // A reverse proxy may report any status after it has passed the request on.
+            // A reverse proxy may return any status after forwarding the request.
             status => Err(OutcomeUnknown(format!("the HTTP status is {status}"))),
         }
     }
@@ -101,7 +100,8 @@ impl HttpTransport {
         idle.pop().map(|(connection, _)| connection)
     }
 
-    /// Repeats a request once after a challenge; the server has not executed it then.
+    /// Sends a request and retries once after an authentication challenge. The retry is safe
+    /// because a challenged request has not been executed.
     async fn authenticated(
         &self,
         connection: &mut Connection,
@@ -142,7 +142,7 @@ impl Connection {
     {
         let opened = handshake(TokioIo::new(stream)).await;
         let (sender, driver) = opened.map_err(std::io::Error::other)?;
-        // It ends when the sender is dropped, and its errors reach the request that they affect.
+        // The driver exits when the sender is dropped. Its errors surface in the affected request.
         tokio::spawn(driver);
         Ok(Self { sender, challenge: None })
     }

@@ -6,37 +6,36 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Address, Hash, KeyImage};
 
-/// What a wallet holds.
+/// A wallet's balance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 pub struct Balance {
-    /// The sum of its unspent outputs that are not frozen.
+    /// Sum of the unspent outputs that are not frozen.
     #[serde(rename = "balance")]
     pub total_atomic: u64,
-    /// The part that it can spend now.
+    /// The part that is spendable now.
     #[serde(rename = "unlocked_balance")]
     pub unlocked_atomic: u64,
-    /// The number of blocks until it can spend everything.
+    /// Number of blocks until the whole balance is spendable.
     #[serde(default)]
     pub blocks_to_unlock: u64,
 }
 
-/// An amount that a wallet has received, and can spend only as a whole.
+/// An output received by the wallet. It can only be spent in full.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Output {
-    /// Its key image, which is the same in every wallet with these keys.
+    /// Identical in every wallet with the same keys.
     pub key_image: KeyImage,
-    /// Its amount.
     #[serde(rename = "amount")]
     pub amount_atomic: u64,
-    /// The transaction that created it.
+    /// The transaction that created the output.
     pub tx_hash: Hash,
     /// The height of that transaction's block.
     #[serde(rename = "block_height")]
     pub height: u64,
-    /// Whether it is old enough to be spent.
+    /// Whether the output is old enough to be spent.
     #[serde(rename = "unlocked")]
     pub is_unlocked: bool,
-    /// Whether it is excluded from transactions.
+    /// Whether the output is excluded from transactions.
     #[serde(rename = "frozen")]
     pub is_frozen: bool,
 }
@@ -46,69 +45,66 @@ pub struct Output {
 pub struct Payee {
     /// An integrated address can share a transaction only with the wallet's own primary address.
     pub address: Address,
-    /// What it receives. The fee is added to the total.
+    /// The amount received. The fee is charged on top.
     pub amount_atomic: u64,
 }
 
-/// The fee level of a transaction. The wallet's automatic level is left out, as its fee is unpredictable.
+/// The fee level of a transaction. The wallet's automatic level is omitted because its fee is
+/// unpredictable.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Priority {
     /// The lowest fee that daemons accept.
     #[default]
     Low = 1,
-    /// About 4 times as much.
+    /// About 4 times the lowest fee.
     Normal = 2,
-    /// About 16 times as much.
+    /// About 16 times the lowest fee.
     Elevated = 3,
-    /// About 200 times as much.
+    /// About 200 times the lowest fee.
     Highest = 4,
 }
 
 /// A transaction that has not been sent.
 #[derive(Clone, PartialEq, Eq)]
 pub struct SignedTransaction {
-    /// Its ID.
     pub id: Hash,
     /// The bytes for [`crate::Daemon::send_raw_transaction`].
     pub blob: Vec<u8>,
-    /// The secret transaction key and any additional keys, 32 bytes each. They prove a payment to its
-    /// payee, and the wallet does not keep them.
+    /// The secret transaction key and any additional keys, 32 bytes each. They prove the payment to
+    /// a payee, and the wallet does not store them.
     pub key: Vec<u8>,
-    /// The key images of its inputs; never empty.
+    /// Key images of the inputs; never empty.
     pub key_images: Vec<KeyImage>,
-    /// The sum that the payees receive.
+    /// Total received by the payees.
     pub amount_atomic: u64,
-    /// Its fee.
     pub fee_atomic: u64,
-    /// Its weight, from which the fee is computed.
+    /// The weight from which the fee is computed.
     pub weight: u64,
 }
 
-/// Omits the key, and the bytes, with which anybody could send it.
+/// Omits the key and the blob, which would let anyone broadcast the transaction.
 impl fmt::Debug for SignedTransaction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "transaction {}", self.id)
     }
 }
 
-/// A transaction in a block that changed a wallet's balance.
+/// A mined transaction that changed the wallet's balance.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transfer {
-    /// Its ID.
     #[serde(rename = "txid")]
     pub id: Hash,
-    /// Its direction.
     #[serde(rename = "type")]
     pub kind: TransferKind,
-    /// The height of its block.
     pub height: u64,
-    /// What the wallet received, or what it sent without change and fee.
+    /// The amount received, or the amount sent excluding change and fee.
     #[serde(rename = "amount")]
     pub amount_atomic: u64,
     /// The fee that the sender paid.
     #[serde(rename = "fee")]
     pub fee_atomic: u64,
-    /// Whom it paid. Only the wallet that sent it knows that, and only until it is restored from its seed.
+    /// The recipients. Known only to the sending wallet, and lost when it is restored from its
+    /// seed.
     #[serde(default)]
     pub destinations: Vec<Destination>,
 }
@@ -118,7 +114,6 @@ pub struct Transfer {
 pub struct Destination {
     /// The address or alias, which may be the wallet's own.
     pub address: String,
-    /// What it received.
     #[serde(rename = "amount")]
     pub amount_atomic: u64,
 }

@@ -1,4 +1,4 @@
-//! How often a daemon is asked for key images, and that a reused response is never wrong.
+//! Tests that the key image cache limits daemon calls and never reuses an invalid response.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use crate::key_images::KeyImageCache;
 #[derive(Default)]
 struct State {
     tip: u8,
-    /// The tip that replaces it at the start of the next query for key images.
+    /// Replaces `tip` at the start of the next key image query.
     next_tip: Option<u8>,
     times_out: bool,
     calls: usize,
@@ -72,7 +72,7 @@ struct Scene {
 }
 
 impl Scene {
-    /// Three payouts are open, with the anchors 1 to 3.
+    /// Creates a fixture with three open payouts, whose anchors are 1 to 3.
     async fn new() -> Self {
         let (chain, ledger) = (Arc::new(Forking::default()), Ledger::new(&address(0)));
         for id in 1..=3 {
@@ -109,7 +109,7 @@ impl Scene {
 #[tokio::test]
 async fn each_tip_costs_one_call_and_a_reorganization_at_the_same_height_is_seen() {
     let scene = Scene::new().await;
-    // A wallet output that is no anchor.
+    // A wallet output that is not an anchor.
     assert_eq!(scene.status(9).await, Some(Unspent));
     for (tip, calls) in [(0, 1), (2, 2), (3, 3), (0, 4), (9, 5)] {
         scene.chain.0.lock().tip = tip;

@@ -1,4 +1,4 @@
-//! A ledger with Monero, and a clock that only the test moves.
+//! An in-memory Monero ledger with a manually advanced clock.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -71,7 +71,7 @@ impl Ledger {
         Arc::new(ledger)
     }
 
-    /// What a restore creates from a backup of the present state.
+    /// Returns the ledger that would result from restoring a backup of the current state.
     pub(super) fn restored(&self) -> Arc<Self> {
         let restored = Self {
             memory: Arc::new(MemoryCluster::with_state(self.memory.state())),
@@ -108,7 +108,7 @@ impl Ledger {
         self.view(|view| view.open_payouts())
     }
 
-    /// Records a block that a solo miner has found.
+    /// Records a block found by a solo miner.
     pub(super) fn record(&self, hash: [u8; 32], height: u64, miner: &Address) {
         let share = Share {
             scheme: Scheme::Solo.into(),
@@ -118,7 +118,8 @@ impl Ledger {
         self.done(record_block(hash, height, share));
     }
 
-    /// Records a block with equal shares of more miners than one command credits, and returns them.
+    /// Records a block shared equally by more miners than one command can credit, and returns the
+    /// miners.
     pub(super) fn record_shared(&self, hash: [u8; 32], height: u64) -> Vec<String> {
         let miners = Vec::from_iter((0..=MINERS_PER_STEP).map(|number| format!("miner{number}")));
         let share = |miner: &String| sample_share(miner, 1, 1_000_000);
@@ -128,7 +129,7 @@ impl Ledger {
         miners
     }
 
-    /// Adds to a balance by a block that is settled at once, and is on no chain.
+    /// Credits a balance through an immediately settled block that is not on any chain.
     pub(super) fn credit(&self, miner: &Address, amount_atomic: u64) {
         let mut hash = [0xff; 32];
         hash[..8].copy_from_slice(&self.credits.fetch_add(1, Relaxed).to_be_bytes());
@@ -162,7 +163,7 @@ impl Ledger {
         self.now_ms.fetch_add(INTERVAL_MS, Relaxed);
     }
 
-    /// Node 1 leads in a new term, which is returned.
+    /// Makes node 1 the leader of a new term and returns the term.
     pub(super) fn elect(&self) -> u64 {
         let leadership = self.memory.leadership();
         let term = leadership.term + 1;

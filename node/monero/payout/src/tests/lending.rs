@@ -1,4 +1,4 @@
-//! What a lent wallet refuses, and what the borrower refuses to take from it.
+//! Tests which requests the wallet server rejects and which responses the requesting node rejects.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use super::ledger::Ledger;
 use crate::link::{Call, Link, Order, Response};
 use crate::{LocalWallet, MoneroPayouts, Priority, WalletPeers, WalletServer};
 
-/// Node 2's server, as the node with this ID reaches it.
+/// Node 2's wallet server, as called from the node with the given ID.
 pub(super) struct Lender(pub(super) u64, pub(super) WalletServer);
 
 impl WalletPeers for Lender {
@@ -31,7 +31,7 @@ impl WalletPeers for Lender {
     }
 }
 
-/// A wallet whose error shows that a call has reached it.
+/// A wallet that denies every call, so that the error proves a call reached it.
 struct Denying;
 
 impl Transport for Denying {
@@ -44,7 +44,7 @@ impl Transport for Denying {
     }
 }
 
-/// A peer with one response to everything.
+/// A peer that returns the same response to every request.
 struct Fixed(Value);
 
 impl WalletPeers for Fixed {
@@ -129,7 +129,7 @@ async fn the_borrower_accepts_only_a_transaction_that_pays_the_payout() {
     let (pool, built) = (parse(&data["pool"]), &data["built"]);
     let ledger = with_payout(&pool, &parse(&built[3]["payees"][0][0]));
     let view_key = ViewKey::parse(data["view_key"].as_str().unwrap(), &pool).unwrap();
-    // The right one, another ID, another payee, and an additional payee.
+    // Cases: the correct transaction, a wrong ID, a wrong payee and an extra payee.
     for (index, id, is_accepted) in
         [(3_usize, 3_usize, true), (3, 1, false), (1, 1, false), (2, 2, false)]
     {

@@ -1,4 +1,4 @@
-//! Settlement and payouts with the real `monerod` and `monero-wallet-rpc`.
+//! Tests settlement and payouts with the real `monerod` and `monero-wallet-rpc`.
 
 use anyhow::Result;
 use raftpool_ledger::command::{OrphanBlock, command::Body};
@@ -13,7 +13,8 @@ use super::XMR;
 use super::world::World;
 use crate::PAYOUT_STABILITY_BLOCKS;
 
-/// Monero can reach every point, so a new one fails this test until one of its stages meets it.
+/// Every crash point is reachable with Monero, so a new one fails this test until a stage reaches
+/// it.
 #[tokio::test]
 async fn leaders_that_die_at_each_point_settle_blocks_and_pay_each_kind_of_address_once()
 -> Result<()> {
@@ -46,7 +47,8 @@ async fn settle_blocks(world: &mut World) -> Result<()> {
     world.find_block(&pool, &standard).await?;
     world.chain.reorganize(1, &regtest::address(0)).await?;
     world.ledger.record([7; 32], 5, &standard);
-    // Only the last of these is recorded. Its parts are below the payout threshold.
+    // Only the last of these blocks is recorded. Each miner's part of it is below the payout
+    // threshold.
     world.chain.generate(6, &pool).await?;
     let shared = world.chain.client().tip().await?;
     let miners = world.ledger.record_shared(shared.hash.0, shared.height);
@@ -96,7 +98,7 @@ async fn pay_each_kind_of_address(world: &mut World) -> Result<()> {
         world.check_priority(payout, 0, Priority::Normal).await?;
     }
 
-    // The first of these blocks has all three.
+    // The first of these blocks includes all three payouts.
     world.mine(PAYOUT_STABILITY_BLOCKS + 10).await?;
     world.check_paid_once(18).await?;
     assert_eq!(world.check_transaction_keys().await?, 2);
@@ -111,7 +113,7 @@ async fn pay_each_kind_of_address(world: &mut World) -> Result<()> {
 
 async fn cancel_a_payout_and_pause_for_an_unknown_spend(world: &mut World) -> Result<()> {
     let (payee, ledger) = (regtest::address(1), world.ledger.clone());
-    // The payout stays unsigned while it waits for an approval.
+    // The payout stays unsigned while it awaits approval.
     ledger.change_settings(|settings| settings.payout_approval_above_atomic = Some(1));
     ledger.credit(&payee, XMR);
     ledger.begin_next_round();
@@ -178,10 +180,11 @@ async fn payouts_survive_a_killed_wallet_and_reorganizations_of_1_and_19_blocks(
         Ok(last.is_some_and(|it| it.step.to_string().contains("stable")))
     };
     world.wait("the leader to see it", is_executed).await?;
-    // One for each tip at which the transaction may have been between the mempool and a block.
+    // One call for each tip at which the transaction may have been moving from the mempool to a
+    // block.
     assert!(world.key_image_calls() <= 4, "{}", world.key_image_calls());
 
-    // The first payout's 16 outputs are unlocked now, so this ring has some of them.
+    // The first payout's 16 outputs are unlocked now, so this ring includes some of them.
     world.ledger.credit(world.payees.address(), XMR);
     world.ledger.begin_next_round();
     world.wait_until_sent().await?;
@@ -191,16 +194,16 @@ async fn payouts_survive_a_killed_wallet_and_reorganizations_of_1_and_19_blocks(
     assert!(before.iter().all(|payout| payout.variants.len() == 1));
 
     world.stop_leader().await;
-    // The budgets do not cover this, which must not prevent the replacement.
+    // The fee budgets do not cover this priority, which must not prevent the replacement.
     world.fee_priority = Priority::Elevated;
     world.chain.reorganize(19, &other).await?;
-    // Both transactions are back in the daemon's pool, although only the first is still valid.
+    // Both transactions are back in the mempool, although only the first is still valid.
     let is_pending = async |world: &World| {
         let last = world.service().status().payouts;
         Ok(last.is_some_and(|it| it.step.to_string().ends_with("is waiting for a block")))
     };
     world.wait("the leader to see them", is_pending).await?;
-    // Empty blocks, so that the valid one is evicted too.
+    // Mine empty blocks so that the valid transaction is evicted too.
     for _ in 0..PENDING_BLOCKS_MAX {
         world.chain.reorganize(0, &other).await?;
     }

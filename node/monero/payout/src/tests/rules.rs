@@ -1,4 +1,4 @@
-//! The shape of transactions.
+//! Tests for the transaction construction rules.
 
 use std::collections::BTreeSet;
 
@@ -61,7 +61,7 @@ fn the_pool_pays_itself_to_force_the_anchor_or_to_split_its_change() {
         };
         own_transfer_atomic(&order, &outputs)
     };
-    // Without the anchor, 1,000 would not cover 100 and 928.
+    // Without the anchor, 1,000 would not cover 100 + 928.
     assert_eq!(own(&[60, 1_000], 2), Some(928));
     assert_eq!(own(&[60, 60], 2), None);
     assert_eq!(own(&[1_000], 1), Some(449));

@@ -1,4 +1,4 @@
-//! What settling and orphaning a block need: a wallet, and enough daemons.
+//! Tests the prerequisites for settling and orphaning a block: a wallet and enough daemons.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use super::ledger::Ledger;
 use crate::link::Response;
 use crate::{MoneroPayouts, WalletPeers};
 
-/// A daemon that has every block outside its main chain.
+/// A daemon that reports every block as outside its main chain.
 struct Orphaning(String);
 
 impl Transport for Orphaning {
@@ -60,7 +60,7 @@ impl WalletPeers for Peer {
     }
 }
 
-/// A leader without a wallet, and a block that the chain has lost.
+/// A leader with no wallet and a recorded block that is no longer in the main chain.
 struct Leader {
     ledger: Arc<Ledger>,
     daemons: DaemonSet,
@@ -104,7 +104,8 @@ impl Leader {
         Self { ledger, daemons, peer, settler: BlockSettler::new(ctx, alarms.clone()), alarms }
     }
 
-    /// Works, and checks that the block waits with this alarm, or is orphaned without any.
+    /// Runs the settler and asserts that the block is pending with the expected alarm or, for
+    /// `None`, orphaned with no alarm.
     async fn check(&mut self, expected: Option<(AlarmKind, &str)>) {
         for _ in 0..5 {
             self.settler.step().await;
@@ -135,7 +136,7 @@ async fn orphaning_takes_an_own_daemon_and_in_a_cluster_a_second_one() {
     }
 }
 
-/// Both remedies of `ops/runbooks/DaemonsDisagree.md` for a cluster with a single daemon.
+/// Covers both remedies in `ops/runbooks/DaemonsDisagree.md` for a cluster with a single daemon.
 #[tokio::test]
 async fn a_lost_block_with_a_single_daemon_is_orphaned_by_a_second_daemon_or_the_operator() {
     for adds_daemon in [true, false] {
@@ -146,7 +147,7 @@ async fn a_lost_block_with_a_single_daemon_is_orphaned_by_a_second_daemon_or_the
             leader.daemons.set_members(vec![daemon(0), daemon(1)]);
             leader.daemons.poll().await;
         } else {
-            // What `raftpool block discard` proposes.
+            // The command that `raftpool block discard` proposes.
             leader.ledger.done(Body::OrphanBlock(OrphanBlock {
                 hash: vec![7; 32],
                 reason: "the explorer shows another block".into(),

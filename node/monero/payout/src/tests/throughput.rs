@@ -1,4 +1,4 @@
-//! The crate's rules and the real payout driver on a simulated chain, where a block takes no time.
+//! Tests this crate's rules with the real payout driver on a simulated chain with instant blocks.
 
 use std::collections::HashMap;
 use std::future::ready;
@@ -26,7 +26,7 @@ use crate::link::Order;
 use crate::rules;
 
 const BLOCKS_PER_DAY: u64 = 720;
-/// Mainnet's.
+/// The mainnet fee rate.
 const FEE_PER_WEIGHT: u64 = 20_000;
 
 #[derive(Default)]
@@ -216,7 +216,7 @@ impl Wallet for Simulated {
     }
 }
 
-/// The worst start: all funds are in one output. Every twentieth payee needs a transaction of its own.
+/// Worst case: all funds start in one output. Every twentieth payee needs a transaction of its own.
 #[tokio::test]
 async fn a_thousand_payees_are_paid_within_a_day() {
     let (ledger, mut state) = (Ledger::new(&address(0)), State::default());

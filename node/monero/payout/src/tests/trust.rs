@@ -1,4 +1,4 @@
-//! Restored ledgers and wallets with the real `monerod` and `monero-wallet-rpc`.
+//! Tests restored ledgers and wallets with the real `monerod` and `monero-wallet-rpc`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,7 +21,7 @@ use crate::{
     LocalWallet, MoneroPayouts, PAYOUT_STABILITY_BLOCKS, Priority, WalletPeers, WalletServer,
 };
 
-/// A leader whose control loops the test steps.
+/// A leader whose control loops are stepped by the test.
 struct Leader {
     driver: PayoutDriver,
     alarms: Arc<Alarms>,
@@ -104,7 +104,7 @@ impl Leader {
         }
     }
 
-    /// Lets the scanner reach the stable height first.
+    /// Advances the scanner to the stable height, then runs a reconciliation.
     async fn reconciliation(&self) -> Result<Reconciliation> {
         let ctx = self.driver.context();
         let mut scanner = Scanner::new(ctx.clone(), Arc::new(alarms_of("scans", &ctx)));

@@ -1,4 +1,5 @@
-//! The fee priority with current and released peers, and the error of a wallet that cannot refresh.
+//! Tests the fee priority with current and older peers, and the error from a wallet that cannot
+//! refresh.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,7 +20,7 @@ use crate::link::{Call, Order};
 use crate::rules::weight_min;
 use crate::{LocalWallet, MoneroPayouts, Priority, WalletPeers};
 
-/// A server with one response to everything.
+/// A transport that returns the same response to every request.
 struct Fixed(Value);
 
 impl Transport for Fixed {
@@ -32,7 +33,7 @@ impl Transport for Fixed {
     }
 }
 
-/// A peer that keeps its latest request and fails.
+/// A peer that records its latest request and fails.
 #[derive(Default)]
 struct Recording(Mutex<Value>);
 
@@ -80,7 +81,7 @@ async fn payouts(version: u32, fee_priority: Priority) -> (Arc<Ledger>, MoneroPa
 #[tokio::test]
 async fn a_peer_builds_at_the_estimated_priority_or_at_the_highest_within_the_budget() {
     use Priority::{Elevated, Low, Normal};
-    // The budget of 0.01 XMR covers a normal fee, but no elevated one.
+    // The budget of 0.01 XMR covers a normal fee but not an elevated one.
     for (version, configured, estimated, built) in [
         (WALLET_VERSION, Low, Low, Low),
         (WALLET_VERSION, Normal, Normal, Normal),

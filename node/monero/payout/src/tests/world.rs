@@ -1,5 +1,5 @@
-//! The real daemon, a wallet for the pool and one for all payees, and a service that is replaced when it
-//! dies. Leaders of odd terms have no wallet, and borrow it.
+//! Test fixture with a real daemon, a pool wallet, a wallet for all payees, and a payout service
+//! that is replaced when it crashes. Leaders of odd terms have no wallet and use a peer's.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::resume_unwind;
@@ -27,7 +27,7 @@ use crate::{LocalWallet, MoneroPayouts, Priority, WalletPeers, WalletServer};
 const PATIENCE: Duration = Duration::from_secs(90);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The way to the pool's wallet. While it is armed, it holds back the call that builds.
+/// Transport to the pool wallet that blocks build calls while it is armed.
 struct Trap {
     inner: HttpTransport,
     is_armed: AtomicBool,
@@ -55,7 +55,7 @@ impl Transport for Trap {
     }
 }
 
-/// The transport to the daemon, which counts the queries for key images.
+/// Transport to the daemon that counts key image queries.
 struct Counter {
     inner: HttpTransport,
     key_image_calls: AtomicU64,
@@ -83,9 +83,9 @@ pub(super) struct World {
     pub(super) pool: RegtestWallet,
     pub(super) payees: RegtestWallet,
     pub(super) ledger: Arc<Ledger>,
-    /// The next leader to meet one of these points dies there, and removes it.
+    /// The next leader to reach one of these points removes it and crashes there.
     pub(super) kills: Arc<Mutex<BTreeSet<PayoutPoint>>>,
-    /// The next leader's.
+    /// The fee priority of the next leader.
     pub(super) fee_priority: Priority,
     counter: Arc<Counter>,
     daemons: DaemonSet,
@@ -96,7 +96,7 @@ pub(super) struct World {
 }
 
 impl World {
-    /// The chain has one block of someone else. The service starts with the first wait.
+    /// Starts a chain with one block mined outside the pool. The service starts on the first wait.
     pub(super) async fn start() -> Result<Self> {
         let (started, directory) = (Instant::now(), tempfile::tempdir()?);
         let chain = RegtestDaemon::start(&directory.path().join("daemon")).await?;
@@ -135,7 +135,7 @@ impl World {
         })
     }
 
-    /// How often the leaders have called `/is_key_image_spent`.
+    /// Returns the number of `/is_key_image_spent` calls made by all leaders.
     pub(super) fn key_image_calls(&self) -> u64 {
         self.counter.key_image_calls.load(SeqCst)
     }
@@ -144,14 +144,14 @@ impl World {
         println!("{:>4} s: {text}", self.started.elapsed().as_secs());
     }
 
-    /// Mines blocks for someone else.
+    /// Mines blocks to an address outside the pool.
     pub(super) async fn mine(&self, blocks: u64) -> Result<()> {
         self.note(&format!("mining {blocks} blocks"));
         self.chain.generate(blocks, &regtest::address(0)).await?;
         Ok(())
     }
 
-    /// Mines a block for `to`, and records it as found by `miner`.
+    /// Mines a block to `to` and records it as found by `miner`.
     pub(super) async fn find_block(&self, to: &Address, miner: &Address) -> Result<[u8; 32]> {
         self.chain.generate(1, to).await?;
         let tip = self.chain.client().tip().await?;
@@ -250,12 +250,13 @@ impl World {
             let (id, payees, status) = (payout.id, payout.payees.len(), payout.status);
             text += &format!("payout {id} to {payees} payees: {status:?}, variants {found:?}\n");
         }
-        // The status shows only the oldest open payout, and this shows why no other one is opened.
+        // The status shows only the oldest open payout. The simulation shows why no other is
+        // opened.
         let next = self.service().queries().simulate().await;
         Ok(format!("{text}next: {next:?}\nkills: {:?}", self.kills.lock()))
     }
 
-    /// Waits until nobody is payable, and the next block would hold a variant of each open payout.
+    /// Waits until no miner is payable and each open payout has a relayed or mined variant.
     pub(super) async fn wait_until_sent(&mut self) -> Result<()> {
         let is_sent = async |world: &Self| -> Result<bool> {
             let ledger = &world.ledger;
@@ -279,7 +280,8 @@ impl World {
         self.wait("all payouts to be relayed", is_sent).await
     }
 
-    /// Starts payouts, and kills the wallet when the next build has frozen its outputs and stored that.
+    /// Resumes payouts, then kills and restarts the wallet after the next build has frozen its
+    /// outputs and that state is saved.
     pub(super) async fn kill_wallet_in_next_build(&mut self) -> Result<()> {
         self.trap.is_armed.store(true, SeqCst);
         self.ledger.pause(false);
@@ -298,7 +300,8 @@ impl World {
         Ok(outputs.iter().any(|output| output.is_frozen))
     }
 
-    /// The oracle: each address has received exactly what the ledger says, in one transaction per payout.
+    /// Asserts that each address has received exactly the amount in the ledger, in one transaction
+    /// per payout.
     pub(super) async fn check_paid_once(&mut self, addresses: usize) -> Result<()> {
         let is_final = async |world: &Self| Ok(world.ledger.open().is_empty());
         self.wait("all payouts to be confirmed", is_final).await?;
@@ -318,8 +321,8 @@ impl World {
         Ok(())
     }
 
-    /// The real wallet accepts the stored key of each executed variant for each payee, and no other
-    /// variant's. Returns the number of transactions with additional keys.
+    /// Asserts that the real wallet accepts the executed variant's stored key for each payee, and
+    /// no other variant's key. Returns the number of transactions with additional keys.
     pub(super) async fn check_transaction_keys(&self) -> Result<usize> {
         let mut with_additional_keys = 0;
         for payout in self.ledger.view(|view| view.payouts(None, 99)) {
@@ -340,7 +343,8 @@ impl World {
         Ok(with_additional_keys)
     }
 
-    /// Asserts the priority that a variant's fee corresponds to. The rates differ by a factor of four.
+    /// Asserts that a variant's fee corresponds to `priority`. The rates differ by a factor of
+    /// four.
     pub(super) async fn check_priority(
         &self,
         payout: &Payout,

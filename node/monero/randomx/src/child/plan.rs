@@ -1,4 +1,4 @@
-//! Decides which dataset to build or release, from the mode and the available memory.
+//! Decides which dataset to build or release, based on the mode and the available memory.
 //!
 //! If two datasets fit, the next seed's is built in advance. If only one fits, it stays with the
 //! current seed until the seed changes, and the hasher then uses light mode while it rebuilds.
@@ -10,13 +10,14 @@ use crate::engine::Pages;
 use crate::memory::{CACHE_BYTES, DATASET_BYTES, MIB, Memory};
 use crate::seeds::Role;
 
-/// Memory that a new dataset must leave for the node and other processes.
+/// Memory that must remain available to the node and other processes after building a dataset.
 const HEADROOM_BYTES: u64 = 512 * MIB;
-/// Below this, a dataset is released. It is less than the headroom, so none is rebuilt at once.
+/// A dataset is released when available memory falls below this. It is less than the headroom, so
+/// the dataset is not rebuilt immediately.
 const PRESSURE_BYTES: u64 = 256 * MIB;
-/// One for each role.
+/// One cache per seed role.
 const CACHES_MAX: u64 = 3;
-/// How long the previous seed keeps its dataset, as daemons may briefly disagree on the seed.
+/// How long the previous seed keeps its dataset, because daemons may briefly disagree on the seed.
 const PREVIOUS_DATASET_LIFETIME: Duration = Duration::from_secs(60);
 
 /// The state of one seed.
@@ -35,7 +36,7 @@ pub(super) enum Step {
     Release(usize),
 }
 
-/// `slots` are in order of priority.
+/// Returns the next action, if any. `slots` must be in priority order.
 pub(super) fn next_step(
     mode: Mode,
     slots: &[Slot],
@@ -74,7 +75,7 @@ pub(super) fn next_step(
     }
 }
 
-/// `None` if another dataset does not fit.
+/// Returns the page type for another dataset, or `None` if it does not fit.
 fn pages_for_dataset(slots: &[Slot], memory: Memory) -> Option<Pages> {
     if memory.huge_bytes >= DATASET_BYTES {
         return Some(Pages::Huge);

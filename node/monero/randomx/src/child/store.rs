@@ -12,8 +12,8 @@ use crate::protocol::{Report, describe};
 use crate::seeds::{Role, Seeds};
 use crate::{Mode, Seed};
 
-/// Below hashing, but not the minimum: a saturated light mode must not starve the build that
-/// would relieve it.
+/// Lower priority than hashing, but not the lowest: a saturated light mode must not starve the
+/// build that would relieve it.
 const DATASET_NICE: i32 = 10;
 const DATASET_RETRY_DELAY: Duration = Duration::from_secs(600);
 
@@ -66,7 +66,7 @@ impl Store {
         })
     }
 
-    /// Keeps what has been built for these seeds, and drops everything else.
+    /// Keeps the caches and datasets of these seeds and drops all others.
     pub(super) fn set_seeds(&mut self, seeds: &Seeds) {
         let old_entries = std::mem::take(&mut self.entries);
         for (role, seed) in seeds.iter() {
@@ -82,8 +82,8 @@ impl Store {
         }
     }
 
-    /// Stores a result, unless its seed was dropped in the meantime. Only a failed dataset is not
-    /// fatal, because light mode still works.
+    /// Stores a result, unless its seed was dropped in the meantime. Every failure is fatal except
+    /// that of a dataset, because light mode still works without one.
     pub(super) fn finish(&mut self, built: Built) -> Result<(), EngineError> {
         match built {
             Built::SelfTest(result) => {
@@ -135,7 +135,7 @@ impl Store {
         Ok(())
     }
 
-    /// The fastest engine of each seed that is ready.
+    /// Returns the fastest engine of each ready seed.
     pub(super) fn engines(&self) -> Vec<(Seed, Arc<Engine>)> {
         let ready = |entry: &Entry| Some((entry.seed, Arc::clone(entry.fastest()?)));
         self.entries.iter().filter_map(ready).collect()
@@ -180,7 +180,7 @@ impl Store {
         };
         self.is_building_dataset = true;
         spawn("dataset", &self.events, move || {
-            // On Linux this affects only the calling thread. The build also works without it.
+            // On Linux this affects only the calling thread. A failure is harmless.
             let _ = rustix::process::setpriority_process(None, DATASET_NICE);
             Event::Built(Built::Dataset(seed, pages, light.to_fast(pages)))
         })

@@ -7,7 +7,7 @@ use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
-/// The number of consecutive failed starts after which the service is bypassed.
+/// Number of consecutive failed starts after which the service is bypassed.
 const SERVICE_ATTEMPTS_MAX: u32 = 3;
 
 /// How to start a hasher. In both cases, the hasher's standard input is its socket.
@@ -21,7 +21,8 @@ pub struct Launcher {
 }
 
 impl Launcher {
-    /// `failed_starts` counts the hashers that failed to start since one last passed its self-test.
+    /// Starts a hasher. `failed_starts` is the number of failed starts since a hasher last passed
+    /// its self-test.
     pub(super) fn launch(&mut self, failed_starts: u32) -> io::Result<(UnixStream, Option<Child>)> {
         if let Some(path) = &self.socket {
             // If the child process fails too, the service is tried again.

@@ -21,7 +21,7 @@ const STABLE_AFTER: Duration = Duration::from_secs(60);
 /// The socket has room for all pending requests, so a write blocks only if the hasher is stuck.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Why a hasher is being replaced.
+/// The reason a hasher is being replaced.
 #[derive(Debug, thiserror::Error)]
 enum Failure {
     #[error("cannot start the hasher")]
@@ -127,7 +127,7 @@ fn communicate(shared: &Shared, socket: &Arc<UnixStream>) -> Result<Infallible, 
 fn disconnect(shared: &Shared) -> (bool, bool) {
     let mut state = shared.state.lock();
     if let Some(socket) = state.socket.take() {
-        // This also makes a hasher service exit, which the node cannot kill.
+        // This also terminates a hasher service, which the node cannot kill.
         let _ = socket.shutdown(Shutdown::Both);
     }
     let old = std::mem::take(&mut state.report);
@@ -136,7 +136,8 @@ fn disconnect(shared: &Shared) -> (bool, bool) {
     (old.is_self_tested, std::mem::take(&mut state.has_timed_out))
 }
 
-/// Kills the child, so that its memory is free before the next one starts, and describes the failure.
+/// Kills the child, so that its memory is freed before the next one starts, and returns a
+/// description of the failure.
 fn reap(child: Option<Child>, failure: &Failure) -> String {
     let exit = child.and_then(|mut child| {
         let _ = child.kill();

@@ -1,11 +1,13 @@
-//! What the other daemons say of a block that is about to be final.
+//! Cross-checks a block with the other daemons before it is settled or orphaned.
 //!
-//! Settling books money, so one daemon's word is enough only where there is no other one. An
-//! opinion counts when its daemon can be trusted now and is not behind: one that does not answer,
-//! is on its way to the tip, or has pruned the block has none, and settling does not wait for it:
-//! a second daemon must not make a pool stand still more often than one, and what a single one can
-//! make the pool book is bounded ([`BlockFate`]). Orphaning a block takes from miners what they were
-//! shown, and nobody waits for money then, so that waits for every daemon of the configuration.
+//! Settling credits money, so a single daemon suffices only if no other is available. A daemon
+//! counts if it is currently trusted and not behind. Settling does not wait for one that is
+//! unresponsive, is syncing or has pruned the block: adding a second daemon must not make the pool
+//! stall more often, and the amount that a single daemon can cause to be credited is bounded (see
+//! [`BlockObservation`]).
+//!
+//! Orphaning removes earnings that miners were already shown and delays no payment, so it waits for
+//! every configured daemon.
 
 use raftpool_coin::payout::Daemon;
 use raftpool_ledger::view::Block;
@@ -14,11 +16,12 @@ use super::{BlockFate, Rules, Stable};
 use crate::chain::{Chain, Tip};
 use crate::obstacle::Obstacle;
 
-/// Most daemons that are asked: more than two opinions only cost time.
+/// Maximum number of daemons queried. Responses beyond two only cost time.
 const OPINIONS_MAX: usize = 4;
 
 impl Chain {
-    /// The fate when every daemon says the same, and what stands against it otherwise.
+    /// Returns `proposed` if all usable daemons agree, and otherwise the reason that the block
+    /// cannot be settled.
     pub(crate) async fn opinions_on_settling(
         &self,
         block: &Block,
@@ -26,7 +29,7 @@ impl Chain {
         rules: &Rules<'_>,
     ) -> BlockFate {
         let daemons = self.coin.opinions();
-        // A list of one is the daemon that has spoken already.
+        // A single daemon is the one that was already queried.
         if daemons.len() < 2 {
             return fate.of_one_daemon(self.coin.unverified_fees_max_atomic());
         }
@@ -61,11 +64,11 @@ impl Chain {
             let daemon = daemon.name();
             return BlockFate::Disagreement { daemon, detail };
         }
-        // The first of them is the one that has spoken already.
+        // One of the agreeing daemons is the one that was already queried.
         if agreeing > 1 { fate } else { fate.of_one_daemon(self.coin.unverified_fees_max_atomic()) }
     }
 
-    /// The fate when no daemon knows the block, or orders it, and all could be asked.
+    /// Returns `proposed` if every daemon could be queried and none has the block in its order.
     pub(crate) async fn opinions_on_orphaning(
         &self,
         block: &Block,
@@ -90,7 +93,8 @@ impl Chain {
         Ok(fate)
     }
 
-    /// What one daemon says by its own tip; none when it cannot be taken for an opinion.
+    /// Evaluates the block against one daemon's own tip. Returns `None` if that daemon fails, is
+    /// behind or is on another network.
     async fn opinion(
         &self,
         daemon: &dyn Daemon,

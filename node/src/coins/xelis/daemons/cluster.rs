@@ -1,4 +1,4 @@
-//! All daemons of the cluster as one: this node's own first, the other nodes' when needed.
+//! Presents all daemons of the cluster as one, preferring this node's own.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -17,26 +17,26 @@ use super::kind::Kind;
 use super::others::Others;
 use crate::coins::AskPeers;
 
-/// Nobody waits for anybody: any node's daemons may be the only ones that are well connected.
+/// Broadcast without delay, because any node's daemons may be the only well-connected ones.
 const NO_HEAD_START: Duration = Duration::ZERO;
 
-/// Stands for this node where a node id is kept.
+/// The node ID that stands for this node.
 const THIS_NODE: u64 = 0;
 
-/// The daemons of this node and, behind them, those of all other members.
+/// This node's daemons, with those of all other members as a fallback.
 ///
-/// A node without other members behaves like its [`DaemonSet`] alone.
+/// On a node without other members, this behaves like its [`DaemonSet`] alone.
 pub struct ClusterDaemons {
     local: Arc<DaemonSet>,
     others: Others,
-    /// Whose template was the newest.
+    /// The node that provided the latest template.
     template_from: AtomicU64,
-    /// Ends the probing with this value.
+    /// Dropping this stops the probe task.
     _probing: JoinSet<()>,
 }
 
 impl ClusterDaemons {
-    /// Begins to ask the other members, whoever they are at the time, how their daemons are.
+    /// Starts probing the daemons of the other members, following membership changes.
     ///
     /// # Panics
     ///
@@ -53,10 +53,11 @@ impl ClusterDaemons {
         })
     }
 
-    /// Asks this node's daemons, then the others' one after the other, and tells who answered.
+    /// Queries this node's daemons and then each other node's in turn. Returns the result with the
+    /// ID of the node that provided it.
     ///
-    /// Another node's "not known" (`is_known` is false) counts only when no node knows better. When
-    /// nobody answers, the error is that of this node's daemons.
+    /// Another node's "not found" (`is_known` is false) is returned only if no node has a positive
+    /// result. If no node responds, the error is that of this node's daemons.
     async fn read<'a, T>(
         &'a self,
         kind: Kind,
@@ -68,7 +69,7 @@ impl ClusterDaemons {
         let local = if others.is_empty() {
             asking.await
         } else {
-            // Daemons that hang must not keep the others' answers away.
+            // Hung local daemons must not block the fallback to other nodes.
             let answer = time::timeout(kind.timeout, asking).await;
             answer.unwrap_or_else(|_| Err(kind.timed_out(&*self.local)))
         };
@@ -113,7 +114,7 @@ impl ClusterDaemons {
         Ok(template)
     }
 
-    /// Everybody who may get a block or transaction.
+    /// Returns all recipients of a block or transaction broadcast.
     fn recipients(&self, others: Vec<u64>) -> Vec<Recipient> {
         let local = Recipient {
             daemon: self.local.clone(),
@@ -151,7 +152,7 @@ fn always<T>(_: &T) -> bool {
     true
 }
 
-/// Never happens: this node's own daemons are always among the recipients.
+/// Unreachable in practice, because this node's own daemons are always among the recipients.
 fn nobody() -> ChainError {
     ChainError::NoHealthyDaemon { problems: Vec::new() }
 }
@@ -197,8 +198,8 @@ impl MiningDaemon for ClusterDaemons {
         Box::pin(self.read_template(pool))
     }
 
-    /// To the daemons of all nodes at once. Accepted when any accepted; otherwise an open outcome
-    /// counts more than a refusal.
+    /// Submits to the daemons of all nodes concurrently. The block is accepted if any accepts it;
+    /// otherwise an unknown outcome takes precedence over a rejection.
     fn submit_block<'a>(
         &'a self,
         header: &'a BlockHeader,
@@ -241,8 +242,8 @@ impl PayoutDaemon for ClusterDaemons {
         })
     }
 
-    /// To the daemons of all nodes at once. The nodes whose daemons answered lately are believed,
-    /// and of several answers the one that asks for the most patience.
+    /// Submits to the daemons of all nodes concurrently. Nodes whose daemons responded recently are
+    /// trusted, and a response that calls for waiting takes precedence over a rejection.
     fn submit_transaction<'a>(
         &'a self,
         tx: &'a [u8],
@@ -269,7 +270,7 @@ impl PayoutDaemon for ClusterDaemons {
         })
     }
 
-    /// This node's healthy daemons, and each other node whose daemons have answered lately.
+    /// Returns this node's healthy daemons, and each other node whose daemons responded recently.
     fn opinions(&self) -> Vec<Arc<dyn PayoutDaemon>> {
         let mut opinions = self.local.opinions();
         for node_id in self.others.in_order() {
@@ -280,8 +281,8 @@ impl PayoutDaemon for ClusterDaemons {
         opinions
     }
 
-    /// This node's daemons that are away, and the other nodes when not even one of them has an
-    /// opinion: a single node that is down keeps nothing waiting as long as another one agrees.
+    /// Returns this node's unavailable daemons. The other nodes are listed only if none of them is
+    /// responsive, so that one node that is down blocks nothing while another one agrees.
     fn missing_opinions(&self) -> Vec<(String, String)> {
         let mut missing = self.local.missing_opinions();
         let others = self.others.in_order();

@@ -1,6 +1,6 @@
-//! What daemons tell, as nodes write it to each other and read it from each other.
+//! Converts daemon responses to and from the wire format used between nodes.
 //!
-//! Reading is strict: what is missing or does not fit is a problem in words, never a default.
+//! Decoding is strict: a missing or invalid field is an error, never a default.
 
 use raftpool_chain::{
     Address, BlockHeader, ChainBlock, ChainError, ChainInfo, Execution, Hash, Network,
@@ -13,7 +13,7 @@ use raftpool_proto::node::{
     submit_transaction_answer,
 };
 
-/// Texts of another node end up in logs and statuses; nothing legitimate is longer.
+/// Limits text from other nodes, which ends up in logs and statuses. No legitimate text is longer.
 const TEXT_CHARS_MAX: usize = 1_000;
 
 pub(super) fn write_error(error: &ChainError) -> wire::DaemonError {
@@ -78,7 +78,8 @@ pub(super) fn write_template(template: &Template) -> wire::Template {
     }
 }
 
-/// Height and work hash are the header's own; a template that pays anybody but `pool` is refused.
+/// Decodes a template, taking the height and work hash from its header. Rejects a template that
+/// does not pay `pool`.
 pub(super) fn read_template(template: wire::Template, pool: &Address) -> Result<Template, String> {
     let header = BlockHeader::decode(&template.header).map_err(|error| error.to_string())?;
     if header.miner_key != *pool.public_key() {
@@ -165,7 +166,7 @@ pub(super) fn write_block(block: Option<ChainBlock>) -> wire::BlockAnswer {
     wire::BlockAnswer { result: Some(block.map_or(Wire::Unknown(Nothing {}), known)) }
 }
 
-/// `asked` is the hash that was asked for.
+/// Decodes a block, and checks that it has the `requested` hash.
 pub(super) fn read_block(
     answer: wire::BlockAnswer,
     asked: Hash,
@@ -186,7 +187,7 @@ pub(super) fn write_ordered_blocks(blocks: Vec<ChainBlock>) -> wire::OrderedBloc
     wire::OrderedBlocks { blocks: blocks.collect() }
 }
 
-/// All blocks from `first_topoheight` to `last_topoheight`, or the problem.
+/// Decodes blocks, and checks that they cover exactly `first_topoheight` to `last_topoheight`.
 pub(super) fn read_ordered_blocks(
     answer: wire::OrderedBlocks,
     first_topoheight: u64,
@@ -264,7 +265,7 @@ pub(super) fn hash(bytes: &[u8]) -> Result<Hash, String> {
     Ok(Hash(bytes))
 }
 
-/// The beginning of a text, on one line.
+/// Truncates text and removes control characters.
 pub(super) fn shortened(text: &str) -> String {
     text.chars().filter(|character| !character.is_control()).take(TEXT_CHARS_MAX).collect()
 }

@@ -1,27 +1,27 @@
-//! What holds for each kind of call of another node's daemons: its name and its deadline.
+//! The name and timeout of each kind of call to another node's daemons.
 
 use std::time::Duration;
 
 use raftpool_chain::{ChainError, Daemon};
 use raftpool_proto::node::daemon_request::Call;
 
-/// Miners wait for it, and another node may have one.
+/// Short, because miners are waiting and another node may have a template.
 const TEMPLATE: Duration = Duration::from_secs(2);
 
-/// Giving up on a block is the most expensive mistake.
+/// Long, because abandoning a block is the most expensive failure.
 const SUBMIT_BLOCK: Duration = Duration::from_secs(10);
 
-/// Payouts can wait, but not for a node that hangs.
+/// Payouts can wait, but not indefinitely for a hung node.
 const OTHERS: Duration = Duration::from_secs(5);
 
-/// A kind of call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Kind {
-    /// The method of the trait, for errors.
+    /// The name of the trait method, for error messages.
     pub(super) method: &'static str,
-    /// How long it may take, over there and on the way.
+    /// The time limit for the whole call, including the round trip.
     pub(super) timeout: Duration,
-    /// Whether an answer shows a daemon that can be trusted: submissions also go to others.
+    /// Whether a response shows that the daemon is trusted. Submissions also go to untrusted
+    /// daemons.
     pub(super) is_read: bool,
 }
 
@@ -39,7 +39,7 @@ impl Kind {
     pub(super) const ORDERED_BLOCKS: Self = Self::read("ordered_blocks");
     pub(super) const IS_PENDING: Self = Self::read("is_pending");
 
-    /// The error of a call of this kind that `daemon` did not answer in time.
+    /// Returns the error for a call of this kind that timed out on `daemon`.
     pub(super) fn timed_out(self, daemon: &dyn Daemon) -> ChainError {
         ChainError::TimedOut {
             endpoint: format!("daemon {}", daemon.name()),

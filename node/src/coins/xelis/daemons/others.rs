@@ -1,4 +1,4 @@
-//! The other members of the cluster, who change while this node runs, and how their daemons are.
+//! Tracks the cluster's other members, which change at runtime, and the health of their daemons.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use super::peer::PeerDaemon;
 use super::standing::Standing;
 use crate::coins::AskPeers;
 
-/// How often every other node is asked how its daemons see the chain.
+/// Interval between health probes of each other node's daemons.
 const PROBE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The other members' daemons.
@@ -27,7 +27,7 @@ impl Others {
         Self { peers, network, standing: Arc::default() }
     }
 
-    /// The other members as of now, in the order in which they are asked.
+    /// Returns the other current members in query order.
     pub(super) fn in_order(&self) -> Vec<u64> {
         self.standing.in_order(self.peers.other_members())
     }
@@ -37,17 +37,17 @@ impl Others {
         Arc::new(PeerDaemon::new(node_id, self.network, peers, standing))
     }
 
-    /// Whether its daemons can be believed now.
+    /// Returns whether the node's daemons responded recently enough to be trusted.
     pub(super) fn has_answered_lately(&self, node_id: u64) -> bool {
         self.standing.has_answered_lately(node_id)
     }
 
-    /// The next reads begin with this node.
+    /// Makes subsequent reads start with this node.
     pub(super) fn prefer(&self, node_id: u64) {
         self.standing.prefer(node_id);
     }
 
-    /// Asks every member again and again; what comes of it is noted on the way.
+    /// Probes every member periodically. Each call records its own result in the health state.
     pub(super) async fn probe(self) {
         let mut ticks = time::interval(PROBE_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);

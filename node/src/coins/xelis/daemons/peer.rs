@@ -1,4 +1,4 @@
-//! Another node's daemons, as if they were one daemon of this node.
+//! Presents another node's daemons as a single local daemon.
 
 use std::sync::Arc;
 
@@ -21,10 +21,10 @@ use super::kind::Kind;
 use super::standing::Standing;
 use crate::coins::AskPeers;
 
-/// Asks one node's daemons.
+/// Client for one node's daemons.
 ///
-/// "I do not know it" is passed on as it was said; the caller asks the other nodes before it
-/// believes that. A call whose outcome is open stays open, wherever the answer was lost.
+/// A "not found" is passed on unchanged; the caller queries the other nodes before accepting it. An
+/// unknown outcome stays unknown, wherever the response was lost.
 #[derive(Clone)]
 pub struct PeerDaemon {
     node_id: u64,
@@ -43,7 +43,7 @@ impl PeerDaemon {
         Self { node_id, network, peers, standing }
     }
 
-    /// Sends a call, and reads the answer with `read`, which says what is wrong with it.
+    /// Sends a call, and decodes and validates the response with `read`.
     async fn call<T>(
         &self,
         call: Call,
@@ -79,7 +79,7 @@ impl PeerDaemon {
             }
             answer => answer.and_then(read),
         };
-        // It answered something, hence may have done something.
+        // The node responded, so it may have executed the call.
         answer.map_err(|problem| self.failed(method, problem, true))
     }
 
@@ -111,7 +111,7 @@ fn decode(response: Bytes) -> Result<Answer, String> {
     }
 }
 
-/// What the answer says, when it is one to the question.
+/// Extracts the payload of a response, or fails if its kind does not match the request.
 macro_rules! of_kind {
     ($answer:expr, $kind:ident) => {
         match $answer {

@@ -1,8 +1,8 @@
-//! Answers other nodes that have no daemon of their own, or want a second opinion.
+//! Serves other nodes that have no daemon of their own or need a cross-check.
 //!
-//! Only this node's own daemons are asked, never those of a third: two nodes without daemons would
-//! otherwise ask each other in circles. Whatever comes in is read as a whole before a daemon hears
-//! of it, and no node can take more than its part of the places.
+//! Only this node's own daemons are queried, as two nodes without daemons would otherwise forward
+//! requests in a loop. Each request is fully validated before it reaches a daemon, and concurrency
+//! is limited per node.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,33 +20,34 @@ use tokio::time;
 use super::codec;
 use super::kind::Kind;
 
-/// Requests being answered at once.
+/// Maximum number of concurrent requests.
 const REQUESTS_MAX: usize = 64;
 
-/// Those of one node: a node at work has a handful.
+/// Maximum number of concurrent requests from one node. An active node has only a few.
 const REQUESTS_PER_NODE_MAX: usize = 16;
 
-/// The largest transaction of the chain.
+/// The chain's maximum transaction size.
 const TRANSACTION_BYTES_MAX: usize = 1024 * 1024;
 
-/// Lends this node's daemons to the others.
+/// Serves this node's daemons to the other nodes.
 pub struct DaemonServer {
     local: Arc<DaemonSet>,
     network: Network,
-    /// How many requests of each node are being answered.
+    /// Number of requests in progress for each node.
     taken: Mutex<BTreeMap<u64, usize>>,
 }
 
 impl DaemonServer {
-    /// A server before this node's own daemons, which are on `network`.
+    /// Creates a server for this node's own daemons, which are on `network`.
     pub fn new(local: Arc<DaemonSet>, network: Network) -> Self {
         Self { local, network, taken: Mutex::default() }
     }
 
-    /// Answers a request of another node. What the daemons could not do is an answer, too.
+    /// Handles a request from another node. A daemon error is returned as a response.
     ///
     /// # Errors
-    /// In words, when nothing was done: too many requests at once, or one that is unreadable.
+    ///
+    /// Fails without executing anything if the request is invalid or too many are in progress.
     pub async fn answer(
         &self,
         from_node: u64,
@@ -60,7 +61,7 @@ impl DaemonServer {
             Ok(Ok(answer)) => answer,
             Ok(Err(Failure::Unreadable(problem))) => return Err(problem),
             Ok(Err(Failure::Daemon(error))) => Answer::Error(codec::write_error(&error)),
-            // A submission goes on by itself, and may yet arrive.
+            // A submission continues in the background and may still succeed.
             Err(_) => Answer::Error(codec::write_error(&kind.timed_out(&*self.local))),
         };
         Ok(DaemonResponse { answer: Some(answer) })
@@ -126,7 +127,7 @@ impl DaemonServer {
     }
 }
 
-/// A request being answered; leaves with it, also when the caller gives up.
+/// Counts one request in progress until it is dropped, including on cancellation.
 struct Place<'a> {
     server: &'a DaemonServer,
     node_id: u64,
@@ -143,7 +144,7 @@ impl Drop for Place<'_> {
 }
 
 enum Failure {
-    /// No daemon has heard of the request.
+    /// The request is invalid and did not reach any daemon.
     Unreadable(String),
     Daemon(ChainError),
 }
@@ -167,7 +168,7 @@ fn check_range(range: &TopoheightRange) -> Result<(), Failure> {
     Ok(())
 }
 
-/// What a transaction says is for the daemon to judge, but its length tells some that are none.
+/// Checks only the length. The daemon validates the content.
 fn check_transaction(tx: &[u8]) -> Result<(), Failure> {
     if tx.is_empty() || tx.len() > TRANSACTION_BYTES_MAX {
         let problem = format!("a transaction must be 1 to {TRANSACTION_BYTES_MAX} bytes long");

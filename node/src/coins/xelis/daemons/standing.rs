@@ -1,4 +1,4 @@
-//! Which nodes' daemons have answered lately, as this node saw it.
+//! Tracks which other nodes' daemons have responded recently.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -6,10 +6,10 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-/// An answer older than this says nothing about now: two probes in a row got none.
+/// A response older than this is stale: two consecutive probes have gone unanswered.
 const LATELY: Duration = Duration::from_secs(12);
 
-/// What this node remembers of the others; shared by all that ask them.
+/// The health of the other nodes' daemons, shared by all of their clients.
 #[derive(Default)]
 pub(super) struct Standing {
     seen: Mutex<Seen>,
@@ -18,7 +18,7 @@ pub(super) struct Standing {
 #[derive(Default)]
 struct Seen {
     answered_at: BTreeMap<u64, Instant>,
-    /// Whose view of the chain was used last.
+    /// The node whose view of the chain was used last.
     preferred: Option<u64>,
 }
 
@@ -28,12 +28,13 @@ impl Standing {
         self.seen.lock().answered_at.insert(node_id, now);
     }
 
-    /// It is not believed again before it has answered again.
+    /// Marks the node as untrusted until it responds again.
     pub(super) fn note_failure(&self, node_id: u64) {
         self.seen.lock().answered_at.remove(&node_id);
     }
 
-    /// The next reads begin there, so that consecutive facts come from the same view of the chain.
+    /// Makes subsequent reads start with this node, so that consecutive results come from the same
+    /// view of the chain.
     pub(super) fn prefer(&self, node_id: u64) {
         self.seen.lock().preferred = Some(node_id);
     }
@@ -42,8 +43,7 @@ impl Standing {
         self.seen.lock().has_answered_lately(node_id)
     }
 
-    /// In which order the members are asked: those that answered lately before the others, and
-    /// among them the preferred one first.
+    /// Sorts members into query order: responsive ones first, starting with the preferred one.
     pub(super) fn in_order(&self, mut members: Vec<u64>) -> Vec<u64> {
         let seen = self.seen.lock();
         members.sort_by_key(|id| {
@@ -53,7 +53,7 @@ impl Standing {
         members
     }
 
-    /// Forgets all but these.
+    /// Drops the state of all nodes except `members`.
     pub(super) fn retain(&self, members: &[u64]) {
         let mut seen = self.seen.lock();
         seen.answered_at.retain(|id, _| members.contains(id));

@@ -1,4 +1,4 @@
-//! Nodes with daemons that fail in every way, and links between them that do, too.
+//! Tests of cluster-wide daemon access with failing daemons and links.
 
 mod cluster;
 mod codec;

@@ -1,7 +1,7 @@
-//! Carries the failure of a wallet to another node without losing its kind.
+//! Encodes wallet errors for another node, preserving their kind.
 //!
-//! A transport failure travels as a rejection with a name that no wallet uses. Release 0.3.0 reports that
-//! like any other rejection.
+//! A transport failure is sent as a rejection with a kind that no wallet uses. Release 0.3.0
+//! reports it like any other rejection.
 
 use raftpool_chain::ChainError;
 use raftpool_proto::node::Refusal;
@@ -11,8 +11,8 @@ const REJECTED: i64 = -32004;
 const NO_RESPONSE: &str = "RAFTPOOL_NO_RESPONSE";
 const UNREACHABLE: &str = "RAFTPOOL_UNREACHABLE";
 
-/// # Errors
-/// The text of a failure whose kind makes no difference to the other node.
+/// Encodes an error as a rejection. Returns its text as `Err` if the kind is irrelevant to the
+/// other node.
 pub(super) fn encode(error: ChainError) -> Result<Refusal, String> {
     let text = error.with_causes();
     let (kind, message) = match error {

@@ -1,4 +1,4 @@
-//! Another node's wallet, as if it were this node's.
+//! Presents another node's wallet as a local one.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,12 +21,12 @@ use raftpool_xelis_payout::PeerWallets;
 use super::{failure, on_wire};
 use crate::coins::AskPeers;
 
-/// For a call that the wallet answers from memory.
+/// Timeout for calls that the wallet serves from memory.
 const READ_TIMEOUT: Duration = Duration::from_secs(3);
-/// For an estimate or a build, which take seconds for 255 payees.
+/// Timeout for estimates and builds, which take seconds for 255 payees.
 const BUILD_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The wallets of whoever the other members are at the time.
+/// Returns a function that lists the wallets of the current other members.
 pub(in crate::coins) fn peer_wallets(peers: Arc<dyn AskPeers>) -> PeerWallets {
     Arc::new(move || {
         let wallet = |node_id| -> Arc<dyn Wallet> {
@@ -43,7 +43,7 @@ struct PeerWallet {
 }
 
 impl PeerWallet {
-    /// `read` returns none for a response of the wrong kind.
+    /// `read` returns `None` for a response of the wrong kind.
     fn call<T: 'static>(
         &self,
         method: &'static str,
@@ -72,7 +72,8 @@ impl PeerWallet {
         })
     }
 
-    /// A wallet that hangs can outlast the request to its node.
+    /// Maps a missing response to a lost connection, because a hung wallet can outlast the request
+    /// to its node.
     fn not_answered(&self, method: &'static str, error: AskError) -> ChainError {
         match error {
             AskError::NoAnswer(problem) => {
@@ -87,7 +88,7 @@ impl PeerWallet {
             endpoint: self.name(),
             method,
             problem: problem.to_owned(),
-            // Nothing that a wallet does here has an effect before it is in the ledger.
+            // A wallet call has no effect until its result is in the ledger.
             is_ambiguous: false,
         }
     }

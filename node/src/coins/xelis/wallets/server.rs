@@ -1,4 +1,4 @@
-//! Lends this node's wallet to the other nodes.
+//! Serves this node's wallet to the other nodes.
 
 use std::sync::Arc;
 
@@ -15,10 +15,9 @@ use tokio::sync::Semaphore;
 
 use super::{failure, on_wire};
 
-/// Requests that the wallet works on at once.
+/// Maximum number of concurrent wallet requests.
 const REQUESTS_MAX: usize = 8;
 
-/// Responds to other nodes from this node's wallet.
 pub(in crate::coins) struct WalletServer {
     wallet: Arc<dyn Wallet>,
     cluster: Arc<dyn Cluster>,
@@ -37,8 +36,8 @@ impl WalletServer {
         Self { wallet, cluster, network, payees_max, places: Semaphore::new(REQUESTS_MAX) }
     }
 
-    /// # Errors
-    /// In words, when the request is not allowed or the failure has no kind.
+    /// Handles a request from another node. Fails if the request is not allowed or the wallet's
+    /// error has no encodable kind.
     pub(in crate::coins) async fn answer(
         &self,
         from_node: u64,

@@ -32,13 +32,14 @@ const ANNOUNCEMENT: &str = "This is a demo on a simulated network. Its first wee
 const BONUS_DEPOSIT_ATOMIC: u64 = 25_000_000;
 /// A block pays about 0.44 XEL.
 const DEPOSIT_BLOCKS: u64 = 15;
-/// Other miners' blocks after each of the pool's. A real week has 120,000, which would take minutes.
+/// Number of other miners' blocks after each pool block. A real week has 120,000, which would take
+/// minutes to produce.
 const FOREIGN_BLOCKS: u64 = 3;
 /// Reserving, signing, sending and confirming take one step each.
 const PAYOUT_STEPS_MAX: usize = 12;
 const RPC_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The time of the chain and the ledger while the history is created.
+/// The clock of the chain and the ledger while the history is being created.
 pub(super) struct SimulatedClock(AtomicU64);
 
 impl SimulatedClock {
@@ -113,7 +114,8 @@ impl Recorder {
         })
     }
 
-    /// Leaves the newest blocks maturing, for the running pool to settle.
+    /// Records the whole schedule. The newest blocks are left immature, for the running pool to
+    /// settle.
     pub(super) async fn run(mut self, settings: Settings, week: Schedule) -> anyhow::Result<()> {
         self.bootstrap(settings).await?;
         let mut next_payout_ms = week.start_ms() + PAYOUT_INTERVAL_MS;
@@ -171,12 +173,12 @@ impl Recorder {
         Ok(())
     }
 
-    /// One share per worker carries all of its work.
+    /// Credits one share per worker, which carries all of that worker's work in the batch.
     async fn credit_shares(&self, batch: &Batch, sequence: u64) -> anyhow::Result<()> {
         let shares = batch.work.iter();
         let shares = shares.map(|(worker, work)| share(worker, *work, batch));
         let command = CreditShares {
-            // A node's own epochs are timestamps, and thus higher.
+            // A node's real epochs are timestamps, so they are always higher.
             batch: Some(BatchId { node_id: NODES[0], epoch: 1, sequence }),
             shares: shares.collect(),
             workers: Vec::new(),
@@ -222,7 +224,7 @@ impl Recorder {
         Ok(())
     }
 
-    /// Runs the nodes' own payout driver through one payout of all blocks so far.
+    /// Steps the production payout driver through one payout that covers all blocks so far.
     async fn pay(&mut self) -> anyhow::Result<()> {
         self.extend_chain(self.stable_depth).await?;
         let mut step = PayoutStep::NotLeading;

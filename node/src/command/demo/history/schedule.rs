@@ -1,4 +1,4 @@
-//! When the sample workers submitted how much work, and when they found blocks.
+//! Generates the timeline of the sample workers' work and found blocks.
 
 use std::f64::consts::TAU;
 
@@ -13,18 +13,20 @@ const HOUR_MS: u64 = 60 * MINUTE_MS;
 const DAY_MS: u64 = 24 * HOUR_MS;
 const WEEK_MS: u64 = 7 * DAY_MS;
 
-/// The average time between the pool's blocks at its final hashrate. The running demo keeps it, so that
-/// estimated earnings agree with those of the last day.
+/// Average time between the pool's blocks at its final hashrate. The running demo maintains this
+/// interval, so that estimated earnings match those of the last day.
 const BLOCK_INTERVAL_MS: u64 = 10 * MINUTE_MS;
-/// Each block costs three commands when the demo starts, so the days before the last have a higher
-/// difficulty, by this part of the final one per day.
+/// Extra difficulty per day before the last day, as a fraction of the final difficulty. This
+/// reduces the number of blocks, each of which costs three commands at startup.
 const DIFFICULTY_STEP: f64 = 0.4;
-/// The last payout is some hours before the end, so the running demo starts with one.
+/// Chosen so that the last payout is several hours before the end, and the running demo starts with
+/// a payout.
 pub(super) const PAYOUT_INTERVAL_MS: u64 = 11 * HOUR_MS;
-/// Every demo has the same luck, so that each payout has blocks to pay.
+/// A fixed seed gives every demo the same luck, which ensures that each payout has blocks to pay.
 const LUCK_SEED: u64 = 7;
 
-/// The network difficulty at which the online workers find blocks at the intended interval.
+/// Returns the network difficulty at which the online workers find a block every
+/// `BLOCK_INTERVAL_MS`.
 pub(in crate::command::demo) fn network_difficulty(speed: Speed) -> u64 {
     let online = SAMPLE_WORKERS.iter().filter(|worker| worker.is_online());
     let hashrate: f64 = online.map(|worker| speed.of(worker)).sum();
@@ -36,7 +38,7 @@ pub(super) struct Batch {
     pub(super) time_ms: u64,
     pub(super) network_difficulty: u64,
     pub(super) work: Vec<(&'static Worker, u64)>,
-    /// The worker that found a block at the end of it, if any did.
+    /// The worker that found a block at the end of the batch, if any.
     pub(super) finder: Option<&'static Worker>,
 }
 
@@ -47,7 +49,7 @@ pub(super) struct Schedule {
     end_ms: u64,
     /// The work that remains until the next block, as a multiple of the network difficulty.
     round_effort: f64,
-    /// Only for the efforts of rounds, which must not depend on the time of day.
+    /// Used only for round efforts, which must not depend on the current time.
     luck: StdRng,
     random: StdRng,
 }
@@ -79,7 +81,8 @@ impl Schedule {
         network_difficulty(self.speed) as f64 * (1.0 + DIFFICULTY_STEP * days)
     }
 
-    /// The end of the shortest interval that the ledger still keeps for this time when the week is over.
+    /// Returns the end of the current statistics interval, at the finest resolution that the ledger
+    /// still retains for this time at the end of the week.
     fn interval_end_ms(&self) -> u64 {
         let length_ms = match self.end_ms - self.time_ms {
             age_ms if age_ms <= 22 * MINUTE_MS => MINUTE_MS,
@@ -90,7 +93,7 @@ impl Schedule {
         end_ms.min(self.end_ms)
     }
 
-    /// The hashes per millisecond of each active worker, with a daily cycle and some noise.
+    /// Returns each active worker's hashes per millisecond, with a daily cycle and some noise.
     fn rates(&mut self) -> Vec<(&'static Worker, f64)> {
         let age_ms = self.end_ms - self.time_ms;
         let cycle = 1.0 + 0.07 * (TAU * age_ms as f64 / DAY_MS as f64).sin();

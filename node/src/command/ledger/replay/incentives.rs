@@ -1,5 +1,5 @@
-//! Rebates, commissions and bonuses computed again, by the documented formulas and not by the ledger's
-//! code, and compared with the journal, which comes before them in an export.
+//! Recomputes rebates, commissions and bonuses from the documented formulas, independently of the
+//! ledger's code, and compares them with the journal, which precedes them in an export.
 
 mod standing;
 
@@ -17,13 +17,13 @@ use ruint::aliases::U256;
 
 use crate::pool_coin::PoolCoin;
 
-/// What is kept of the rows so far.
+/// State accumulated from the rows read so far.
 #[derive(Default)]
 pub(super) struct Recount {
     pub(super) coin: PoolCoin,
     unfinished_day: Option<u64>,
     rules: Vec<RulesRow>,
-    /// Of the entry whose lines follow: the day that it credits, or else that of its time.
+    /// The day of the current entry: the day that it credits, or else the day of its timestamp.
     day: u64,
     miners: BTreeMap<String, Booked>,
     days: BTreeMap<u64, PassedOn>,
@@ -33,14 +33,16 @@ pub(super) struct Recount {
     problems: Vec<String>,
 }
 
-/// What a miner's lines have, by day, and no credit or part of a bonus has accounted for yet.
+/// A miner's fees and payments from the journal, by day, that no credit or bonus part has accounted
+/// for yet.
 #[derive(Default)]
 struct Booked {
     fees: BTreeMap<u64, u128>,
     paid: BTreeMap<(u64, EntryKind), u128>,
 }
 
-/// What the credits of a day pass on, and what has arrived.
+/// The amounts that a day's credits allocate to referrers and the bonus pool, and the amounts that
+/// these received.
 #[derive(Default)]
 struct PassedOn {
     to_referrers: u128,
@@ -91,7 +93,7 @@ impl Recount {
         }
     }
 
-    /// Everything that does not come out.
+    /// Returns all discrepancies.
     pub(super) fn finish(mut self) -> Vec<String> {
         if !self.rules.is_empty() {
             let (credits, bonuses) = (self.credits, self.bonuses.len());
@@ -159,7 +161,8 @@ impl Recount {
         self.compare(miner, *day, entry_kind_name(BonusPaid), paid, due);
     }
 
-    /// All that were in force on a day: the books do not keep at which moment of it a run began.
+    /// Returns all rules that were in force at some time on a day. The ledger does not record the
+    /// time of day at which a run began.
     fn rules_on(&self, day: u64) -> &[RulesRow] {
         let until = self.rules.partition_point(|each| day_of(each.time_ms) <= day);
         let rules = &self.rules[..until];
@@ -183,8 +186,8 @@ impl Recount {
 }
 
 impl Booked {
-    /// The fees up to a day; and whole days after it as far as `credited` has them, which a run takes
-    /// that lasted beyond the next midnight.
+    /// Removes and sums the fees up to `day`. Also takes whole later days as long as the sum stays
+    /// within `credited`, because a run that lasts past the next midnight includes them.
     fn take_fees(&mut self, day: u64, credited: u128) -> u128 {
         let mut sum = 0_u128;
         while let Some(first) = self.fees.first_entry()
@@ -196,8 +199,8 @@ impl Booked {
     }
 }
 
-/// Whether rebate, commission and the pot's part are what these rules give. An export does not say who
-/// is referred, so a commission is right, or absent.
+/// Returns whether the credit's rebate, commission and bonus pool contribution match these rules.
+/// An export does not identify referred miners, so the commission may be either correct or absent.
 fn follows(credit: &CreditRow, rules: &RulesRow) -> bool {
     let (fee, mut left) = (credit.fee_atomic.0, credit.set_aside_atomic.0);
     if left > fee {
@@ -225,13 +228,14 @@ fn follows(credit: &CreditRow, rules: &RulesRow) -> bool {
         && credit.to_pot_atomic.0 == take(fee - rebate, rules.pot_bps)
 }
 
-/// `floor(amount * part / whole)`; nothing when there is no whole.
+/// Returns `floor(amount * part / whole)`, or 0 if `whole` is 0.
 fn part_of(amount: u128, part: u128, whole: u128) -> u128 {
     let share = (U256::from(amount) * U256::from(part)).checked_div(U256::from(whole));
     share.map_or(0, |share| share.saturating_to())
 }
 
-/// What an account got. No credit takes anything away, so a loss counts as more than is ever due.
+/// Returns the amount credited to an account. Credits are never negative, so a negative amount
+/// yields `u128::MAX`, which never matches the amount due.
 fn gain(amounts: &Amounts, account: Account) -> u128 {
     let amount = amounts.get(account_name(account));
     amount.map_or(0, |amount| amount.parse().unwrap_or(u128::MAX))

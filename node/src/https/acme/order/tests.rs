@@ -1,4 +1,4 @@
-//! Orders against an in-process CA that fixes when a validation ends.
+//! Tests orders against an in-process CA that controls when validation finishes.
 
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,7 +15,7 @@ const NAME: &str = "pool.example";
 const FAILED_VALIDATION: &str = "domain validation failed: pool.example: API error: connection \
                                  refused (urn:ietf:params:acme:error:connection)";
 
-/// What the CA does with the request to validate a challenge.
+/// How the CA handles a request to validate a challenge.
 #[derive(Clone, Copy, PartialEq)]
 enum Validation {
     FailsAfterResponse,
@@ -75,7 +75,8 @@ fn challenge(has_failed: bool) -> Value {
         "error": has_failed.then(problem)})
 }
 
-/// The same for a rejected request and a failed validation, so that its text cannot decide.
+/// Returns the same problem for a rejected request and a failed validation, so that its text cannot
+/// distinguish them.
 fn problem() -> Value {
     json!({"type": "urn:ietf:params:acme:error:connection", "detail": "connection refused"})
 }

@@ -1,14 +1,16 @@
-//! ckpool: a decaying average over five minutes, a wide band, and at most one decision in four
-//! minutes unless as many shares came as should in that time. It acts on shares only.
+//! ckpool's rule: a decaying five-minute average and a wide tolerance band. It decides at most once
+//! in four minutes, unless the number of shares expected in that time arrives sooner. It acts only
+//! when a share arrives.
 //!
-//! Its aim is a share in 3.33 seconds; everything is scaled from there to the target given. Newer
-//! versions average over one minute while shares come fast, which is quicker and much less steady.
+//! Its target is one share per 3.33 seconds, and all values are scaled from that to the given
+//! target. Newer versions average over one minute while shares arrive quickly, which is faster but
+//! much less stable.
 
 use super::super::simulation::Rule;
 
 const AVERAGE_S: f64 = 300.0;
 const DECISION_S: f64 = 240.0;
-/// Bounds of the rate, relative to the target, within which nothing is done.
+/// Range of the share rate, relative to the target, within which the difficulty is unchanged.
 const BAND: (f64, f64) = (0.15 / 0.3, 0.4 / 0.3);
 
 pub(crate) struct Ckpool {
@@ -51,7 +53,7 @@ impl Rule for Ckpool {
 
     fn share(&mut self, difficulty: f64, now_s: f64) {
         if self.first_share_s.is_none() {
-            // The first gap has no beginning.
+            // The first share has no preceding interval.
             self.last_share_s = now_s;
         }
         self.average(difficulty, now_s);
@@ -62,11 +64,11 @@ impl Rule for Ckpool {
             return;
         }
         if difficulty != self.difficulty {
-            // Of a job from before the change.
+            // The share is for a job from before the change.
             self.shares_since_change = 0;
             return;
         }
-        // What the average lacks while it is young.
+        // Corrects the average's bias while its history is short.
         let bias = 1.0 - (-(now_s - first_s).max(0.001) / AVERAGE_S).exp();
         let wanted = self.work_per_s / bias * self.target_s;
         let ratio = wanted / self.difficulty;
@@ -75,7 +77,7 @@ impl Rule for Ckpool {
         }
         self.last_change_s = now_s;
         if ratio < 1.0 && self.shares_since_change == 1 {
-            // The worker may have been away.
+            // The worker may have been idle.
             return;
         }
         self.shares_since_change = 0;

@@ -1,13 +1,13 @@
-//! Miningcore: the mean of the last ten gaps against a band of 30 %, at most one decision in 90
-//! seconds, all gaps forgotten with a change, and a timer for workers that are silent. Settings
-//! as in its example configurations, clock in whole seconds.
+//! Miningcore's rule: compares the mean of the last ten share intervals with a 30 % band, decides
+//! at most once in 90 seconds, clears the history on a change, and has a timer for idle workers.
+//! Uses the settings of its example configurations and a clock in whole seconds.
 
 use super::super::simulation::Rule;
 
 const RETARGET_S: f64 = 90.0;
 const BAND: f64 = 0.3;
 const GAPS: usize = 10;
-/// How often silent workers are looked for.
+/// Interval for checking for idle workers.
 const SWEEP_S: f64 = 10.0;
 
 pub(crate) struct Miningcore {
@@ -28,7 +28,8 @@ impl Miningcore {
     }
 
     fn change(&mut self, mean_s: f64, now_s: f64) {
-        // Shares within one second have a mean gap of nothing, hence an endless difficulty there.
+        // Shares within one second have a mean interval of 0, which gives an infinite difficulty in
+        // the original.
         self.difficulty *= self.target_s / mean_s.max(0.01);
         self.difficulty = self.difficulty.max(1.0);
         self.last_change_s = now_s;

@@ -1,4 +1,4 @@
-//! The peers' rules, written anew from what their sources do.
+//! Other pools' rules, reimplemented from the behaviour of their source code.
 
 mod ckpool;
 mod miningcore;

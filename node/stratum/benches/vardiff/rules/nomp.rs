@@ -1,6 +1,6 @@
-//! NOMP and what descends from it: the mean of four retarget times' worth of gaps against a band
-//! of 30 %, decided upon every 90 seconds, on shares only. Settings as in its example
-//! configurations, clock in whole seconds.
+//! The rule of NOMP and its descendants: compares the mean share interval over four retarget
+//! periods with a 30 % band. It decides every 90 seconds, and only when a share arrives. Uses the
+//! settings of its example configurations and a clock in whole seconds.
 
 use super::super::simulation::Rule;
 
@@ -52,7 +52,8 @@ impl Rule for Nomp {
         self.last_decision_s = now_s;
         let mean_s = self.gaps_s.iter().sum::<f64>() / self.gaps_s.len() as f64;
         if (mean_s / self.target_s - 1.0).abs() > BAND {
-            // Shares within one second have a mean gap of nothing, hence an endless difficulty.
+            // Shares within one second have a mean interval of 0, which would give an infinite
+            // difficulty.
             self.difficulty = (self.difficulty * self.target_s / mean_s.max(0.01)).max(1.0);
             self.gaps_s.clear();
         }

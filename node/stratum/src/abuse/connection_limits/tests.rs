@@ -1,4 +1,4 @@
-//! Places, rates, and who makes room.
+//! Tests of connection limits, rate limits and eviction.
 
 use super::*;
 use crate::testing::limits;
@@ -50,7 +50,7 @@ fn whoever_comes_again_and_again_is_slowed_down_and_others_are_not() {
         config.connections_per_ip_max = 3;
         config.connects_per_minute_per_ip_max = 1;
     });
-    // All at once, as after a fail-over.
+    // A burst, as after a failover.
     let all: Vec<_> = (0..3).map(|_| admit(&limits, "203.0.113.1")).collect();
     assert!(all.iter().all(Result::is_ok));
     drop(all);
@@ -107,7 +107,7 @@ fn who_has_shown_least_for_longest_makes_room() {
     let mut places = [come(), come(), come(), come()];
     assert!(places[0].ticket().settle(true) && places[1].ticket().settle(false));
     places[2].ticket().note_work();
-    // The stranger goes as long as there is one, again and again.
+    // An unauthorized connection is evicted whenever there is one.
     for _ in 0..3 {
         let next = come();
         assert!(is_dismissed(&places[3]));
@@ -115,7 +115,7 @@ fn who_has_shown_least_for_longest_makes_room() {
     }
     assert_eq!(evicted(&limits, Rank::Stranger), 3);
     assert_eq!(limits.open(), 4, "whoever leaves holds no place");
-    // Without one, new workers before known ones, and never one that works.
+    // Otherwise new workers are evicted before known ones, and working connections never.
     assert!(places[3].ticket().settle(false));
     let stranger = come();
     assert!(is_dismissed(&places[1]) && !is_dismissed(&places[3]));

@@ -1,4 +1,4 @@
-//! The regulator and the sessions' own rule, in a simulation of a node with a bounded queue.
+//! Tests the regulator together with vardiff, in a simulated node with a bounded queue.
 
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
@@ -56,7 +56,8 @@ impl Node {
         self.start + Duration::from_secs(self.second)
     }
 
-    /// Workers from a third to three times this speed, which start at the pool's usual difficulty.
+    /// Adds workers with a third to three times this hashrate, at the pool's default starting
+    /// difficulty.
     fn connect(&mut self, count: usize, hashes_per_s: f64, is_fixed: bool) {
         for _ in 0..count {
             let mut vardiff = Vardiff::new(AIM, START, is_fixed, self.now());

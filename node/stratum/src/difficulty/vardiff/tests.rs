@@ -13,7 +13,7 @@ mod simulation;
 
 const AIM: Aim = Aim { interval_ms: 5_000, minimum: 10, maximum: 1_000_000_000 };
 
-/// A worker of 1,000 hashes per second, whose ideal difficulty hence is 5,000.
+/// Creates a worker with 1,000 hashes per second, whose ideal difficulty is 5,000.
 fn worker(seed: u64, start: u64) -> Worker<Ours> {
     println!("seed {seed}");
     Worker::new(Ours::new(5.0, start as f64), 1_000.0, seed)
@@ -24,7 +24,7 @@ fn run(worker: &mut Worker<Ours>, hashes_per_s: f64, time_s: u32) {
     worker.run_until(worker.now_s + f64::from(time_s));
 }
 
-/// A session that has just been sent its first job.
+/// Creates a session that has just been sent its first job.
 fn started(difficulty: u64) -> (Vardiff, Instant) {
     let now = Instant::now();
     let mut vardiff = Vardiff::new(AIM, difficulty, false, now);
@@ -32,7 +32,7 @@ fn started(difficulty: u64) -> (Vardiff, Instant) {
     (vardiff, now)
 }
 
-/// A session with a difficulty of 1,000 that one share in five seconds has spoken for.
+/// Creates a session that has settled at difficulty 1,000, with one share every five seconds.
 fn settled() -> (Vardiff, Instant) {
     let (mut vardiff, mut now) = started(1_000);
     for _ in 0..200 {
@@ -44,8 +44,8 @@ fn settled() -> (Vardiff, Instant) {
     (vardiff, now)
 }
 
-/// The rule can be made worse by a small change without any other test noticing. The bounds
-/// leave room for luck; `cargo bench --bench vardiff` shows the figures themselves.
+/// A small change can degrade the algorithm without failing any other test. The bounds allow for
+/// randomness; `cargo bench --bench vardiff` prints the actual figures.
 #[test]
 fn the_simulation_gives_the_figures_the_constants_were_chosen_for() {
     for target_s in [5.0, 10.0, 30.0] {
@@ -54,7 +54,7 @@ fn the_simulation_gives_the_figures_the_constants_were_chosen_for() {
         assert!(figures.changes_per_hour < 1.0);
         assert!((0.93..1.07).contains(&figures.gap));
         assert!(figures.deviation < 0.25);
-        // What comes before the first job after the start is nothing the rule could do about.
+        // The algorithm cannot affect the shares that arrive before the next job.
         let first_job = 1_000.0 / target_s * JOB_S / 2.0;
         assert!(figures.ramp_shares < 1.25 * first_job + 40.0);
         assert!(figures.recovery_s < 13.0 * target_s);
@@ -149,7 +149,7 @@ fn easy_shares_that_come_after_a_rise_do_not_raise_again() {
     };
     let risen = send(&mut vardiff, 50);
     assert!((2_000..=6_400).contains(&risen), "{risen}");
-    // A miner that takes ten seconds to look at its new job.
+    // The miner takes ten seconds to switch to its new job.
     let later = send(&mut vardiff, 128);
     assert!((2_000..10_000).contains(&later), "{later}");
 }
@@ -220,7 +220,7 @@ fn shares_the_pool_did_not_look_at_are_not_silence() {
         vardiff.hold(now);
         assert!(!vardiff.tick(now));
     }
-    // Nor do they make a long gap of the share that is looked at again.
+    // They also do not count as a long gap before the next processed share.
     vardiff.record(100_000, now + Duration::from_secs(1));
     assert_eq!(vardiff.difficulty(), 100_000);
 }

@@ -1,13 +1,14 @@
 //! The data of an integrated address: a `DataElement` in the chain's binary encoding.
 //!
-//! The wallet's history shows it as untagged JSON, which a reconciliation matches payees by. Data that
-//! has no such form is rejected: one payment with it would make the history unreadable.
+//! The wallet's history shows it as untagged JSON, which reconciliation uses to match payees. Data
+//! without a JSON form is rejected, because one payment with it would make the history unreadable.
 
 use serde_json::{Map, Value};
 
-/// Most bytes of data. It admits the longest text, and keeps an address within 512 characters.
+/// Maximum size of the data. It fits the longest string, and keeps an address within 512
+/// characters.
 pub(super) const BYTES_MAX: usize = 280;
-/// Most levels of lists and maps.
+/// Maximum nesting depth of lists and maps.
 const DEPTH_MAX: usize = 8;
 
 pub(super) const VALUE: u8 = 0;
@@ -21,13 +22,13 @@ const U128: u8 = 6;
 const HASH: u8 = 7;
 pub(super) const BLOB: u8 = 8;
 
-/// The JSON form of exactly one element; none when the bytes are invalid or have no such form.
+/// Decodes exactly one element to JSON; `None` if the bytes are invalid or have no JSON form.
 pub(super) fn to_json(mut bytes: &[u8]) -> Option<Value> {
     let json = element(&mut bytes, DEPTH_MAX, &mut false)?;
     bytes.is_empty().then_some(json)
 }
 
-/// Whether a value or a key has the 128-bit type, at any depth.
+/// Returns whether any value or key, at any depth, has the 128-bit type.
 pub(super) fn has_u128(mut bytes: &[u8]) -> bool {
     let mut has_u128 = false;
     element(&mut bytes, DEPTH_MAX, &mut has_u128);
@@ -144,7 +145,7 @@ mod tests {
         }
     }
 
-    /// Tags are small numbers, so short runs of them reach every branch.
+    /// Tags are small numbers, so short sequences of small bytes reach every branch.
     #[test]
     fn no_input_panics_and_all_data_can_be_rebuilt() {
         let mut accepted = 0;

@@ -1,15 +1,15 @@
 //! Rebuilds the data of an integrated address from the untagged JSON in the wallet's history.
 //!
-//! JSON shows neither the width of a number nor the type of a map's key, and does not tell a blob from a
-//! list of bytes or a hash from its hexadecimal text. The official wallet takes the first type that fits,
-//! so the same choice here gives the address that it creates.
+//! JSON preserves neither the width of a number nor the type of a map key, and does not distinguish
+//! a blob from a list of bytes or a hash from its hexadecimal string. The official wallet uses the
+//! first type that fits, so making the same choice here yields the same address.
 
 use serde_json::Value;
 
 use super::data::{ARRAY, BLOB, BOOL, FIELDS, STRING, U8, VALUE};
 
-/// The encoding that the official wallet gives `json`, with the keys of a map in sorted order; none if
-/// it has no encoding.
+/// Encodes `json` as the official wallet does, with map keys in sorted order; `None` if it has no
+/// encoding.
 pub(super) fn encode(json: &Value) -> Option<Vec<u8>> {
     match json {
         Value::Null => None,
@@ -34,13 +34,15 @@ pub(super) fn encode(json: &Value) -> Option<Vec<u8>> {
     }
 }
 
-/// Whether `json` is a boolean, or a text that cannot be a hash: no other data looks like these.
+/// Returns whether `json` is a boolean, or a string that cannot be a hash. No other data has the
+/// same JSON form as these.
 pub(super) fn has_one_encoding(json: &Value) -> bool {
     let is_hash = |text: &str| hex::decode(text).is_ok_and(|bytes| bytes.len() == 32);
     json.is_boolean() || json.as_str().is_some_and(|text| !is_hash(text))
 }
 
-/// The tags of 8, 16, 32 and 64 bits are consecutive.
+/// Encodes a number in the smallest type that fits. The tags for 8, 16, 32 and 64 bits are
+/// consecutive.
 fn smallest(number: u64) -> Vec<u8> {
     let doublings: u8 = match number {
         0..=0xff => 0,

@@ -1,36 +1,36 @@
-//! What miners need of a daemon: something to work on, and somebody who takes a solved block.
+//! The daemon interface for mining: block templates and block submission.
 
 use raftpool_pow::{Algorithm, Difficulty};
 
 use super::ChainReader;
 use crate::{BoxFuture, address::Address, error::ChainError, hash::Hash, header::BlockHeader};
 
-/// A daemon as miners see it.
+/// A daemon that provides templates and accepts solved blocks.
 pub trait MiningDaemon: ChainReader {
-    /// What to mine on now, paying `pool`.
+    /// Returns the current block template, paying `pool`.
     fn template<'a>(&'a self, pool: &'a Address) -> BoxFuture<'a, Result<Template, ChainError>>;
 
-    /// Hands in a solved block.
+    /// Submits a solved block.
     fn submit_block<'a>(
         &'a self,
         header: &'a BlockHeader,
     ) -> BoxFuture<'a, Result<SubmitBlockAnswer, ChainError>>;
 
-    /// Whether what is read comes from daemons of this node, whose events are followed. When it
-    /// does not, nothing but asking tells that the chain moved.
+    /// Returns whether reads are served by this node's own daemons, whose events it subscribes to.
+    /// Otherwise only polling detects a new block.
     fn reads_locally(&self) -> bool {
         true
     }
 }
 
-/// What to mine on.
+/// A block template.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Template {
     /// The block to be solved; its miner key is the pool's.
     pub header: BlockHeader,
-    /// [`BlockHeader::work_hash`] of the header, computed once.
+    /// The cached [`BlockHeader::work_hash`] of the header.
     pub work_hash: Hash,
-    /// The proof of work that is valid at this height.
+    /// The proof-of-work algorithm at this height.
     pub algorithm: Algorithm,
     /// Height of the block to be found.
     pub height: u64,
@@ -38,29 +38,28 @@ pub struct Template {
     pub topoheight: u64,
     /// Difficulty of the block to be found.
     pub difficulty: Difficulty,
-    /// What the block would pay its miner besides fees, in atomic units, as the same daemon said
-    /// a moment before; 0: it did not say. It moves by an atomic unit or two with each block, so
-    /// that a few blocks of age are no error worth a request.
+    /// Miner reward excluding fees, in atomic units, as the same daemon recently reported it; 0 if
+    /// unknown. It changes by only one or two atomic units per block, so a value that is a few
+    /// blocks old does not justify another request.
     pub miner_reward_atomic: u64,
 }
 
-/// What a daemon answered to a solved block.
+/// A daemon's response to a submitted block.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SubmitBlockAnswer {
-    /// Valid and stored. It may still be ordered later or never.
+    /// The block is valid and stored. It may be ordered later, or never.
     Accepted,
-    /// The daemon had this block already.
+    /// The daemon already had the block.
     AlreadyInChain,
-    /// The daemon does not want it.
     Refused {
-        /// The daemon's name of the error, `UNSPECIFIED` when it gave none.
+        /// The daemon's error kind; `UNSPECIFIED` if it gave none.
         kind: String,
-        /// The daemon's text.
         message: String,
     },
 }
 
-/// Refusals that lie in the block itself and its parents, so that no daemon takes it later either.
+/// Error kinds that depend only on the block and its parents, so that no daemon will accept it
+/// later.
 const FINAL_BLOCK_REFUSALS: [&str; 10] = [
     "DEAD_TX_FROM_TIPS",
     "INVALID_BLOCK_HEIGHT",
@@ -75,9 +74,9 @@ const FINAL_BLOCK_REFUSALS: [&str; 10] = [
 ];
 
 impl SubmitBlockAnswer {
-    /// Whether the block was refused for a reason that may be over in a moment: a parent or
-    /// transaction that the daemon does not know yet, a clock that is behind, a failure of its own,
-    /// and whatever has no name.
+    /// Returns whether the block was rejected for a possibly temporary reason: a parent or
+    /// transaction that the daemon does not know yet, a slow clock, an internal failure, or an
+    /// unspecified error.
     pub fn may_be_taken_later(&self) -> bool {
         match self {
             Self::Accepted | Self::AlreadyInChain => false,

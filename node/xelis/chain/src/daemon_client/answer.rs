@@ -1,4 +1,4 @@
-//! The daemon's answers on the wire and what they become.
+//! The daemon's wire responses and their conversion to this crate's types.
 
 use raftpool_pow::Difficulty;
 use serde::Deserialize;
@@ -88,7 +88,7 @@ impl TemplateAnswer {
             height: self.height,
             topoheight: self.topoheight,
             difficulty: difficulty(&self.difficulty)?,
-            // Another method tells it.
+            // The reward comes from `get_info`.
             miner_reward_atomic: 0,
             header,
         })
@@ -116,7 +116,7 @@ impl BlockAnswer {
         self.describe()
     }
 
-    /// Reads the block that lies at a position of the order.
+    /// Converts the block and checks that it is ordered at `topoheight`.
     pub(super) fn read_at(self, topoheight: u64) -> Result<ChainBlock, String> {
         let block = self.describe()?;
         match block.ordered {
@@ -162,14 +162,14 @@ pub(super) struct NonceAnswer {
 /// One change of an account's nonce.
 pub(super) struct NonceEntry {
     pub(super) nonce: u64,
-    /// Where the nonce got this value.
+    /// The topoheight at which the nonce took this value.
     pub(super) topoheight: u64,
-    /// Where it got the value before; None for the account's first.
+    /// The topoheight of the previous change; `None` for the account's first entry.
     pub(super) previous_topoheight: Option<u64>,
 }
 
 impl NonceAnswer {
-    /// `asked` is the topoheight of the entry asked for, None for the newest one.
+    /// `requested` is the topoheight of the requested entry, or `None` for the newest one.
     pub(super) fn read(self, asked: Option<u64>) -> Result<NonceEntry, String> {
         let topoheight = match (self.topoheight, asked) {
             (Some(found), Some(asked)) if found != asked => {

@@ -1,8 +1,8 @@
-//! Where blocks and transactions are, found out from what the daemon has.
+//! Determines the status of blocks and transactions from the daemon's state.
 //!
-//! A daemon refuses a question about what it does not know with the same code as one that it
-//! failed to answer, and in other words with every release. So a refusal decides nothing: it leads
-//! to a question whose answer has a structure.
+//! A daemon uses the same error code for an unknown item as for a failed request, and the message
+//! changes with every release. An error is therefore never conclusive, and is followed by a query
+//! with a structured response.
 
 use serde_json::json;
 
@@ -19,11 +19,12 @@ use crate::{
 };
 
 impl DaemonClient {
-    /// None: the daemon does not have the block, although it has others.
+    /// Returns `None` if the daemon does not have this block but does return others.
     pub(super) async fn read_block(&self, hash: Hash) -> Result<Option<ChainBlock>, ChainError> {
         match self.find_block(hash).await {
             Err(error) if refusal::is_about_parameters(&error) => {
-                // Did it refuse this block, or the way of asking? It surely has its own top.
+                // Distinguish an unknown block from a rejected request format by fetching the top
+                // block, which must exist.
                 let top = self.read_info().await?.top_block_hash;
                 self.find_block(top).await.map_err(|_| error)?;
                 Ok(None)
@@ -50,7 +51,7 @@ impl DaemonClient {
             return Ok(None);
         };
         let block = self.find_block(block_hash).await?;
-        // A block that has left the order executes nothing any more.
+        // A block that is no longer ordered executes no transactions.
         Ok(block.ordered.map(|ordered| Execution { block_hash, topoheight: ordered.topoheight }))
     }
 
@@ -61,13 +62,13 @@ impl DaemonClient {
         if known.in_mempool || known.executed_in_block.is_some() {
             return Ok(known.in_mempool);
         }
-        // A transaction that also sits in an orphaned block is read from disk and shown as not
-        // pending although it may be; only the account's list of pending transactions tells.
+        // A transaction that is also in an orphaned block is read from disk and reported as not
+        // pending even if it is. Only the account's list of pending transactions is reliable.
         Ok(self.pending_of(&known.source).await?.contains(&tx))
     }
 
-    /// None: the daemon does not know the transaction now. It says the same of one that it failed
-    /// to read, so this is never proof that a transaction will not be executed.
+    /// Returns `None` if the daemon does not currently know the transaction. It reports a failed
+    /// read the same way, so this never proves that a transaction will not be executed.
     async fn find_transaction(&self, tx: Hash) -> Result<Option<TransactionAnswer>, ChainError> {
         let params = json!({"tx_hashes": [tx]});
         let read = |[known]: [Option<TransactionAnswer>; 1]| {
@@ -76,19 +77,19 @@ impl DaemonClient {
         self.rpc.read("get_transactions", params, read).await
     }
 
-    /// The account's transactions in the mempool.
+    /// Returns the account's transactions in the mempool.
     async fn pending_of(&self, account: &str) -> Result<Vec<Hash>, ChainError> {
         let params = json!({"address": account});
         let pending: Result<MempoolAnswer, _> = self.rpc.call("get_mempool_cache", params).await;
         match pending {
-            // The only thing that this method refuses about an account of the right network is to
-            // say nothing.
+            // For an account of the right network, this method fails only if there are no pending
+            // transactions.
             Err(error) if refusal::is_judgement(&error) => Ok(Vec::new()),
             answer => answer.map(|pending| pending.txs),
         }
     }
 
-    /// What became of a transaction that was refused without a reason that can be read.
+    /// Determines the status of a transaction that was rejected without a usable error kind.
     pub(super) async fn judge_refused(
         &self,
         tx: &[u8],
@@ -100,7 +101,7 @@ impl DaemonClient {
             Ok(Found::Pending) => SubmitTransactionAnswer::AlreadyPending,
             Ok(Found::AnotherPending) => SubmitTransactionAnswer::NonceConflict { kind, message },
             Ok(Found::Nothing) => SubmitTransactionAnswer::Refused { kind, message },
-            // Neither the refusal nor the state says anything against the transaction.
+            // Neither the error nor the chain state shows that the transaction is invalid.
             Err(error) => {
                 let endpoint = self.rpc.endpoint();
                 tracing::debug!(endpoint, %error, "cannot look up a rejected transaction");
@@ -128,16 +129,16 @@ impl DaemonClient {
     }
 }
 
-/// What the daemon has of a refused transaction.
+/// The daemon's state for a rejected transaction.
 enum Found {
     Executed,
     Pending,
-    /// Another one of its account waits in the mempool.
+    /// Another transaction of the same account is in the mempool.
     AnotherPending,
     Nothing,
 }
 
-/// The paying account's key, which follows the version in every transaction.
+/// Returns the source account's key, which follows the version byte in every transaction.
 fn source_of(tx: &[u8]) -> Option<[u8; 32]> {
     tx.get(1..33)?.try_into().ok()
 }

@@ -1,20 +1,20 @@
-//! What the daemon's error objects mean.
+//! Interprets the daemon's error objects.
 //!
-//! Their text differs between releases and decides nothing. A kind is believed where the daemon
-//! gives one; it gets lost (`UNSPECIFIED`) whenever the daemon wrapped the error with context, and
-//! then the state of the chain has to tell (`look.rs`).
+//! Error messages differ between releases and are never used for decisions. The error kind is
+//! trusted when present. It is lost (`UNSPECIFIED`) whenever the daemon wraps the error with
+//! context, and the chain state is then queried instead (see `lookup`).
 
 use crate::{daemon::SubmitTransactionAnswer, error::ChainError, rpc::UNSPECIFIED};
 
-/// The daemon could not use the parameters, or does not know what they name.
+/// The parameters are invalid or refer to an unknown item.
 const INVALID_PARAMS: i64 = -32602;
-/// The rules of the chain or the state of the daemon forbid it. Most failures inside the daemon
-/// come with this code as well.
+/// The request violates the chain's rules or the daemon's state. Most internal failures also use
+/// this code.
 const DOMAIN: i64 = -32004;
-/// The daemon is not in a state to answer anything: internal error, no context, no client.
+/// Codes of general daemon failures: internal error, no context, no client.
 const FAILURES: [i64; 3] = [-32603, -32001, -32002];
 
-/// Kinds of failures inside the daemon that come as if it had judged something.
+/// Kinds of internal failures that are reported with the same code as a rejection.
 const FAILURE_KINDS: [&str; 7] = [
     "CORRUPTED_DATA",
     "DATABASE_ERROR",
@@ -25,26 +25,24 @@ const FAILURE_KINDS: [&str; 7] = [
     "UNKNOWN",
 ];
 
-/// Whether the daemon refused a question that it could have answered, for whatever reason.
+/// Returns whether the daemon rejected the request for any reason other than an internal failure.
 pub(super) fn is_refusal(error: &ChainError) -> bool {
     matches!(error, ChainError::Rpc { code, kind, .. }
         if !FAILURES.contains(code) && !FAILURE_KINDS.contains(&kind.as_str()))
 }
 
-/// Whether it is a judgement about what was sent or asked for, as opposed to a method that the
-/// daemon does not offer.
+/// Returns whether the daemon rejected the submitted or requested item, as opposed to failing or
+/// not supporting the method.
 pub(super) fn is_judgement(error: &ChainError) -> bool {
     is_refusal(error)
         && matches!(error, ChainError::Rpc { code, .. } if [INVALID_PARAMS, DOMAIN].contains(code))
 }
 
-/// Whether the parameters name something that the daemon does not know, or are of another form than
-/// it wants.
+/// Returns whether the parameters are malformed or refer to an item that the daemon does not know.
 pub(super) fn is_about_parameters(error: &ChainError) -> bool {
     matches!(error, ChainError::Rpc { code, .. } if *code == INVALID_PARAMS)
 }
 
-/// The daemon's name of the error and its text.
 pub(super) fn words(error: &ChainError) -> (String, String) {
     match error {
         ChainError::Rpc { kind, message, .. } => (kind.clone(), message.clone()),
@@ -52,7 +50,7 @@ pub(super) fn words(error: &ChainError) -> (String, String) {
     }
 }
 
-/// What a refused transaction's kind says; None when the kind got lost.
+/// Maps the error kind of a rejected transaction to a response; `None` if the kind was lost.
 pub(super) fn of_transaction(kind: String, message: String) -> Option<SubmitTransactionAnswer> {
     Some(match kind.as_str() {
         UNSPECIFIED => return None,
@@ -62,7 +60,7 @@ pub(super) fn of_transaction(kind: String, message: String) -> Option<SubmitTran
             SubmitTransactionAnswer::NonceConflict { kind, message }
         }
         // The daemon is behind the chain state that the transaction refers to, or its mempool is
-        // full, or changed while it was looking.
+        // full or changed during validation.
         "INVALID_REFERENCE_BLOCK_HEIGHT"
         | "INVALID_REFERENCE_TOPOHEIGHT"
         | "MEMPOOL_MEMORY_LIMIT"

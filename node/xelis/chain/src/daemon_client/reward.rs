@@ -1,14 +1,14 @@
-//! What a daemon last said that a block pays its miner.
+//! Caches the miner reward that a daemon last reported.
 //!
-//! Templates do not say it, and waiting for another answer would make every template later. The
-//! reward falls by an atomic unit or two a block, so what was said a moment ago is good enough.
+//! Templates do not include the reward, and a second request would delay every template. The reward
+//! falls by only one or two atomic units per block, so a recent value is accurate enough.
 
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-/// The newest reward, and when it came.
+/// The newest reward and the time when it was received.
 #[derive(Debug, Default)]
 pub(super) struct LastReward {
     said: Mutex<Option<(u64, Instant)>>,
@@ -19,7 +19,7 @@ impl LastReward {
         *self.said.lock() = Some((reward_atomic, Instant::now()));
     }
 
-    /// The reward in atomic units, when it is not older than `age_max`.
+    /// Returns the reward in atomic units, if it is not older than `age_max`.
     pub(super) fn known_for(&self, age_max: Duration) -> Option<u64> {
         let said = *self.said.lock();
         said.filter(|(_, at)| at.elapsed() <= age_max).map(|(reward_atomic, _)| reward_atomic)

@@ -17,7 +17,7 @@ fn client(endpoint: &FakeEndpoint) -> DaemonClient {
     DaemonClient::new(&endpoint.url, Network::Devnet, TIMEOUT).expect("a plain URL")
 }
 
-/// A daemon that answers with these recorded exchanges in their order.
+/// Starts a daemon that replays these recorded exchanges in order.
 async fn replay(exchanges: &[&Exchange]) -> (FakeEndpoint, DaemonClient) {
     let exchanges = exchanges.iter().copied().cloned().collect();
     let endpoint = FakeEndpoint::replaying(exchanges).await;
@@ -248,7 +248,8 @@ async fn recorded_nonces_are_read() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The info, then the account's changes from the newest back: (nonce, topoheight, previous).
+/// Queries the stable nonce from a scripted daemon. `changes` lists the account's entries from
+/// newest to oldest, as (nonce, topoheight, previous topoheight).
 async fn stable_nonce(
     stable_topoheight: u64,
     changes: &[(u64, Option<u64>, Option<u64>)],

@@ -1,4 +1,4 @@
-//! Which daemons of a list can be trusted now.
+//! Health checks for the daemons of a set.
 
 use std::{sync::Arc, time::Duration};
 
@@ -13,13 +13,14 @@ use crate::{daemon::Daemon, error::ChainError, network::Network};
 pub struct HealthSettings {
     /// Time between two checks of a daemon.
     pub interval: Duration,
-    /// A check that takes longer fails.
+    /// Timeout of one check.
     pub deadline: Duration,
-    /// How many topoheights a daemon may be behind the best of the list, and behind its peers.
+    /// Maximum number of topoheights by which a daemon may lag the best daemon of the set, or its
+    /// own peers.
     pub behind_max: u64,
-    /// Whether a daemon that stays without peers is taken for cut off.
+    /// Whether a daemon without peers is considered isolated.
     pub peers_needed: PeersNeeded,
-    /// How long it may be without them.
+    /// How long a daemon may be without the required peers.
     pub alone_max: Duration,
 }
 
@@ -32,33 +33,33 @@ impl Default for HealthSettings {
             // less than the 24 heights until a block is stable.
             behind_max: 8,
             peers_needed: PeersNeeded::Never,
-            // Peers come and go, and a daemon that was restarted needs a moment to find some.
+            // Peers come and go, and a restarted daemon needs a moment to find some.
             alone_max: Duration::from_secs(30),
         }
     }
 }
 
 impl HealthSettings {
-    /// The usual limits on a network.
+    /// Returns the default settings for a network.
     pub fn on(network: Network) -> Self {
         Self { peers_needed: PeersNeeded::on(network), ..Self::default() }
     }
 }
 
-/// One daemon of a list as last seen.
+/// The last observed health of one daemon.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DaemonHealth {
     /// Host and port.
     pub name: String,
-    /// Whether reads may go there.
+    /// Whether the daemon is used for reads.
     pub healthy: bool,
-    /// Height it reported, None while it does not answer.
+    /// The reported height; `None` while the daemon does not respond.
     pub height: Option<u64>,
-    /// What is wrong with it, None when healthy.
+    /// `None` if the daemon is healthy.
     pub problem: Option<String>,
 }
 
-/// What the last check of a daemon saw.
+/// The result of a daemon's last check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Observation {
     Unchecked,
@@ -66,7 +67,7 @@ enum Observation {
         height: u64,
         topoheight: u64,
         peers_topoheight: Option<u64>,
-        /// It has been without the peers it needs for too long.
+        /// Whether the daemon has been without the required peers for too long.
         is_cut_off: bool,
     },
     OnWrongNetwork {
@@ -90,10 +91,10 @@ impl Board {
         Self { names, behind_max, observations }
     }
 
-    /// Ends after the first round of checks, whose deadline bounds it.
+    /// Waits for the first round of checks, which is bounded by the check deadline.
     pub(super) async fn wait_until_checked(&self) {
         let mut observations = self.observations.subscribe();
-        // Fails only when the sender is gone, which `self` owns.
+        // Cannot fail, because `self` owns the sender.
         let _ = observations.wait_for(|all| !all.contains(&Observation::Unchecked)).await;
     }
 
@@ -103,7 +104,7 @@ impl Board {
         indexed.filter(|(_, problem)| problem.is_none()).map(|(index, _)| index).collect()
     }
 
-    /// All but those known to be on another network.
+    /// Returns the indexes of all daemons except those known to be on another network.
     pub(super) fn on_the_network(&self) -> Vec<usize> {
         let observations = self.observations.borrow();
         let usable =
@@ -141,7 +142,8 @@ impl Board {
         }
     }
 
-    /// A call failed between two checks. What the daemon refused says nothing about its health.
+    /// Records a call that failed between two checks. An RPC error does not affect the daemon's
+    /// health.
     pub(super) fn note_failure(&self, index: usize, error: &ChainError) {
         match error {
             ChainError::Rpc { .. } | ChainError::NoHealthyDaemon { .. } => {}
@@ -183,7 +185,7 @@ impl Observation {
     }
 }
 
-/// Each daemon's problem, None for the healthy ones.
+/// Returns each daemon's problem, or `None` if it is healthy.
 fn judge(observations: &[Observation], behind_max: u64) -> Vec<Option<String>> {
     let topoheights = observations.iter().filter_map(|observation| match observation {
         Observation::Answering { topoheight, .. } => Some(*topoheight),
@@ -214,7 +216,7 @@ fn judge(observations: &[Observation], behind_max: u64) -> Vec<Option<String>> {
     observations.iter().map(problem).collect()
 }
 
-/// Checks one daemon again and again.
+/// Checks one daemon periodically.
 pub(super) async fn watch(
     board: Arc<Board>,
     index: usize,
@@ -255,7 +257,8 @@ async fn check(
     }
     let (peers_topoheight, is_cut_off) = match daemon.sync_status().await {
         Ok(status) => (status.best_topoheight, company.is_cut_off(&status)),
-        // A daemon may keep this method to itself; then the rest of the list is the measure.
+        // The daemon may have disabled this method. It is then compared only with the rest of the
+        // set.
         Err(ChainError::Rpc { .. }) => (None, false),
         Err(error) => return Err(error),
     };

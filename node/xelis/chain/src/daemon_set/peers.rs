@@ -1,4 +1,4 @@
-//! Whether a daemon is in touch with its network.
+//! Detects daemons that are isolated from their network.
 
 use std::time::Duration;
 
@@ -6,21 +6,23 @@ use tokio::time::Instant;
 
 use crate::{daemon::SyncStatus, network::Network};
 
-/// Whether a daemon needs peers to be believed. One without any looks synced, whatever the network
-/// does: peers turn away whoever missed a fork, and its own chain goes on with nobody but the pool.
+/// Whether a daemon needs peers to be trusted.
+///
+/// A daemon without peers always appears synced. Peers reject a daemon that has missed a fork, and
+/// its chain then continues with the pool as the only miner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum PeersNeeded {
-    /// It may stand alone.
+    /// Peers are not required.
     #[default]
     Never,
-    /// Where it looks for peers: one that was told not to is meant to stand alone.
+    /// Peers are required if P2P is enabled. A daemon with P2P disabled is meant to run alone.
     WithP2p,
-    /// It is no use without peers.
+    /// Peers are required.
     Always,
 }
 
 impl PeersNeeded {
-    /// What holds on a network unless somebody knows better.
+    /// Returns the default for a network.
     pub fn on(network: Network) -> Self {
         match network {
             Network::Mainnet => Self::Always,
@@ -29,7 +31,7 @@ impl PeersNeeded {
         }
     }
 
-    /// Whether a daemon of this status has what it needs.
+    /// Returns whether a daemon with this status has the required peers.
     pub fn are_met_by(self, status: &SyncStatus) -> bool {
         let has_p2p = status.best_topoheight.is_some();
         match self {
@@ -40,7 +42,7 @@ impl PeersNeeded {
     }
 }
 
-/// Since when a daemon is without the peers it needs.
+/// Tracks how long a daemon has been without the required peers.
 pub(super) struct Company {
     needed: PeersNeeded,
     alone_max: Duration,
@@ -52,7 +54,7 @@ impl Company {
         Self { needed, alone_max, alone_since: None }
     }
 
-    /// Takes note of a new status; true when it has been alone for too long.
+    /// Records a new status, and returns whether the daemon has lacked peers for too long.
     pub(super) fn is_cut_off(&mut self, status: &SyncStatus) -> bool {
         if self.needed.are_met_by(status) {
             self.alone_since = None;

@@ -24,7 +24,7 @@ const QUICK: HealthSettings = HealthSettings {
     peers_needed: PeersNeeded::Never,
     alone_max: Duration::ZERO,
 };
-/// Checks once and then not again within a test.
+/// Settings that check only once within a test.
 const ONCE: HealthSettings = HealthSettings { interval: DEADLINE, ..QUICK };
 
 fn client(url: &str, timeout: Duration) -> Arc<dyn Daemon> {
@@ -60,7 +60,7 @@ fn problem(set: &DaemonSet, index: usize) -> String {
     set.health()[index].problem.clone().unwrap_or_default()
 }
 
-/// Asks both kinds of things; the nonce tells which daemon answered.
+/// Reads the nonce, whose value identifies the daemon that responded.
 async fn nonce(set: &DaemonSet) -> u64 {
     set.nonce(&pool()).await.expect("a healthy daemon")
 }
@@ -77,7 +77,7 @@ async fn reads_go_to_the_first_fail_over_and_return() {
     health_becomes(&set, &[false, true], "the first is unhealthy").await;
     assert_says(problem(&set, 0), "HTTP status 503: starting");
     assert_eq!(set.health()[0].height, None);
-    // It has no opinion now, and is missed.
+    // The first daemon is now listed as unhealthy.
     let missing = set.missing_opinions();
     assert_eq!((set.opinions().len(), missing.len()), (1, 1));
     assert_eq!(missing[0].0, set.health()[0].name);
@@ -169,13 +169,13 @@ async fn a_daemon_behind_the_list_or_behind_its_peers_is_not_read() {
     assert_says(problem(&set, 0), "still syncing");
 }
 
-/// A daemon whose number of peers can be changed; it looks synced with any.
+/// Starts a daemon with an adjustable number of peers. It always appears synced.
 async fn daemon_with_peers(peers: &Arc<AtomicU64>) -> FakeEndpoint {
     let info = exchange("daemon", "get_info", "").response;
     let peers = peers.clone();
     FakeEndpoint::start(move |request| match request["method"].as_str() {
         Some("get_info") => Reply::Rpc(info.clone()),
-        // What the daemon says without peers: the best of them is at 0, the median is its own.
+        // Without peers, the daemon reports a best topoheight of 0 and its own as the median.
         Some("p2p_status") => Reply::result(json!({
             "peer_count": peers.load(Ordering::Relaxed), "best_topoheight": 0,
             "median_topoheight": 8, "our_topoheight": 8,

@@ -13,17 +13,18 @@ use crate::error::ChainError;
 /// Path of JSON-RPC on daemon and wallet, over HTTP and WebSocket alike.
 const RPC_PATH: &str = "json_rpc";
 
-/// Where requests go.
+/// The parsed URL of a daemon or wallet.
 #[derive(Clone)]
 pub(crate) struct Endpoint {
-    /// Of `http` or `https`, without credentials.
+    /// An `http` or `https` URL without credentials.
     pub(crate) url: Url,
-    /// The header for the credentials that the given URL had.
+    /// The `Authorization` header for the credentials in the original URL.
     pub(crate) authorization: Option<HeaderValue>,
 }
 
 impl Endpoint {
-    /// Takes `ws://` and `wss://` as well, which is how daemons' addresses are often published.
+    /// Parses a URL. Also accepts `ws://` and `wss://`, the form in which daemon addresses are
+    /// often published.
     pub(crate) fn parse(given: &str) -> Result<Self, ChainError> {
         let invalid = |problem: &str| ChainError::InvalidUrl {
             url: without_credentials(given),
@@ -58,13 +59,13 @@ impl Endpoint {
         self.url.scheme() == "https"
     }
 
-    /// The URL of the daemon's events.
+    /// Returns the URL for the daemon's events.
     pub(crate) fn websocket_url(&self) -> String {
         self.url.as_str().replacen("http", "ws", 1)
     }
 
-    /// Trusts the system's authorities, or those of `SSL_CERT_FILE`. They are read once, and only for an
-    /// endpoint that needs them.
+    /// Returns a TLS configuration that trusts the system's root certificates, or those in
+    /// `SSL_CERT_FILE`. They are loaded once, and only for an encrypted endpoint.
     pub(crate) fn tls(&self) -> Result<Arc<ClientConfig>, rustls::Error> {
         static SYSTEM: OnceLock<Arc<RootCertStore>> = OnceLock::new();
         let load = || {
@@ -84,7 +85,7 @@ impl Endpoint {
     }
 }
 
-/// The header of HTTP Basic authentication.
+/// Returns the header value for HTTP Basic authentication.
 pub(crate) fn basic(user: &str, password: &str) -> HeaderValue {
     let encoded = BASE64_STANDARD.encode(format!("{user}:{password}"));
     let mut value = HeaderValue::try_from(format!("Basic {encoded}")).expect("base64 is ASCII");
@@ -92,7 +93,7 @@ pub(crate) fn basic(user: &str, password: &str) -> HeaderValue {
     value
 }
 
-/// Host and port.
+/// Returns the host and port.
 pub(crate) fn authority(url: &Url) -> String {
     let host = url.host_str().unwrap_or_default();
     match url.port_or_known_default() {
@@ -101,7 +102,7 @@ pub(crate) fn authority(url: &Url) -> String {
     }
 }
 
-/// A URL as it may be shown.
+/// Redacts the credentials in a URL for display.
 pub fn without_credentials(url: &str) -> String {
     match url.rsplit_once('@') {
         None => url.to_owned(),

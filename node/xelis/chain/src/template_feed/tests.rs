@@ -97,7 +97,7 @@ impl FakeEvents {
         Self { url, events, subscriptions, connections }
     }
 
-    /// A feed that has subscribed here and has its first template.
+    /// Starts a feed, and waits until it has subscribed to this server and has its first template.
     async fn followed_by(&mut self, daemons: Arc<dyn MiningDaemon>) -> Receiver {
         let mut receiver = TemplateFeed::start(daemons, vec![self.url.clone()], pool(), NEVER);
         self.subscribed().await;
@@ -233,7 +233,7 @@ async fn a_lower_template_is_believed_only_when_it_stays() {
 async fn a_template_that_failed_after_an_event_is_asked_for_again() {
     let fake = FakeDaemon::start().await;
     let mut events = FakeEvents::start().await;
-    // One check only, so that the set stays healthy and really asks.
+    // Check only once, so that the set stays healthy and forwards the request.
     let set = daemons_checked_every(NEVER, &fake).await;
     let mut receiver = events.followed_by(set).await;
     fake.set(|state| state.trouble = Some(Reply::error(-32603, "INTERNAL", "busy")));
@@ -247,7 +247,7 @@ async fn a_template_that_failed_after_an_event_is_asked_for_again() {
     height_reached(&mut receiver, 102).await;
 }
 
-/// Templates of daemons whose events nobody here follows.
+/// A template source whose events this node does not subscribe to.
 struct Elsewhere(Arc<DaemonSet>);
 
 impl ChainReader for Elsewhere {

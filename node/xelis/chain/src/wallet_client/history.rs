@@ -1,8 +1,8 @@
-//! The wallet's history, a page at a time.
+//! Reads the wallet's history in pages.
 //!
-//! Pages go by topoheight. The wallet counts what it shall skip before it leaves out what is not
-//! asked for, and a mining wallet has an entry for every block it found: whoever skips as many
-//! entries as it has got misses most of the others.
+//! Pages are selected by topoheight rather than by offset. The wallet applies the offset before its
+//! filter, and a mining wallet has an entry for every block that it found, so an offset equal to
+//! the number of entries received would miss most of the others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,14 +16,15 @@ use crate::{
     wallet::{SpentTo, WalletSpend},
 };
 
-/// Entries asked for at once: one of 255 payees has some 60 KB, and more when its transfers carry
-/// data.
+/// Number of entries per request. An entry with 255 payees is about 60 KB, or more if its transfers
+/// carry data.
 const PAGE: usize = 20;
 
 impl WalletClient {
-    /// Reads until nothing new comes, or an earlier nonce than is asked for. A page may be shorter
-    /// than asked for and have a successor, if a wallet has a bound of its own; one that knows no
-    /// topoheights is asked for more and more at once.
+    /// Reads pages until there are no new entries, or a nonce below `from_nonce` is reached.
+    ///
+    /// A short page may have a successor if the wallet has its own limit. If the wallet ignores the
+    /// topoheight filter, the page size is increased instead.
     pub(super) async fn read_spends(
         &self,
         from_nonce: u64,
@@ -52,7 +53,7 @@ impl WalletClient {
             }
             last_topoheight = lowest;
             spends.extend(new.into_iter().filter_map(|entry| entry.spend));
-            // Of the lowest topoheight there may be more.
+            // The next page may have more entries at the lowest topoheight.
             let is_earlier =
                 |spend: &WalletSpend| spend.nonce < from_nonce && Some(spend.topoheight) > lowest;
             if spends.iter().any(is_earlier) {
@@ -71,7 +72,8 @@ impl WalletClient {
             "accept_outgoing": true,
             "accept_coinbase": false,
             "accept_burn": true,
-            // The wallet's own blobs use a nonce, and cannot be listed without those it received.
+            // The wallet's own blobs consume a nonce, and cannot be listed without the received
+            // ones.
             "accept_blob": true,
             "limit": limit,
         });
@@ -84,7 +86,7 @@ impl WalletClient {
     }
 }
 
-/// An entry, and the spend that it is, if it is one.
+/// A history entry, with its spend if it is outgoing.
 struct HistoryEntry {
     hash: Hash,
     topoheight: u64,
@@ -95,7 +97,7 @@ struct HistoryEntry {
 struct RawEntry {
     hash: Hash,
     topoheight: u64,
-    /// Among others one field named after what the entry is.
+    /// Includes one field that is named after the entry's type.
     #[serde(flatten)]
     rest: BTreeMap<String, Value>,
 }
@@ -122,7 +124,8 @@ impl HistoryEntry {
         let RawEntry { hash, topoheight, mut rest } = entry;
         let spend = match rest.remove("outgoing") {
             Some(outgoing) => Some(transfers_of(hash, topoheight, &outgoing)?),
-            // What has a nonce was sent by the wallet; all else came to it, whatever was asked for.
+            // Only entries with a nonce were sent by the wallet. Incoming entries may be returned
+            // despite the filter.
             None => rest.into_iter().find_map(|(name, content)| {
                 Some(WalletSpend {
                     hash,
@@ -151,7 +154,8 @@ fn transfers_of(hash: Hash, topoheight: u64, outgoing: &Value) -> Result<WalletS
         transfers: of_coin
             .map(|transfer| SpentTo {
                 address: transfer.destination,
-                // Data that could not be decrypted is null, and must not pass for a plain transfer.
+                // Data that could not be decrypted is null, and must not be mistaken for a plain
+                // transfer.
                 data: (!transfer.extra_data.is_null()).then(|| transfer.extra_data["data"].clone()),
                 amount_atomic: transfer.amount,
             })

@@ -18,7 +18,7 @@ fn any(method: &str) -> Exchange {
     exchange("wallet", method, "")
 }
 
-/// What happens before building, then this answer.
+/// Returns the exchanges that precede a build, followed by `build`.
 fn before(build: Exchange) -> Vec<Exchange> {
     vec![any("get_network"), any("get_address"), any("clear_tx_cache"), build]
 }
@@ -88,20 +88,20 @@ async fn the_recorded_history_says_which_nonce_paid_whom() -> anyhow::Result<()>
     Ok(())
 }
 
-/// How a wallet with a history answers.
+/// How a fake wallet pages through its history.
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Habit {
-    /// As the official one: what is skipped is counted before anything is left out.
+    /// Applies `skip` before filtering by kind, like the official wallet.
     Official,
-    /// It gives no more than seven entries, whatever is asked for.
+    /// Returns at most seven entries, regardless of the requested limit.
     Bounded,
-    /// It knows no topoheights, and gives its newest entries.
+    /// Ignores topoheight filters and returns its newest entries.
     Old,
-    /// It leaves out nothing that was not asked for.
+    /// Ignores the filters by kind.
     Sloppy,
 }
 
-/// The kind of an entry, and what asks for it.
+/// Entry kinds and the request parameters that select them.
 const KINDS: [(&str, &str); 4] = [
     ("outgoing", "accept_outgoing"),
     ("coinbase", "accept_coinbase"),
@@ -109,7 +109,7 @@ const KINDS: [(&str, &str); 4] = [
     ("incoming_blob", "accept_blob"),
 ];
 
-/// A history with `coinbases` entries of blocks between two spends, and a stranger's blobs.
+/// Creates a history with `coinbases` coinbase entries and one incoming blob before each spend.
 fn entries(spends: u64, coinbases: u64) -> Vec<Value> {
     let mut topoheight = 0;
     let mut entries = Vec::new();
@@ -152,7 +152,7 @@ fn list(entries: &[Value], params: &Value, habit: Habit) -> Value {
         .collect()
 }
 
-/// The nonces that are read of such a history, and in how many requests.
+/// Returns the nonces read from a generated history, and the number of requests sent.
 async fn read_nonces(
     habit: Habit,
     (spends, coinbases): (u64, u64),
@@ -184,7 +184,7 @@ async fn every_spend_of_a_mining_wallet_is_read_whatever_the_wallet_makes_of_a_p
 async fn a_long_history_is_read_only_back_to_the_nonce_that_is_asked_for() -> anyhow::Result<()> {
     let (nonces, requests) = read_nonces(Habit::Official, (250, 3), 240).await?;
     assert_eq!(nonces[..10], [249, 248, 247, 246, 245, 244, 243, 242, 241, 240]);
-    // Half of each page is blobs that the wallet has received.
+    // Incoming blobs fill half of each page.
     assert_eq!(requests, 2);
     Ok(())
 }
@@ -195,7 +195,7 @@ async fn a_page_that_is_too_large_is_asked_for_in_parts() -> anyhow::Result<()> 
     let endpoint = FakeEndpoint::start(move |request| {
         let params = &request["params"];
         match params["limit"].as_u64() {
-            // What transfers carry may be of any length.
+            // Transfers may carry extra data of any length.
             Some(6..) => Reply::Raw(200, vec![b' '; 5 * 1024 * 1024]),
             _ => Reply::result(list(&entries, params, Habit::Official)),
         }
@@ -253,7 +253,7 @@ async fn every_recorded_build_passes_the_checks() -> anyhow::Result<()> {
         assert_eq!((&sent["broadcast"], &sent["tx_as_hex"]), (&json!(false), &json!(true)));
         assert_eq!(sent["nonce"], json!(nonce(&recorded)));
         assert_eq!(sent["transfers"], recorded.request["params"]["transfers"]);
-        // The chain may take no more than that either.
+        // The fee limit must equal the fee, so that the chain cannot charge more.
         let exactly = fee(&recorded);
         assert_eq!(sent["fee"], json!({"fixed": exactly}));
         assert_eq!(sent["fee_limit"], json!(exactly));
@@ -295,7 +295,7 @@ async fn a_build_that_differs_from_the_order_is_refused() {
         ("/data/transfers/0/asset", json!("1".repeat(64)), payees),
         ("/data", json!({"burn": {}}), unexpected),
         ("/fee", json!(1), unexpected),
-        // A full block would take more than the books know of.
+        // With full blocks, the chain would charge more than the ledger has recorded.
         ("/fee_limit", json!(u64::MAX), unexpected),
     ] {
         let mut exchange = good.clone();

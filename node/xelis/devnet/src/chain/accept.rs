@@ -1,4 +1,4 @@
-//! Whether a submitted block joins the graph, and what it does there.
+//! Validates submitted blocks and adds them to the DAG.
 
 use raftpool_chain::{BlockHeader, Hash};
 use raftpool_pow::Difficulty;
@@ -7,22 +7,21 @@ use super::{Chain, MAX_TIPS, order::Unexecuted, template};
 
 /// How far a block's timestamp may be ahead of the daemon's clock.
 pub const TIMESTAMP_IN_FUTURE_LIMIT_MS: u64 = 2_000;
-/// A tip may be at most this many heights below the block.
+/// Maximum distance between a block and its tips, in heights.
 const TIP_DISTANCE_LIMIT: u64 = 8;
 
-/// How a block shows its work.
+/// A block's proof of work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Proof {
-    /// Its proof-of-work hash, computed by the caller.
+    /// The proof-of-work hash, computed by the caller.
     Hash([u8; 32]),
-    /// None needed: a block of the control interface.
+    /// No proof is required. Used for blocks produced by the control interface.
     Waived,
 }
 
-/// Why a block is refused.
+/// The reason why a block is rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum BlockRefusal {
-    /// The same block was taken before.
     #[error("Block is already in chain")]
     AlreadyInChain,
     /// The hash is above the target.
@@ -31,62 +30,50 @@ pub enum BlockRefusal {
     /// The block's height is at or below the stable one.
     #[error("Block height is in stable height which is not allowed")]
     HeightIsStable,
-    /// The timestamp is too far ahead.
     #[error("Timestamp {timestamp_ms} is greater than current time {now_ms}")]
     TimestampInFuture {
-        /// The block's.
         timestamp_ms: u64,
-        /// The daemon's.
         now_ms: u64,
     },
-    /// The timestamp is before that of a tip.
     #[error("Timestamp {timestamp_ms} is less than parent")]
     TimestampLessThanParent {
-        /// The block's.
         timestamp_ms: u64,
     },
     /// The height is not one above the highest tip.
     #[error("Block height mismatch, expected {expected}, got {actual}.")]
     InvalidHeight {
-        /// One above the highest tip.
         expected: u64,
-        /// The block's.
         actual: u64,
     },
-    /// The version is not that of the chain.
     #[error("Invalid block version")]
     InvalidVersion,
-    /// No tips, too many, or one twice.
+    /// The block has no tips, too many, or a duplicate.
     #[error("Invalid tips count")]
     InvalidTipsCount,
-    /// A tip is not known.
     #[error("Invalid tips: {tip} not found")]
     UnknownTip {
-        /// The unknown one.
         tip: Hash,
     },
-    /// The tips are not in the order of their work.
+    /// The tips are not sorted by cumulative difficulty.
     #[error("Invalid tips order")]
     InvalidTipsOrder,
-    /// A tip's difficulty is too far below the best one's.
+    /// A tip's difficulty is too far below that of the best tip.
     #[error("Invalid tips difficulty")]
     InvalidTipsDifficulty,
-    /// A tip, or the branch it stands on, is too far from the ordered chain.
+    /// A tip or its branch is too far from the ordered chain.
     #[error("Block deviates too much from the chain")]
     Deviation,
-    /// A listed transaction is not known.
     #[error("Transaction {transaction} not found")]
     UnknownTransaction {
-        /// The unknown one.
         transaction: Hash,
     },
-    /// The miner key is no point of the curve.
+    /// The miner key is not a valid curve point.
     #[error("Invalid miner key")]
     InvalidMinerKey,
 }
 
 impl BlockRefusal {
-    /// The error kind of the daemon's answer.
+    /// Returns the error kind for the daemon's response.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -109,10 +96,11 @@ impl BlockRefusal {
 }
 
 impl Chain {
-    /// Takes a block into the graph and brings the order up to date.
+    /// Adds a block to the DAG and updates the order.
     ///
     /// # Errors
-    /// The first rule of the network that the block breaks; nothing has changed then.
+    ///
+    /// Returns the first consensus rule that the block violates, and leaves the chain unchanged.
     pub fn add_block(&mut self, header: BlockHeader, proof: Proof) -> Result<Hash, BlockRefusal> {
         let hash = header.block_hash();
         if self.blocks.contains_key(&hash) {
@@ -204,7 +192,7 @@ impl Chain {
         }
     }
 
-    /// Whether a branch that is not ordered reaches down to where the order is final.
+    /// Returns whether an unordered branch of `tips` reaches down to the stable height.
     pub(super) fn stands_below_stable(&self, tips: &[Hash]) -> bool {
         let floor = self.stable_height();
         let mut open = tips.to_vec();

@@ -1,4 +1,4 @@
-//! Balances and nonces with their history by topoheight, so that any reorder can be undone.
+//! Balances and nonces, versioned by topoheight so that any reorganization can be undone.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,11 +7,11 @@ use crate::transaction::Payment;
 /// One entry of an account's nonce history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NonceVersion {
-    /// Next nonce the account may use.
+    /// The next nonce that the account may use.
     pub nonce: u64,
-    /// Topoheight at which it became so.
+    /// Topoheight at which this entry was written.
     pub topoheight: u64,
-    /// Topoheight of the entry before.
+    /// Topoheight of the previous entry.
     pub previous_topoheight: Option<u64>,
 }
 
@@ -21,54 +21,53 @@ struct Account {
     balances: Vec<(u64, u64)>,
 }
 
-/// An account as it was before a reorganization undid something of it.
+/// An account's state before a reorganization rolled it back.
 #[derive(Debug, Clone, Copy)]
 struct Undone {
-    /// Counts such changes of all accounts, from 1.
+    /// Sequence number of the rollback across all accounts, starting at 1.
     number: u64,
     nonce: u64,
-    /// None once the account has received something since.
+    /// `None` if the account has been credited since the rollback.
     balance_atomic: Option<u64>,
 }
 
-/// All accounts.
 #[derive(Debug, Clone, Default)]
 pub struct Accounts {
-    // Ordered, so that listings are the same in every run.
+    // Ordered to make listings deterministic.
     by_key: BTreeMap<[u8; 32], Account>,
-    /// Of each account since its last spend, oldest first.
+    /// Each account's rollbacks since its last spend, oldest first.
     undone: BTreeMap<[u8; 32], Vec<Undone>>,
     undo_count: u64,
 }
 
 impl Accounts {
-    /// The newest nonce entry; none for an account that does not exist.
+    /// Returns the newest nonce entry, or `None` if the account does not exist.
     #[must_use]
     pub fn nonce(&self, key: &[u8; 32]) -> Option<NonceVersion> {
         let nonces = &self.by_key.get(key)?.nonces;
         version_at(nonces, nonces.len().checked_sub(1)?)
     }
 
-    /// The nonce entry written at exactly this topoheight.
+    /// Returns the nonce entry written at exactly `topoheight`.
     #[must_use]
     pub fn nonce_at(&self, key: &[u8; 32], topoheight: u64) -> Option<NonceVersion> {
         let nonces = &self.by_key.get(key)?.nonces;
         version_at(nonces, nonces.iter().position(|(at, _)| *at == topoheight)?)
     }
 
-    /// The next nonce at the top; 0 for an account that does not exist.
+    /// Returns the account's next nonce, or 0 if the account does not exist.
     #[must_use]
     pub fn next_nonce(&self, key: &[u8; 32]) -> u64 {
         self.nonce(key).map_or(0, |version| version.nonce)
     }
 
-    /// Balance at the top, in atomic units.
+    /// Returns the current balance.
     #[must_use]
     pub fn balance_atomic(&self, key: &[u8; 32]) -> u64 {
         self.balance_at(key, u64::MAX)
     }
 
-    /// Balance after the block at `topoheight`, in atomic units.
+    /// Returns the balance after the block at `topoheight`, in atomic units.
     #[must_use]
     pub fn balance_at(&self, key: &[u8; 32], topoheight: u64) -> u64 {
         self.by_key
@@ -76,7 +75,7 @@ impl Accounts {
             .map_or(0, |account| value_at(&account.balances, topoheight).unwrap_or(0))
     }
 
-    /// Whether the account existed after the block at `topoheight`.
+    /// Returns whether the account existed after the block at `topoheight`.
     #[must_use]
     pub fn is_registered_at(&self, key: &[u8; 32], topoheight: u64) -> bool {
         self.by_key
@@ -85,7 +84,7 @@ impl Accounts {
             .is_some_and(|(at, _)| *at <= topoheight)
     }
 
-    /// How many of the payees did not exist after the block at `topoheight`.
+    /// Counts the distinct payees that did not exist after the block at `topoheight`.
     #[must_use]
     pub fn count_new(&self, payments: &[Payment], topoheight: u64) -> usize {
         let payees = payments.iter().map(|payment| payment.destination);
@@ -93,24 +92,26 @@ impl Accounts {
         new.collect::<BTreeSet<_>>().len()
     }
 
-    /// Every account: key, next nonce, balance.
+    /// Iterates over each account's key, next nonce and balance.
     pub fn iter(&self) -> impl Iterator<Item = ([u8; 32], u64, u64)> {
         self.by_key.keys().map(|key| (*key, self.next_nonce(key), self.balance_atomic(key)))
     }
 
-    /// Number of accounts.
     #[must_use]
     pub fn len(&self) -> usize {
         self.by_key.len()
     }
 
-    /// How often something was undone of any account.
+    /// Returns the total number of account rollbacks.
     pub(crate) fn undo_count(&self) -> u64 {
         self.undo_count
     }
 
-    /// The next nonce and the balance for a wallet that synchronized at `undo_count`. Since then, it has
-    /// read its balance only when a block concerned it, and its nonce only when it spent.
+    /// Returns the next nonce and the balance as seen by a wallet that synchronized at
+    /// `undo_count`.
+    ///
+    /// After synchronizing, a wallet refreshes its balance only when a block affects the account,
+    /// and its nonce only when it spends.
     pub(crate) fn as_followed(&self, key: &[u8; 32], undo_count: u64) -> (u64, u64) {
         let undone = self.undone.get(key).into_iter().flatten();
         let mut missed = undone.filter(|undone| undone.number > undo_count);
@@ -141,7 +142,7 @@ impl Accounts {
         put(&mut account.balances, topoheight, balance);
     }
 
-    /// Takes the amount and uses up one nonce.
+    /// Debits the amount and consumes one nonce.
     pub(super) fn spend(&mut self, key: [u8; 32], amount_atomic: u64, topoheight: u64) {
         let balance = self.balance_atomic(&key).saturating_sub(amount_atomic);
         let nonce = self.next_nonce(&key) + 1;
@@ -151,7 +152,7 @@ impl Accounts {
         put(&mut account.nonces, topoheight, nonce);
     }
 
-    /// Forgets what happened to an account at `topoheight` and later.
+    /// Rolls back an account's changes at `topoheight` and later.
     pub(super) fn undo_from(&mut self, key: &[u8; 32], topoheight: u64) {
         self.undo_count += 1;
         let before = Undone {

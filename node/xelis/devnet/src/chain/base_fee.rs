@@ -6,17 +6,17 @@ use rand::Rng;
 use super::Chain;
 use crate::fees::{BLOCK_BYTES_MAX, base_fee_atomic, next_average_bytes};
 
-/// Other people's transactions, which only take up space.
+/// Simulated third-party transactions that only occupy block space.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Traffic {
-    /// Bytes in the next block alone.
+    /// Bytes added to the next block only.
     pub once_bytes: u64,
-    /// Every block carries a random number of bytes up to this.
+    /// Upper bound of the random number of bytes added to every block.
     pub random_bytes_max: u64,
 }
 
 impl Chain {
-    /// What the next block asks for each KiB of a transaction, in atomic units.
+    /// Returns the next block's base fee per KiB.
     #[must_use]
     pub fn next_base_fee_atomic(&self) -> u64 {
         self.base_fee_on(&self.mergeable_tips())
@@ -26,7 +26,8 @@ impl Chain {
         base_fee_atomic(self.average_bytes_on(tips)).max(self.rules.fee_per_kib_atomic)
     }
 
-    /// The average size after a new block, which takes its part of the traffic.
+    /// Returns the average block size after a new block, including its share of the simulated
+    /// traffic.
     pub(super) fn average_bytes_after(&mut self, header: &BlockHeader) -> u64 {
         let carried = header.transactions.iter();
         let carried = carried.filter_map(|hash| self.transactions.get(hash));
@@ -40,7 +41,7 @@ impl Chain {
         next_average_bytes(self.average_bytes_on(&header.tips), bytes)
     }
 
-    /// The tips' averages, weighted by their cumulative difficulty.
+    /// Returns the mean of the tips' average sizes, weighted by cumulative difficulty.
     fn average_bytes_on(&self, tips: &[Hash]) -> u64 {
         let (mut sum, mut total) = (0_u128, 0_u128);
         for block in tips.iter().filter_map(|tip| self.blocks.get(tip)) {

@@ -1,4 +1,4 @@
-//! Blocks and transactions as the daemon describes them.
+//! Formats blocks and transactions like the daemon's RPC responses.
 
 use raftpool_chain::Hash;
 use serde::{Deserialize, Serialize};
@@ -7,29 +7,28 @@ use serde_json::{Value, json};
 use super::{Block, Chain, Execution};
 use crate::transaction::{Transaction, address_text};
 
-/// An executed transaction with what it paid: the record tests compare payouts with.
+/// An executed transaction and its payments. Tests compare payouts against these records.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExecutedTransaction {
-    /// blake3 of its bytes.
+    /// BLAKE3 hash of the transaction's bytes.
     pub hash: Hash,
     /// Address of the sender.
     pub source: String,
-    /// Nonce it used up.
     pub nonce: u64,
-    /// Fee that the chain took, in atomic units.
+    /// Fee charged by the chain.
     pub fee_atomic: u64,
     /// Addresses and amounts in atomic units, in order.
     pub payments: Vec<(String, u64)>,
-    /// The executing block.
+    /// The block that executed the transaction.
     pub block_hash: Hash,
-    /// Its place in the order.
+    /// Topoheight of that block.
     pub topoheight: u64,
-    /// Whether that place is final.
+    /// Whether that topoheight is final.
     pub is_stable: bool,
 }
 
 impl Chain {
-    /// A block as `get_block_by_hash` answers; none when it is not known.
+    /// Returns the `get_block_by_hash` result for a block, or `None` if it is unknown.
     #[must_use]
     pub fn block_json(&self, hash: &Hash, include_transactions: bool) -> Option<Value> {
         let block = self.block(hash)?;
@@ -72,12 +71,12 @@ impl Chain {
         Some(answer)
     }
 
-    /// A transaction as `get_transaction` answers; none when it is not known.
+    /// Returns the `get_transaction` result for a transaction, or `None` if it is unknown.
     #[must_use]
     pub fn transaction_json(&self, hash: &Hash) -> Option<Value> {
         let in_blocks = self.blocks_of_transaction.get(hash);
         let waiting = self.mempool.get(hash);
-        // The official daemon knows a transaction once it was in a block, or while it waits.
+        // The official daemon knows a transaction if it was ever in a block or is in the mempool.
         if in_blocks.is_none() && waiting.is_none() {
             return None;
         }
@@ -90,14 +89,15 @@ impl Chain {
         }
         answer["blocks"] = json!(in_blocks);
         answer["executed_in_block"] = json!(self.executor_of(hash));
-        // Stored blocks are looked at first: what is in any block is never shown as waiting.
+        // The daemon checks stored blocks first, so a transaction in any block is never reported as
+        // pending.
         let shown_waiting = waiting.filter(|_| in_blocks.is_none());
         answer["in_mempool"] = json!(shown_waiting.is_some());
         answer["first_seen"] = json!(shown_waiting.map(|waiting| waiting.first_seen_s));
         Some(answer)
     }
 
-    /// Every executed transaction in the order of execution.
+    /// Returns all executed transactions in execution order.
     #[must_use]
     pub fn executed_transactions(&self) -> Vec<ExecutedTransaction> {
         let mut list = Vec::new();
@@ -109,14 +109,15 @@ impl Chain {
         list
     }
 
-    /// Number of executed transactions.
     #[must_use]
     pub fn executed_count(&self) -> usize {
         self.executed_in.len()
     }
 
-    /// What the daemon says that an executed transaction has paid. It works that out when it is
-    /// asked, and leaves out the price of the accounts that the transaction itself has opened.
+    /// Returns the fee that the daemon reports for an executed transaction.
+    ///
+    /// The daemon computes it at request time, so it omits the fee for accounts that the
+    /// transaction itself created.
     fn told_fee_atomic(&self, transaction: &Transaction) -> Option<u64> {
         let block = self.block(&self.executor_of(&transaction.hash)?)?;
         let required_atomic = self.minimum_fee_atomic(transaction, block.fee_per_kib_atomic);

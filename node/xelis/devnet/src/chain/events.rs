@@ -1,11 +1,11 @@
-//! What the daemon tells its subscribers.
+//! Events that the daemon sends to subscribers.
 
 use serde_json::{Value, json};
 
 use super::{Chain, Hash};
 use crate::transaction::Transaction;
 
-/// Every event name the official daemon knows, in its order; not all of them happen here.
+/// All event names of the official daemon, in its order. The simulation emits only some of them.
 pub const EVENT_NAMES: [&str; 20] = [
     "new_topo_height",
     "new_block",
@@ -29,16 +29,15 @@ pub const EVENT_NAMES: [&str; 20] = [
     "new_block_template",
 ];
 
-/// One event.
 #[derive(Debug, Clone)]
 pub struct Event {
     /// Name to subscribe to.
     pub name: &'static str,
-    /// The notification's `result`: the fields and the name.
+    /// The notification's `result`, which contains the event's fields and name.
     pub body: Value,
 }
 
-/// The figures whose changes are told.
+/// A snapshot of the chain's head, compared before and after a change to derive events.
 pub(super) struct Marks {
     height: u64,
     topoheight: u64,
@@ -71,7 +70,7 @@ impl Chain {
         self.tell("new_block", fields);
     }
 
-    /// Tells subscribers that what to mine on has changed.
+    /// Notifies subscribers that the block template has changed.
     pub fn tell_new_template(&mut self) {
         let work = self.next_work(super::DEV_KEY);
         self.tell("new_block_template", work.to_json());

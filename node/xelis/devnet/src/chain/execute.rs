@@ -1,4 +1,4 @@
-//! Placing blocks in the order and taking them out again: rewards, fees, nonces and balances.
+//! Executes and reverts blocks: rewards, fees, nonces and balances.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::{
 };
 
 impl Chain {
-    /// Appends a block to the order and executes what it carries.
+    /// Appends a block to the order and executes its transactions.
     pub(super) fn place(&mut self, hash: Hash) {
         let Some(block) = self.blocks.get(&hash) else {
             return;
@@ -47,7 +47,7 @@ impl Chain {
         self.order.push(placed);
     }
 
-    /// Takes every block from `topoheight` on out of the order, the last one first.
+    /// Reverts every block from `topoheight` onward, newest first, and removes it from the order.
     pub(super) fn unplace_from(&mut self, topoheight: usize) -> Vec<(u64, Placed)> {
         let mut removed = Vec::new();
         while self.order.len() > topoheight {
@@ -68,7 +68,8 @@ impl Chain {
         removed
     }
 
-    /// Deals with the transactions of removed blocks, and drops from the mempool what was overtaken.
+    /// Handles the transactions of reverted blocks, and drops mempool transactions whose nonce has
+    /// been used.
     pub(super) fn settle_unexecuted(&mut self, removed: &[(u64, Placed)], fate: Unexecuted) {
         let lost: Vec<Arc<Transaction>> = removed
             .iter()
@@ -94,8 +95,8 @@ impl Chain {
         }
     }
 
-    /// Executes a transaction if its nonce is next, its sender can pay and it allows the fee that
-    /// the block asks for; else leaves it alone.
+    /// Executes a transaction if it has the next nonce, its sender can pay, and its fee limit
+    /// covers the block's required fee. Otherwise skips it.
     fn execute(&mut self, hash: Hash, topoheight: u64, per_kib_atomic: u64, placed: &mut Placed) {
         let Some(transaction) = self.transactions.get(&hash).cloned() else {
             return;
@@ -109,7 +110,7 @@ impl Chain {
         {
             return;
         }
-        // The sender gets back what is left of the limit.
+        // The unused part of the fee limit is refunded to the sender.
         let fee_paid_atomic = draft.fee_atomic.max(required_atomic);
         let spent_atomic = draft.with_fee_atomic(fee_paid_atomic);
         self.accounts.spend(draft.source, spent_atomic, topoheight);

@@ -1,4 +1,5 @@
-//! What tests do to a chain: produce blocks without work, rewind, orphan, reorder, spend elsewhere.
+//! Chain manipulation for tests: producing blocks without work, rewinding, orphaning, reordering
+//! and conflicting spends.
 
 use std::sync::Arc;
 
@@ -11,27 +12,25 @@ use crate::{
     transaction::{Draft, Payment, Purpose, Transaction},
 };
 
-/// What kind of blocks to produce.
+/// Parameters for producing blocks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Production {
-    /// How many.
     pub count: u64,
-    /// Who mines them.
     pub miner_key: [u8; 32],
-    /// Whether they carry waiting transactions.
+    /// Whether the blocks include pending transactions.
     pub with_transactions: bool,
-    /// How far the miner's clock is ahead, in milliseconds; the network bears two seconds.
+    /// How far the miner's clock is ahead. The network tolerates two seconds.
     pub ahead_ms: u64,
 }
 
 impl Production {
-    /// So many blocks with whatever waits, of a miner whose clock is right.
+    /// Creates parameters for `count` blocks with pending transactions and no clock skew.
     #[must_use]
     pub fn of(count: u64, miner_key: [u8; 32]) -> Self {
         Self { count, miner_key, with_transactions: true, ahead_ms: 0 }
     }
 
-    /// The same blocks, without transactions.
+    /// Excludes transactions from the blocks.
     #[must_use]
     pub fn empty(self) -> Self {
         Self { with_transactions: false, ..self }
@@ -41,46 +40,39 @@ impl Production {
 /// A manipulation that this chain does not allow.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ManipulationError {
-    /// A produced block broke a rule of the network.
+    /// A produced block violated a consensus rule.
     #[error("cannot produce a block")]
     Produce(#[source] BlockRefusal),
-    /// Nothing would be left.
+    /// The rewind would remove the genesis block.
     #[error("cannot rewind {count} blocks of a chain with topoheight {topoheight}")]
     RewindTooFar {
-        /// Asked for.
         count: u64,
-        /// Topoheight of the chain.
         topoheight: u64,
     },
-    /// The block is not known.
     #[error("block {0} is unknown")]
     UnknownBlock(Hash),
-    /// The block's place is final.
     #[error("block {0} is stable and cannot be replaced")]
     Stable(Hash),
-    /// So many heights back the order is final, or a later template would not merge the old branch.
+    /// The order at that depth is final, or a later template would not merge the old branch.
     #[error("cannot reorder {depth} heights: the maximum is {maximum}")]
     ReorderTooDeep {
-        /// Asked for.
         depth: u64,
-        /// Most that works now.
         maximum: u64,
     },
-    /// The account cannot pay.
     #[error("the account has {available_atomic} atomic units, {required_atomic} are needed")]
     Funds {
-        /// What it has.
         available_atomic: u64,
-        /// What is needed.
         required_atomic: u64,
     },
 }
 
 impl Chain {
-    /// Produces blocks on the best tips, without any work.
+    /// Produces blocks on the best tips, without proof of work.
     ///
     /// # Errors
-    /// When a block breaks a rule, for example because the clock ran far backwards.
+    ///
+    /// Fails if a block violates a consensus rule, for example because the clock jumped far
+    /// backwards.
     pub fn produce(&mut self, production: Production) -> Result<Vec<Hash>, ManipulationError> {
         let mut hashes = Vec::new();
         for _ in 0..production.count {
@@ -96,23 +88,21 @@ impl Chain {
         Ok(hashes)
     }
 
-    /// Produces one block beside the best one, on the same tips.
+    /// Produces a block on the same tips as the best block.
     ///
     /// # Errors
-    /// When the best block is stable or the block breaks a rule.
+    ///
+    /// Fails if the best block is stable or the new block violates a consensus rule.
     pub fn produce_beside_top(&mut self, miner_key: [u8; 32]) -> Result<Hash, ManipulationError> {
         let tips = self.tips_of(&self.top_hash()).to_vec();
         let work = self.work_on(tips, Vec::new(), miner_key);
         self.add_work(work)
     }
 
-    /// Removes the last `count` blocks of the order, and what stands on them, from the chain.
+    /// Removes the last `count` ordered blocks and their descendants.
     ///
-    /// Their transactions return to the mempool only when asked to: the official daemon was seen to
-    /// lose them.
-    ///
-    /// # Errors
-    /// When fewer than `count` blocks can be removed.
+    /// Their transactions return to the mempool only if `return_to_mempool` is set, because the
+    /// official daemon has been observed to lose them.
     pub fn rewind(&mut self, count: u64, return_to_mempool: bool) -> Result<(), ManipulationError> {
         let topoheight = self.topoheight();
         if count > topoheight {
@@ -135,10 +125,11 @@ impl Chain {
         Ok(())
     }
 
-    /// Makes the network go on without a block: another branch overtakes it and never merges it.
+    /// Orphans a block by building a branch that overtakes it and never merges it.
     ///
     /// # Errors
-    /// When the block is not known or its place is final.
+    ///
+    /// Fails if the block is unknown or stable.
     pub fn orphan(
         &mut self,
         hash: Hash,
@@ -160,12 +151,9 @@ impl Chain {
         Ok(hashes)
     }
 
-    /// Puts a longer branch before the last `depth` heights and merges both.
+    /// Builds a longer branch that is ordered before the last `depth` heights, and merges the two.
     ///
-    /// The old blocks stay ordered, at other topoheights and so with other rewards.
-    ///
-    /// # Errors
-    /// When `depth` is too large.
+    /// The old blocks stay ordered, but at other topoheights and therefore with other rewards.
     pub fn reorder(
         &mut self,
         depth: u64,
@@ -188,7 +176,7 @@ impl Chain {
             .map(|block| block.header.tips.clone())
             .unwrap_or_default();
         let mut hashes = Vec::new();
-        // Blocks merged into the old branch count as its work, so one height more may not be enough.
+        // Blocks merged into the old branch add to its work, so one extra height may not be enough.
         while hashes.last().is_none_or(|last| *last != self.top_hash()) {
             let work = self.work_on(tips, Vec::new(), miner_key);
             let hash = self.add_work(work)?;
@@ -199,10 +187,8 @@ impl Chain {
         Ok(hashes)
     }
 
-    /// Uses up an account's nonce with a payment the owner did not ask for, in place of what waits.
-    ///
-    /// # Errors
-    /// When the account cannot pay.
+    /// Spends an account's next nonce on a payment that its owner did not request, replacing any
+    /// pending transaction with that nonce.
     pub fn spend_elsewhere(
         &mut self,
         source: [u8; 32],
@@ -219,10 +205,7 @@ impl Chain {
         Ok(transaction.hash)
     }
 
-    /// Lets a transaction wait that follows those an account has already sent.
-    ///
-    /// # Errors
-    /// When the account cannot pay.
+    /// Adds a transaction to the mempool, after the account's other pending transactions.
     pub fn send(
         &mut self,
         source: [u8; 32],
@@ -267,7 +250,8 @@ impl Chain {
         Ok(Arc::new(Transaction::build(draft, &mut self.random)))
     }
 
-    /// Every block by rising height, and every transaction: what another daemon would be sent.
+    /// Returns the data needed to sync another daemon: all blocks by ascending height, and all
+    /// transactions.
     #[must_use]
     pub fn contents(&self) -> (Vec<BlockHeader>, Vec<Arc<Transaction>>) {
         let hashes = self.by_height.values().flatten();
@@ -278,18 +262,18 @@ impl Chain {
         (headers, self.transactions.values().cloned().collect())
     }
 
-    /// Takes over what another daemon has, whose work was checked there.
+    /// Imports another daemon's blocks and transactions without rechecking their proof of work.
     pub fn adopt(&mut self, headers: Vec<BlockHeader>, transactions: Vec<Arc<Transaction>>) {
         for transaction in transactions {
             self.transactions.entry(transaction.hash).or_insert(transaction);
         }
         for header in headers {
-            // What no longer fits was lost to the faster side, as on a real network.
+            // Blocks that are no longer valid have lost to the faster branch, as on a real network.
             let _ = self.add_block(header, Proof::Waived);
         }
     }
 
-    /// Gives a copied chain randomness of its own.
+    /// Reseeds the random source, so that a cloned chain gets its own sequence.
     pub fn reseed(&mut self, seed: u64) {
         self.random = StdRng::seed_from_u64(seed);
     }
@@ -298,7 +282,7 @@ impl Chain {
         self.add_block(work.header, Proof::Waived).map_err(ManipulationError::Produce)
     }
 
-    /// Marks a block and everything that stands on it; blocks are visited by rising height.
+    /// Marks a block and its descendants as abandoned, visiting them by ascending height.
     fn abandon(&mut self, hash: Hash) {
         self.abandoned.insert(hash);
         let from = self.height_of(&hash) + 1;
@@ -340,7 +324,7 @@ impl Chain {
         }
     }
 
-    /// Tips are what nothing stands on; abandoned blocks count as nothing.
+    /// Recomputes the tips, which are the blocks without children. Abandoned blocks are ignored.
     fn find_tips(&mut self) {
         let living = || self.blocks.values().filter(|block| !self.abandoned.contains(&block.hash));
         let built_on: std::collections::HashSet<Hash> =

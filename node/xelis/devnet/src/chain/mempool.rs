@@ -1,4 +1,4 @@
-//! Transactions that wait for a block: at most one per account and nonce.
+//! Pending transactions, at most one per account and nonce.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -9,16 +9,13 @@ use raftpool_chain::Hash;
 
 use crate::transaction::Transaction;
 
-/// A waiting transaction.
 #[derive(Debug, Clone)]
 pub struct Waiting {
-    /// What waits.
     pub transaction: Arc<Transaction>,
-    /// When it came, in seconds since the Unix epoch.
+    /// Arrival time, in seconds since the Unix epoch.
     pub first_seen_s: u64,
 }
 
-/// All waiting transactions.
 #[derive(Debug, Clone, Default)]
 pub struct Mempool {
     by_hash: HashMap<Hash, Waiting>,
@@ -26,24 +23,23 @@ pub struct Mempool {
 }
 
 impl Mempool {
-    /// A waiting transaction.
     #[must_use]
     pub fn get(&self, hash: &Hash) -> Option<&Waiting> {
         self.by_hash.get(hash)
     }
 
-    /// Waiting transactions of an account by nonce.
+    /// Returns an account's pending transactions by nonce.
     #[must_use]
     pub fn of_account(&self, key: &[u8; 32]) -> Option<&BTreeMap<u64, Hash>> {
         self.by_account.get(key)
     }
 
-    /// The waiting transaction of an account that has this nonce.
+    /// Returns the hash of the account's pending transaction with this nonce.
     pub(super) fn with_nonce(&self, key: &[u8; 32], nonce: u64) -> Option<Hash> {
         self.of_account(key)?.get(&nonce).copied()
     }
 
-    /// Every waiting transaction, each account's in the order of their nonces.
+    /// Iterates over all pending transactions, ordered by account and nonce.
     pub fn iter(&self) -> impl Iterator<Item = &Waiting> {
         self.by_account
             .values()
@@ -51,13 +47,12 @@ impl Mempool {
             .filter_map(|hash| self.by_hash.get(hash))
     }
 
-    /// Number of waiting transactions.
     #[must_use]
     pub fn len(&self) -> usize {
         self.by_hash.len()
     }
 
-    /// Sum of what an account's waiting transactions may spend, in atomic units.
+    /// Returns the total amount reserved by an account's pending transactions.
     #[must_use]
     pub fn spent_by_atomic(&self, key: &[u8; 32]) -> u64 {
         self.of_account(key)
@@ -94,7 +89,7 @@ impl Mempool {
         self.by_account.clear();
     }
 
-    /// Drops what can no longer execute because the account's nonce has passed it.
+    /// Drops transactions that can no longer execute because their nonce has been used.
     pub(super) fn drop_used(&mut self, next_nonce: impl Fn(&[u8; 32]) -> u64) {
         let used: Vec<Hash> = self
             .by_hash

@@ -1,7 +1,8 @@
-//! The order of the blocks: which tip is best, what it merges, and from where on nothing changes.
+//! Block ordering: the best tip, the blocks that it merges, and the stable point.
 //!
-//! The order is the best tip's past, each block after its tips and the tips best first. It is
-//! rebuilt above the stable block after every change; what differs is undone and executed anew.
+//! The order consists of the best tip's ancestry, with each block after its tips and the tips
+//! sorted best first. It is rebuilt above the stable block after every change, and the part that
+//! differs is reverted and re-executed.
 
 use std::collections::HashSet;
 
@@ -10,15 +11,15 @@ use serde_json::json;
 
 use super::Chain;
 
-/// How many places back a block looks for one of its own or a greater height to be a side block.
+/// A block is a side block if one of this many preceding ordered blocks has the same or a greater
+/// height.
 const SIDE_BLOCK_LOOKBACK: u64 = 24;
 
-/// Fate of transactions that a reorder takes out of the order.
+/// How to handle transactions that a reorganization reverts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Unexecuted {
-    /// They wait for the next block.
     ReturnToMempool,
-    /// They are forgotten; only whoever has the bytes can send them again.
+    /// Drop them. They can be resubmitted only by a client that kept their bytes.
     Forget,
 }
 
@@ -29,7 +30,7 @@ impl Unexecuted {
 }
 
 impl Chain {
-    /// "Sync", "Side", "Normal" or "Orphaned".
+    /// Returns "Sync", "Side", "Normal" or "Orphaned".
     #[must_use]
     pub fn block_type(&self, hash: &Hash) -> &'static str {
         let Some(topoheight) = self.topoheight_of(hash) else {
@@ -46,7 +47,7 @@ impl Chain {
         if is_side { "Side" } else { "Normal" }
     }
 
-    /// Brings order, execution, stability, tips and mempool in line with the graph.
+    /// Updates the order, execution state, stable block, tips and mempool to match the DAG.
     pub(super) fn reorganize(&mut self, unexecuted: Unexecuted) {
         let Some(&best) = self.usable_tips().first() else {
             return;
@@ -75,7 +76,7 @@ impl Chain {
         self.prune_tips();
     }
 
-    /// Finds the stable block anew.
+    /// Recomputes the stable topoheight.
     pub(super) fn update_stable(&mut self) {
         let height = self.height();
         self.stable_topoheight = (0..=self.topoheight())
@@ -84,7 +85,7 @@ impl Chain {
             .unwrap_or(0);
     }
 
-    /// Everything the tips of a new block add to the past of the best of them.
+    /// Returns the blocks that `others` add to the ancestry of `best`.
     pub(super) fn past_beyond_best(&self, best: &Hash, others: &[Hash]) -> Vec<Hash> {
         let floor = self.stable_height();
         let mut known = HashSet::new();
@@ -96,7 +97,7 @@ impl Chain {
         known.difference(&before).copied().collect()
     }
 
-    /// The tips a block may stand on, best first.
+    /// Returns the tips that a new block may build on, best first.
     pub(super) fn usable_tips(&self) -> Vec<Hash> {
         let mut tips = self.tips();
         tips.retain(|tip| !self.abandoned.contains(tip) && !self.stands_below_stable(&[*tip]));
@@ -132,7 +133,8 @@ impl Chain {
         }
     }
 
-    /// The best tip's past above the stable block: each block after its tips, tips best first.
+    /// Returns the best tip's ancestry above the stable block, with each block after its tips and
+    /// the tips best first.
     fn order_above_stable(&self, best: Hash) -> Vec<Hash> {
         let floor = self.stable_height();
         let mut ordered = Vec::new();
@@ -146,7 +148,8 @@ impl Chain {
             let Some(block) = self.blocks.get(&hash) else {
                 continue;
             };
-            // A block merged late may be ordered above the stable block without being higher.
+            // A block that was merged late may be ordered after the stable block without having a
+            // greater height.
             let is_open = match self.topoheight_of(&hash) {
                 Some(topoheight) => topoheight > self.stable_topoheight,
                 None => block.header.height > floor,
@@ -169,7 +172,7 @@ impl Chain {
         }
     }
 
-    /// Forgets tips that no template will merge any more.
+    /// Removes tips that no template will merge any more.
     fn prune_tips(&mut self) {
         let height = self.height();
         let reach = self.rules.merge_depth;

@@ -1,4 +1,4 @@
-//! Whether a submitted transaction may wait for a block.
+//! Validates submitted transactions and admits them to the mempool.
 
 use std::sync::Arc;
 
@@ -10,47 +10,40 @@ use crate::{
     transaction::{Purpose, Transaction},
 };
 
-/// Why a transaction is refused.
+/// The reason why a transaction is rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TransactionRefusal {
-    /// It is executed.
+    /// The transaction has already been executed.
     #[error("TX {0} is already in blockchain")]
     AlreadyInBlockchain(Hash),
-    /// It waits already.
     #[error("Tx {0} already in mempool")]
     AlreadyInMempool(Hash),
-    /// Another one of the same account and nonce waits.
+    /// Another transaction with the same account and nonce is pending.
     #[error("Tx nonce {0} already used")]
     NonceAlreadyUsed(u64),
-    /// Others of the account wait, and this nonce neither is among theirs nor follows them.
+    /// The account has pending transactions, and the nonce is neither within their range nor
+    /// directly after it.
     #[error("Invalid nonce: {nonce} is not in range [{minimum}-{maximum}]")]
     NonceOutsideMempool {
-        /// The transaction's.
         nonce: u64,
-        /// Smallest that waits.
+        /// Lowest pending nonce.
         minimum: u64,
-        /// Largest that waits.
+        /// Highest pending nonce.
         maximum: u64,
     },
     /// The nonce is not the account's next one.
     #[error("Invalid TX {hash} nonce, got {actual} expected {expected}")]
     InvalidNonce {
-        /// The transaction.
         hash: Hash,
-        /// Its nonce.
         actual: u64,
-        /// The account's next nonce.
         expected: u64,
     },
     /// The bytes were changed after signing.
     #[error("Invalid signature")]
     InvalidSignature,
-    /// The fee is too small.
     #[error("Invalid Tx fee, expected at least {}, got {}", coins(*.expected_atomic), coins(*.actual_atomic))]
     InvalidFee {
-        /// Smallest fee.
         expected_atomic: u64,
-        /// The transaction's.
         actual_atomic: u64,
     },
     /// The sender mined a block between the stable height and the reference.
@@ -60,22 +53,21 @@ pub enum TransactionRefusal {
     InvalidReferenceHeight {
         /// Height of the reference block.
         height: u64,
-        /// The stable height.
         stable_height: u64,
     },
-    /// The reference lies above the chain.
+    /// The reference is above the chain's topoheight.
     #[error("Invalid reference topoheight {0}, it is higher than the current topoheight {1}")]
     InvalidReferenceTopoheight(u64, u64),
-    /// Payments to the sender itself, none at all, or a fee above the limit.
+    /// The transaction pays its own sender, has no payments, or has a fee above its limit.
     #[error("Invalid transaction format")]
     InvalidFormat,
-    /// The sender has less than the transaction spends.
+    /// The sender's balance does not cover the transaction.
     #[error("Error while verifying proof: not enough funds")]
     InvalidProof,
 }
 
 impl TransactionRefusal {
-    /// The error kind of the daemon's answer.
+    /// Returns the error kind for the daemon's response.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -95,10 +87,11 @@ impl TransactionRefusal {
 }
 
 impl Chain {
-    /// Lets a transaction wait for a block.
+    /// Validates a transaction and adds it to the mempool.
     ///
     /// # Errors
-    /// The first rule that it breaks, in the order in which the official daemon looks.
+    ///
+    /// Returns the first violated rule, in the order in which the official daemon checks them.
     pub fn submit_transaction(
         &mut self,
         transaction: Transaction,
@@ -110,7 +103,7 @@ impl Chain {
         Ok(hash)
     }
 
-    /// Lets a transaction wait without any check.
+    /// Adds a transaction to the mempool without validation.
     pub(super) fn add_waiting(&mut self, transaction: Arc<Transaction>) {
         let first_seen_s = self.now_ms() / 1_000;
         self.transactions.insert(transaction.hash, Arc::clone(&transaction));
@@ -119,7 +112,7 @@ impl Chain {
         self.tell_new_template();
     }
 
-    /// Forgets every waiting transaction, as every daemon does when it expires.
+    /// Drops all pending transactions, as daemons do when they expire, and returns their number.
     pub fn drop_mempool(&mut self) -> usize {
         let count = self.mempool.len();
         for waiting in self.mempool.iter() {
@@ -172,7 +165,8 @@ impl Chain {
             return Err(TransactionRefusal::InvalidFormat);
         }
         self.check_reference(transaction)?;
-        // Whether blocks are full does not matter: what pays too little for that waits.
+        // Admission ignores congestion. A transaction that pays less than the current base fee
+        // stays pending.
         let expected_atomic = self.minimum_fee_atomic(transaction, fees::FEE_PER_KIB_ATOMIC);
         if draft.fee_limit_atomic < expected_atomic {
             let actual_atomic = draft.fee_atomic;
@@ -187,7 +181,7 @@ impl Chain {
         Ok(())
     }
 
-    /// A reference above the stable height is bad when its sender mined in between.
+    /// Rejects a reference above the stable height if the sender mined a block in between.
     fn check_reference(&self, transaction: &Transaction) -> Result<(), TransactionRefusal> {
         let reference = transaction.draft.reference_topoheight;
         let Some(placed) = self.placed(reference) else {
@@ -208,7 +202,7 @@ impl Chain {
         Ok(())
     }
 
-    /// What a transaction has to pay at the top of the chain where each KiB costs so much.
+    /// Returns a transaction's minimum fee in the current state, given the base fee per KiB.
     pub(super) fn minimum_fee_atomic(&self, transaction: &Transaction, per_kib_atomic: u64) -> u64 {
         let size = transaction.bytes.len();
         if transaction.draft.purpose != Purpose::Transfers {
@@ -220,7 +214,7 @@ impl Chain {
     }
 }
 
-/// An amount as the daemon writes it in texts.
+/// Formats an amount as in the daemon's error messages.
 fn coins(amount_atomic: u64) -> String {
     format!("{}.{:08}", amount_atomic / 100_000_000, amount_atomic % 100_000_000)
 }

@@ -1,7 +1,7 @@
-//! A chain as it is kept in a file.
+//! The chain's on-disk format.
 //!
-//! Only what cannot be computed is kept: blocks, their order, transactions. Accounts, rewards and
-//! stability come from placing the blocks again.
+//! Only blocks, their order and transactions are stored. Accounts, rewards and stability are
+//! derived by re-executing the blocks.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::{Chain, Rules};
 use crate::{fees::FEE_PER_KIB_ATOMIC, transaction::Transaction};
 
-/// The part of a chain that has to be kept.
+/// The persisted part of a chain.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SavedChain {
@@ -30,7 +30,7 @@ struct SavedBlock {
     header: String,
     difficulty: String,
     cumulative_difficulty: String,
-    /// Only where it is more than usual.
+    /// Stored only if it is above the default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     fee_per_kib_atomic: Option<u64>,
     #[serde(default)]
@@ -43,33 +43,29 @@ struct SavedWaiting {
     first_seen_s: u64,
 }
 
-/// Why a saved chain cannot be used.
+/// The reason why a saved chain cannot be restored.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SavedError {
-    /// It belongs to other settings.
+    /// The chain was saved with another network or algorithm.
     #[error("it contains a chain for {saved}, but {wanted} is configured")]
     OtherNetwork {
         /// Network and algorithm in the file.
         saved: String,
-        /// Network and algorithm asked for.
+        /// The configured network and algorithm.
         wanted: String,
     },
-    /// A block cannot be read.
     #[error("block {0} cannot be read")]
     Block(usize),
-    /// A transaction cannot be read.
     #[error("transaction {0} cannot be read")]
     Transaction(usize),
-    /// Something refers to a block or transaction that is not there.
+    /// A referenced block or transaction is missing.
     #[error("{0} is missing")]
     Missing(Hash),
-    /// There is not even a first block.
     #[error("it contains no blocks")]
     Empty,
 }
 
 impl Chain {
-    /// What has to be kept.
     #[must_use]
     pub fn save(&self) -> SavedChain {
         let blocks = self
@@ -110,10 +106,11 @@ impl Chain {
         }
     }
 
-    /// Brings a saved chain back.
+    /// Restores a saved chain.
     ///
     /// # Errors
-    /// When it is incomplete or belongs to another network.
+    ///
+    /// Fails if it is incomplete or belongs to another network.
     pub fn restore(rules: Rules, seed: u64, saved: &SavedChain) -> Result<Self, SavedError> {
         check_network(&rules, saved)?;
         let mut chain = Self::empty(rules, seed);
@@ -171,7 +168,7 @@ impl Chain {
         }
         let waiting = &self.mempool;
         for hash in self.transactions.keys().filter(|hash| waiting.get(hash).is_none()) {
-            // It was in a block that is gone: still known, in no block.
+            // A transaction whose block was removed stays known, with an empty list of blocks.
             self.blocks_of_transaction.entry(*hash).or_default();
         }
     }

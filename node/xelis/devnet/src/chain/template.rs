@@ -1,4 +1,4 @@
-//! What the next block looks like: its tips, its difficulty, its transactions.
+//! Block templates: selection of tips, difficulty and transactions.
 
 use raftpool_chain::{BlockHeader, Hash};
 use rand::RngCore;
@@ -7,28 +7,25 @@ use serde_json::{Value, json};
 use super::{Chain, MAX_TIPS};
 use crate::config::DifficultyRule;
 
-/// A tip must have more than this share of the best tip's difficulty, in percent.
+/// A tip's difficulty must exceed this percentage of the best tip's difficulty.
 pub(super) const TIP_DIFFICULTY_PERCENT: u128 = 91;
-/// Blocks the retarget looks back.
+/// Number of blocks in the difficulty adjustment window.
 const RETARGET_BLOCKS: u64 = 20;
-/// Most bytes of transactions in one block.
+/// Maximum total size of a block's transactions.
 const BLOCK_TRANSACTION_BYTES: usize = 1_200_000;
 
-/// Something to mine on.
+/// A block template.
 #[derive(Debug, Clone)]
 pub struct Work {
-    /// The header to solve.
     pub header: BlockHeader,
-    /// Difficulty to meet.
     pub difficulty: u128,
-    /// Proof of work to use.
     pub algorithm: raftpool_pow::Algorithm,
-    /// Topoheight of the chain when it was made.
+    /// Topoheight of the chain when the template was created.
     pub topoheight: u64,
 }
 
 impl Work {
-    /// The fields of `get_block_template`.
+    /// Returns the fields of `get_block_template`.
     #[must_use]
     pub fn to_json(&self) -> Value {
         json!({
@@ -40,7 +37,7 @@ impl Work {
         })
     }
 
-    /// The fields of `get_miner_work` and of a getwork job.
+    /// Returns the fields of `get_miner_work` and of a getwork job.
     #[must_use]
     pub fn to_miner_json(&self) -> Value {
         json!({
@@ -54,10 +51,10 @@ impl Work {
 }
 
 impl Chain {
-    /// A template on the best tips with the waiting transactions.
+    /// Creates a template on the best tips with the pending transactions.
     ///
-    /// Only whoever asks first after a block gets a time that is at least that of the tips. To all
-    /// others the daemon tells what its clock says, also when a block came from a faster one.
+    /// Only the first template after a block has its timestamp raised to that of the tips. Later
+    /// ones use the daemon's clock, even if a tip came from a miner whose clock is ahead.
     pub fn next_work(&mut self, miner_key: [u8; 32]) -> Work {
         let tips = self.mergeable_tips();
         let transactions =
@@ -69,7 +66,7 @@ impl Chain {
         work
     }
 
-    /// A template on given tips; they must be known.
+    /// Creates a template on the given tips, which must be known.
     pub(super) fn work_on(
         &mut self,
         mut tips: Vec<Hash>,
@@ -93,7 +90,7 @@ impl Chain {
         self.work_of(header)
     }
 
-    /// A header with what it has to meet.
+    /// Wraps a header in a template with the difficulty that it must meet.
     pub fn work_of(&self, header: BlockHeader) -> Work {
         Work {
             difficulty: self.difficulty_on(&header.tips),
@@ -103,13 +100,13 @@ impl Chain {
         }
     }
 
-    /// Height of a block on these tips.
+    /// Returns the height of a block built on `tips`.
     pub(super) fn height_on(&self, tips: &[Hash]) -> u64 {
         let highest = tips.iter().map(|tip| self.height_of(tip)).max();
         highest.map_or(0, |height| height + 1)
     }
 
-    /// Difficulty of a block on these tips.
+    /// Returns the difficulty of a block built on `tips`.
     #[must_use]
     pub fn difficulty_on(&self, tips: &[Hash]) -> u128 {
         match self.rules.difficulty {
@@ -120,13 +117,12 @@ impl Chain {
         }
     }
 
-    /// Difficulty of the next block.
     #[must_use]
     pub fn next_difficulty(&self) -> u128 {
         self.difficulty_on(&self.mergeable_tips())
     }
 
-    /// Milliseconds per block over the last blocks of the order.
+    /// Returns the average block time over the most recent ordered blocks.
     #[must_use]
     pub fn average_block_time_ms(&self) -> u64 {
         let count = self.topoheight().min(50);
@@ -140,7 +136,6 @@ impl Chain {
         elapsed_ms.checked_div(count).unwrap_or(0)
     }
 
-    /// The newest timestamp among blocks.
     pub(super) fn newest_timestamp_ms(&self, hashes: &[Hash]) -> u64 {
         hashes
             .iter()
@@ -150,7 +145,7 @@ impl Chain {
             .unwrap_or(0)
     }
 
-    /// The best tip and up to two others near it.
+    /// Returns the best tip and up to two others that are close enough to merge.
     pub(super) fn mergeable_tips(&self) -> Vec<Hash> {
         let mut tips = self.usable_tips();
         let Some(best) = tips.first().and_then(|tip| self.blocks.get(tip)) else {
@@ -175,7 +170,8 @@ impl Chain {
         let per_kib_atomic = self.next_base_fee_atomic();
         for waiting in self.mempool.iter() {
             let draft = &waiting.transaction.draft;
-            // Left out when blocks are full, and so are those that follow it.
+            // Skip a transaction that cannot pay the base fee. This also excludes the account's
+            // later nonces.
             if self.minimum_fee_atomic(&waiting.transaction, per_kib_atomic)
                 > draft.fee_limit_atomic
             {
@@ -224,7 +220,7 @@ impl Chain {
     }
 }
 
-/// Whether a tip's difficulty is near enough to the best one's to be merged with it.
+/// Returns whether a tip's difficulty is close enough to the best tip's for the two to be merged.
 pub(super) fn is_near(difficulty: u128, best: u128) -> bool {
     difficulty.saturating_mul(100) > best.saturating_mul(TIP_DIFFICULTY_PERCENT)
 }

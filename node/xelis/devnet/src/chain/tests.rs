@@ -23,7 +23,7 @@ fn produce(chain: &mut Chain, count: u64, miner: u8) -> Vec<Hash> {
     chain.produce(production).unwrap()
 }
 
-/// Places, rewards, nonces and balances must be the same as if every block were placed afresh.
+/// Asserts that order, rewards, nonces and balances match a fresh execution of all blocks.
 fn assert_consistent(chain: &Chain) {
     let again = Chain::restore(chain.rules.clone(), 9, &chain.save()).unwrap();
     assert_eq!(again.stable_topoheight(), chain.stable_topoheight());
@@ -235,7 +235,7 @@ fn rewind_unexecutes_and_the_same_bytes_execute_again() {
 fn retarget_moves_toward_the_block_time() {
     let mut chain = chain(24);
     chain.rules.difficulty = DifficultyRule::Retarget { start: 1_000, minimum: 100 };
-    // The clock of these tests makes far more than five seconds pass per block.
+    // The test clock advances by far more than five seconds per block.
     produce(&mut chain, 60, 1);
     assert_eq!(chain.next_difficulty(), 100);
     chain.rules.block_time_ms = 3_600_000;

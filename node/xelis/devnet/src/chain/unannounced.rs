@@ -1,7 +1,7 @@
-//! Transactions that only one daemon has in its mempool.
+//! Transactions that are in only one daemon's mempool.
 //!
-//! The official daemon returns a transaction that a reorganization has undone to its own mempool, and
-//! does not announce it. If no peer ever had it, only that daemon's templates carry it.
+//! When a reorganization reverts a transaction, the official daemon returns it to its own mempool
+//! without announcing it. If no peer ever had it, only that daemon's templates include it.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::transaction::Transaction;
 pub struct Unannounced(Vec<Waiting>);
 
 impl Chain {
-    /// Every executed transaction.
+    /// Returns all executed transactions.
     #[must_use]
     pub fn executed(&self) -> Vec<Arc<Transaction>> {
         let hashes = self.executed_in.keys();
@@ -21,7 +21,8 @@ impl Chain {
         known.cloned().collect()
     }
 
-    /// Keeps the transactions that a daemon had executed on its own branch, and this chain has not.
+    /// Adds to `unannounced` the transactions that a daemon executed on its own branch and this
+    /// chain did not.
     pub fn keep_undone(&self, executed: Vec<Arc<Transaction>>, unannounced: &mut Unannounced) {
         let first_seen_s = self.now_ms() / 1_000;
         let returned = executed
@@ -31,7 +32,7 @@ impl Chain {
         unannounced.0.extend(returned);
     }
 
-    /// Runs an action on the chain as the daemon that holds `unannounced` sees it.
+    /// Runs `action` with `unannounced` temporarily added to the mempool.
     pub fn with_unannounced<T>(
         &mut self,
         unannounced: &mut Unannounced,
@@ -48,7 +49,8 @@ impl Chain {
         result
     }
 
-    /// Whether its nonce is neither used nor claimed by a transaction that the network has.
+    /// Returns whether the transaction's nonce is neither used nor claimed by a transaction in the
+    /// shared mempool.
     pub(super) fn has_free_nonce(&self, transaction: &Transaction) -> bool {
         let draft = &transaction.draft;
         draft.nonce >= self.accounts.next_nonce(&draft.source)

@@ -1,4 +1,4 @@
-//! Conditions under which a pool works: how daemons speak, whom they know, and what is on the chain.
+//! Control calls that set network conditions: daemon dialects, peers and chain traffic.
 
 use raftpool_chain::Hash;
 
@@ -12,19 +12,14 @@ use crate::{
 };
 
 impl Control {
-    /// Gives a daemon so many peers. Without any it is cut off from all others, and does not know.
-    ///
-    /// # Errors
-    /// As [`Control::set_synced`].
+    /// Sets a daemon's peer count. With zero peers it is partitioned, but cannot detect that it is
+    /// behind.
     pub async fn set_peers(&self, daemon: usize, count: u64) -> Result<(), ControlError> {
         self.daemon(daemon)?.service.set_peers(count);
         self.set_synced(daemon, count > 0).await
     }
 
-    /// Changes how one daemon words its answers, or all daemons and wallets.
-    ///
-    /// # Errors
-    /// When there is no such daemon.
+    /// Sets the response dialect of one daemon, or of all daemons and wallets.
     pub fn set_dialect(&self, daemon: Option<usize>, dialect: Dialect) -> Result<(), ControlError> {
         if let Some(index) = daemon {
             self.daemon(index)?.service.set_dialect(dialect);
@@ -39,14 +34,16 @@ impl Control {
         Ok(())
     }
 
-    /// Keeps the events of so many changes from everybody who has subscribed, as a daemon does
-    /// whose clients are slow.
+    /// Drops the events of the next `changes` chain changes for all subscribers, as a daemon does
+    /// with slow clients.
     pub fn lose_events(&self, changes: u64) {
         self.network.shared.lose_events(changes);
     }
 
-    /// Fills blocks with other people's transactions, which moves the base fee: the next block with
-    /// `once_bytes`, and every block with a random number of bytes up to `random_bytes_max`.
+    /// Fills blocks with third-party traffic, which moves the base fee.
+    ///
+    /// The next block gets `once_bytes`, and every block gets a random number of bytes up to
+    /// `random_bytes_max`.
     pub fn set_traffic(&self, once_bytes: u64, random_bytes_max: u64) {
         self.chain(|chain| {
             chain.traffic.once_bytes = once_bytes;
@@ -54,8 +51,8 @@ impl Control {
         });
     }
 
-    /// Sets the lowest base fee per KiB, whatever the size of blocks. A transaction that neither pays
-    /// nor allows the base fee stays in the mempool.
+    /// Sets the minimum base fee per KiB, regardless of block size. A transaction whose fee and fee
+    /// limit are both below the base fee stays in the mempool.
     pub fn ask_fee(&self, per_kib_atomic: u64) {
         let per_kib_atomic = per_kib_atomic.max(FEE_PER_KIB_ATOMIC);
         self.chain(|chain| {
@@ -64,19 +61,13 @@ impl Control {
         });
     }
 
-    /// Lets the foreign miner call a contract that uses so much gas: it waits for the next block,
-    /// whose miner gets 70 % of it.
-    ///
-    /// # Errors
-    /// When the foreign miner cannot pay.
+    /// Submits a contract call from the foreign miner that uses `gas_atomic`. The next block
+    /// executes it, and its miner receives 70% of the gas.
     pub fn call_contract(&self, gas_atomic: u64) -> Result<Hash, ControlError> {
         self.send(Purpose::ContractCall, wallet_key("contract"), gas_atomic)
     }
 
-    /// Lets the foreign miner send the wallet a blob, which waits for the next block.
-    ///
-    /// # Errors
-    /// When the foreign miner cannot pay the fee.
+    /// Submits a blob from the foreign miner to the wallet. The next block executes it.
     pub fn send_blob(&self) -> Result<Hash, ControlError> {
         let wallet = wallet_key(&self.network.config.wallet_seed);
         self.send(Purpose::Blob, wallet, 0)

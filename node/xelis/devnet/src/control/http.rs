@@ -1,4 +1,5 @@
-//! The control interface over HTTP: `POST /control/<call>` with a JSON object, `GET /control/state`.
+//! The control interface over HTTP: `POST /control/<call>` with a JSON object, and `GET
+//! /control/state`.
 //!
 //! | call | parameters |
 //! |---|---|
@@ -39,7 +40,7 @@ use serde_json::{Value, json};
 use super::{Control, ControlError, NetworkState};
 use crate::{dialect::Dialect, faults::Fault};
 
-/// A control call that is refused, with the status it is answered with.
+/// A rejected control call. It is reported with status 400.
 #[derive(Debug, thiserror::Error)]
 enum CallError {
     #[error("unknown control method `{0}`")]
@@ -166,7 +167,6 @@ fn one() -> u64 {
     1
 }
 
-/// The routes of the control listener.
 pub(crate) fn router(control: Control) -> Router {
     Router::new()
         .route("/control/state", get(state))
@@ -229,7 +229,7 @@ async fn carry_out(control: &Control, call: &str, body: &[u8]) -> Result<Value, 
     }
 }
 
-/// Calls about how the network is.
+/// Handles the calls that set network conditions.
 async fn change(control: &Control, call: &str, body: &[u8]) -> Result<Value, CallError> {
     match call {
         "dialect" => {
@@ -300,7 +300,7 @@ async fn switch(control: &Control, call: &str, body: &[u8]) -> Result<Value, Cal
     Ok(json!({}))
 }
 
-/// Parameters of a call; an empty body means an empty object.
+/// Parses a call's parameters, treating an empty body as an empty object.
 fn read<T: DeserializeOwned>(body: &[u8]) -> Result<T, CallError> {
     let body = if body.is_empty() { b"{}" } else { body };
     serde_json::from_slice(body).map_err(CallError::Params)

@@ -1,4 +1,4 @@
-//! Methods about addresses, nonces and balances.
+//! RPC methods for addresses, nonces and balances.
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -96,7 +96,7 @@ fn mempool_cache(chain: &Chain, key: &[u8; 32]) -> Result<Value, RpcError> {
         .of_account(key)
         .ok_or_else(|| RpcError::unspecified("Account not found while retrieving mempool cache"))?;
     let left = chain.available_atomic(key);
-    // The real one is an encrypted number; nobody can read that either.
+    // The real balance is encrypted, so any opaque bytes will do.
     let sealed = |part: &str| *blake3::hash(format!("{part} {left}").as_bytes()).as_bytes();
     Ok(json!({
         "balances": { NATIVE_ASSET: { "commitment": sealed("commitment"), "handle": sealed("handle") } },

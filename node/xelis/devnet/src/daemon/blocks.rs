@@ -1,4 +1,4 @@
-//! Methods that show blocks.
+//! RPC methods that return blocks.
 
 use raftpool_chain::Hash;
 use serde::Deserialize;
@@ -10,9 +10,9 @@ use crate::{
     rpc::{Params, RpcError, read_hash},
 };
 
-/// Most blocks of a range.
+/// Maximum length of a block range.
 const RANGE_LIMIT: u64 = 20;
-/// Most hashes of an order.
+/// Maximum number of hashes returned by `get_dag_order`.
 const ORDER_LIMIT: u64 = 64;
 
 #[derive(Deserialize, Default)]

@@ -1,4 +1,4 @@
-//! The daemon's getwork WebSocket, which the official miner speaks.
+//! The daemon's getwork WebSocket, which the official miner uses.
 
 use std::{sync::Arc, time::Duration};
 
@@ -18,9 +18,9 @@ use tokio::time::Instant;
 use super::Daemon;
 use crate::rpc::{RpcError, Service};
 
-/// Longest name of a worker, in characters.
+/// Maximum length of a worker name, in characters.
 const WORKER_LIMIT: usize = 32;
-/// Jobs the daemon remembers.
+/// Maximum number of cached jobs.
 const JOB_LIMIT: usize = 128;
 
 #[derive(Deserialize)]
@@ -29,7 +29,7 @@ struct Submission {
     miner_work: String,
 }
 
-/// Opens a connection, or says why not.
+/// Validates the address and worker name, and upgrades the connection.
 pub(super) async fn connect(
     State(daemon): State<Arc<Daemon>>,
     Path((address, worker)): Path<(String, String)>,
@@ -93,7 +93,7 @@ impl Session {
         }
     }
 
-    /// Answers a submission; anything else gets no answer.
+    /// Responds to a submission. Other messages are ignored.
     async fn answer(&mut self, text: &str) -> Option<()> {
         let Ok(submission) = serde_json::from_str::<Submission>(text) else {
             return Some(());

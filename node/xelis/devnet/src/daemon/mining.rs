@@ -1,4 +1,4 @@
-//! Methods for miners: templates, works, submitted blocks.
+//! RPC methods for mining: templates, miner work and block submission.
 
 use raftpool_chain::{BlockHeader, MinerWork};
 use serde::Deserialize;

@@ -13,10 +13,9 @@ use axum::{
 use super::{Daemon, getwork, subscriptions};
 use crate::{net::Connection, rpc::answer_http};
 
-/// Largest body of a request, in bytes.
+/// Maximum size of a request body.
 const BODY_LIMIT_BYTES: usize = 256 * 1_024;
 
-/// Everything one daemon serves.
 pub(crate) fn router(daemon: Arc<Daemon>) -> Router {
     Router::new()
         .route("/json_rpc", get(follow).post(answer))

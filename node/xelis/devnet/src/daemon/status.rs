@@ -1,4 +1,4 @@
-//! Methods about the chain as a whole and about the daemon itself.
+//! RPC methods for the status of the chain and the daemon.
 
 use serde_json::{Value, json};
 
@@ -44,8 +44,8 @@ impl Daemon {
         let Some(peers) = self.peers() else {
             return Err(RpcError::invalid_params("P2p engine is not running"));
         };
-        // The own chain is locked here, so the shared one may only be looked at when it is another.
-        // Whether the daemon is synced may have changed since it was locked.
+        // The daemon's chain is locked here, so the shared chain may be locked only if it is a
+        // different one. The daemon's sync state may have changed since the lock was taken.
         let best_topoheight = if peers == 0 {
             0
         } else if self.shared.holds(chain) {
@@ -53,7 +53,7 @@ impl Daemon {
         } else {
             self.shared.with(|chain| chain.topoheight()).max(our_topoheight)
         };
-        // The daemon counts itself in, and is the only one when it has no peers.
+        // The median includes the daemon itself, which is the only sample if it has no peers.
         let median_topoheight = best_topoheight.max(our_topoheight);
         Ok(json!({
             "best_topoheight": best_topoheight,

@@ -1,4 +1,4 @@
-//! The daemon's WebSocket: the same methods as over HTTP, and events.
+//! The daemon's WebSocket, which serves the same methods as HTTP, plus event subscriptions.
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
@@ -19,7 +19,7 @@ struct SubscribeParams {
     notify: String,
 }
 
-/// Events a connection wants, each with the id its notifications carry.
+/// A connection's subscribed events, each with the ID that its notifications carry.
 #[derive(Default)]
 struct Subscriptions {
     ids: HashMap<String, Value>,

@@ -1,4 +1,4 @@
-//! Methods about transactions, waiting and executed.
+//! RPC methods for pending and executed transactions.
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -10,7 +10,7 @@ use crate::{
     transaction::Transaction,
 };
 
-/// Most transactions asked for at once.
+/// Maximum number of transactions per request.
 const LIST_LIMIT: usize = 20;
 
 #[derive(Deserialize)]

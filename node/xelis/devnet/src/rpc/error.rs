@@ -1,4 +1,4 @@
-//! Errors as they go over the wire.
+//! JSON-RPC errors in wire format.
 
 use std::fmt;
 
@@ -9,12 +9,12 @@ use crate::{
     dialect::Dialect,
 };
 
-/// The number of every error of the chain and the wallet.
+/// The error code of all chain and wallet errors.
 pub(crate) const DOMAIN: i64 = -32_004;
-/// The kind of an error whose own one got lost behind an explanation.
+/// The kind of an error that lost its own kind by being wrapped in a context message.
 pub(crate) const UNSPECIFIED: &str = "UNSPECIFIED";
 
-/// An error answer.
+/// An error response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RpcError {
     pub(crate) code: i64,
@@ -27,7 +27,7 @@ impl RpcError {
         Self { code, kind: kind.to_owned(), message: message.into() }
     }
 
-    /// The body is no request at all.
+    /// The body is not a valid request.
     pub(crate) fn body() -> Self {
         Self::new(-32_700, "BODY_ERROR", "Invalid body in request")
     }
@@ -57,17 +57,18 @@ impl RpcError {
         Self::new(-32_602, "INVALID_PARAMS", format!("Invalid params: {reason}"))
     }
 
-    /// Something went wrong inside: the official daemon and wallet say so like any refusal.
+    /// Creates an internal error. The official daemon and wallet report these like any other
+    /// rejection.
     pub(crate) fn internal(reason: impl fmt::Display) -> Self {
         Self::unspecified(format!("Internal error: {reason}"))
     }
 
-    /// An error of the chain or the wallet with its own name.
+    /// Creates a chain or wallet error with a specific kind.
     pub(crate) fn named(kind: &str, message: impl fmt::Display) -> Self {
         Self::new(DOMAIN, kind, message.to_string())
     }
 
-    /// An error of the chain whose name the daemon hides behind an explanation.
+    /// Creates a chain error whose kind is hidden by a context message.
     pub(crate) fn unspecified(message: impl fmt::Display) -> Self {
         Self::named(UNSPECIFIED, message)
     }
@@ -76,7 +77,7 @@ impl RpcError {
         Self::named("NOT_FOUND_ON_DISK", "Data not found on disk: load data")
     }
 
-    /// The whole answer, in the words of a dialect.
+    /// Returns the complete response, worded for `dialect`.
     pub(crate) fn into_json(self, id: &Value, dialect: Dialect) -> Value {
         let Self { code, kind, message } = dialect.word(self);
         json!({

@@ -1,4 +1,4 @@
-//! Answers over HTTP.
+//! JSON-RPC over HTTP.
 
 use axum::{
     http::{StatusCode, header},
@@ -8,7 +8,7 @@ use axum::{
 use super::{Outcome, Service, process};
 use crate::net::Connection;
 
-/// Carries out the request in an HTTP body.
+/// Executes the request in an HTTP body.
 pub(crate) async fn answer_http<S: Service>(
     service: &S,
     connection: &Connection,

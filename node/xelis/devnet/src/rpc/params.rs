@@ -6,12 +6,12 @@ use serde_json::Value;
 
 use super::RpcError;
 
-/// The `params` of a request; `Null` when there are none.
+/// The `params` of a request, or `Null` if it has none.
 #[derive(Debug, Clone)]
 pub(crate) struct Params(pub(crate) Value);
 
 impl Params {
-    /// For methods without parameters: absent, `null` and `[]` are fine, `{}` is not.
+    /// Checks that there are no parameters. Accepts a missing value, `null` and `[]`, but not `{}`.
     pub(crate) fn none(&self) -> Result<(), RpcError> {
         match &self.0 {
             Value::Null => Ok(()),
@@ -20,18 +20,18 @@ impl Params {
         }
     }
 
-    /// For methods with parameters.
+    /// Deserializes required parameters.
     pub(crate) fn read<T: DeserializeOwned>(&self) -> Result<T, RpcError> {
         T::deserialize(&self.0).map_err(RpcError::invalid_params)
     }
 
-    /// For methods all of whose parameters are optional.
+    /// Deserializes parameters that are all optional.
     pub(crate) fn read_or_default<T: DeserializeOwned + Default>(&self) -> Result<T, RpcError> {
         if self.0.is_null() { Ok(T::default()) } else { self.read() }
     }
 }
 
-/// The key of an address of this network.
+/// Parses an address on `network` and returns its public key.
 pub(crate) fn read_address(text: &str, network: Network) -> Result<[u8; 32], RpcError> {
     match Address::parse(text, network) {
         Ok(address) => Ok(*address.public_key()),
@@ -42,7 +42,7 @@ pub(crate) fn read_address(text: &str, network: Network) -> Result<[u8; 32], Rpc
     }
 }
 
-/// A hash in hex.
+/// Parses a hex-encoded hash.
 pub(crate) fn read_hash(text: &str) -> Result<Hash, RpcError> {
     if text.len() != 64 {
         return Err(RpcError::invalid_params("Invalid hex length"));
@@ -50,7 +50,6 @@ pub(crate) fn read_hash(text: &str) -> Result<Hash, RpcError> {
     text.parse().map_err(|_| RpcError::invalid_params("Invalid hex"))
 }
 
-/// Bytes in hex.
 pub(crate) fn read_hex(text: &str) -> Result<Vec<u8>, RpcError> {
     hex::decode(text).map_err(|_| RpcError::invalid_params("Invalid hex"))
 }

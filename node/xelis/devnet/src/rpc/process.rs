@@ -1,27 +1,27 @@
-//! From the bytes of a request to the value of an answer, faults included.
+//! Parses and executes requests, applying any injected faults.
 
 use serde_json::{Value, json};
 
 use super::{Params, RpcError, Service};
 use crate::{dialect::Dialect, faults::FaultKind};
 
-/// Most calls in one batch.
+/// Maximum number of calls in a batch.
 const BATCH_LIMIT: usize = 20;
 
-/// What becomes of a request.
+/// The outcome of a request.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Outcome {
-    /// An answer; empty for calls without id.
+    /// Send a response. It is `None` for calls without an ID.
     Answer(Option<Value>),
-    /// The connection breaks.
+    /// Close the connection.
     Broken,
-    /// No answer ever.
+    /// Never respond.
     Silent,
-    /// HTTP status 500.
+    /// Respond with HTTP status 500.
     Http500,
 }
 
-/// What becomes of one call.
+/// The result of one call, or the outcome that a fault substitutes for it.
 type Reply = Result<Result<Value, RpcError>, Outcome>;
 
 /// A well-formed call.
@@ -32,7 +32,7 @@ pub(crate) struct Request {
     pub(crate) params: Params,
 }
 
-/// Carries out a request or a batch of them.
+/// Executes a request or a batch of requests.
 pub(crate) async fn process<S: Service>(service: &S, body: &[u8]) -> Outcome {
     let refuse =
         |error: RpcError| Outcome::Answer(Some(error.into_json(&Value::Null, service.dialect())));
@@ -58,7 +58,7 @@ pub(crate) async fn process<S: Service>(service: &S, body: &[u8]) -> Outcome {
     Outcome::Answer(Some(Value::Array(answers)))
 }
 
-/// Checks the shape of a request; an error comes with the id to answer it with.
+/// Validates the structure of a request. An error includes the ID to use in the response.
 pub(crate) fn read_request(request: Value) -> Result<Request, (Value, RpcError)> {
     let broken = || (Value::Null, RpcError::body());
     let Value::Object(mut fields) = request else {
@@ -88,7 +88,7 @@ async fn process_one<S: Service>(service: &S, request: Value) -> Result<Option<V
     Ok(wrap(&request.id, result, service.dialect()))
 }
 
-/// The answer to a call; none when it had no id.
+/// Builds the response to a call, or returns `None` if the call had no ID.
 pub(crate) fn wrap(id: &Value, result: Result<Value, RpcError>, dialect: Dialect) -> Option<Value> {
     if id.is_null() {
         return None;
@@ -99,7 +99,7 @@ pub(crate) fn wrap(id: &Value, result: Result<Value, RpcError>, dialect: Dialect
     })
 }
 
-/// Carries out a call, suffering the fault that was ordered for it.
+/// Executes a call, applying the matching injected fault if there is one.
 async fn call_with_faults<S: Service>(service: &S, method: &str, params: Params) -> Reply {
     if service.drops_connection(method, &params) {
         return Err(Outcome::Broken);
@@ -125,7 +125,7 @@ async fn call_with_faults<S: Service>(service: &S, method: &str, params: Params)
         FaultKind::TimeOutBeforeDoing => Err(Outcome::Silent),
         FaultKind::Http500 => Err(Outcome::Http500),
         FaultKind::AnswerLostAfterDoing | FaultKind::TimeOutAfterDoing => {
-            // The result is what gets lost.
+            // Execute the call, but discard its result.
             drop(service.call(method, params).await);
             let is_silent = fault.kind == FaultKind::TimeOutAfterDoing;
             Err(if is_silent { Outcome::Silent } else { Outcome::Broken })

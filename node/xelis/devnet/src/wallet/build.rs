@@ -99,12 +99,13 @@ impl Wallet {
             return Err(RpcError::named("ENCRYPTED_EXTRA_DATA_TOO_LARGE", message));
         }
         if !self.is_online() {
-            // It asks its daemon for the stable block, and hides what became of that.
+            // The official wallet queries its daemon for the stable block and hides the cause of
+            // the failure.
             return Err(RpcError::unspecified("Connection to the daemon is lost"));
         }
         let transaction = self.with_chain(|chain| self.build(chain, &params, payments))?;
         if params.broadcast {
-            // A failed broadcast is undone in the wallet's memory, whatever the daemon did.
+            // A failed broadcast clears the wallet's cache, regardless of what the daemon did.
             let sent = self.with_chain(|chain| chain.submit_transaction(transaction.clone()));
             sent.inspect_err(|_| self.clear_cache())?;
         }
@@ -169,8 +170,8 @@ impl Wallet {
         Ok(Transaction::build(draft, chain.random()))
     }
 
-    /// Balance of the reference, less what was spent since. The official wallet never looks at the
-    /// mempool.
+    /// Returns the balance at the reference block, reduced by later spends. The official wallet
+    /// ignores the mempool.
     fn stable_balance(&self, chain: &Chain) -> u64 {
         let accounts = chain.accounts();
         let stable = accounts.balance_at(&self.key, chain.stable_topoheight());
@@ -209,7 +210,7 @@ impl Wallet {
     }
 }
 
-/// An address of any network, and whether it is of this one.
+/// Parses an address on any network, and returns whether it belongs to `network`.
 fn read_any_address(text: &str, network: Network) -> Result<(Address, bool), RpcError> {
     match Address::parse_payee(text, network) {
         Ok(address) => Ok((address, true)),
@@ -235,7 +236,7 @@ fn fee_atomic(
         FeeParams::Fixed(fee_atomic) => return *fee_atomic,
         FeeParams::Extra(extra) => extra,
     };
-    // An account that exists only above the stable height may vanish again.
+    // An account that exists only above the stable height may still be rolled back.
     let stable = chain.stable_topoheight();
     let new_accounts = chain.accounts().count_new(payments, stable);
     let size = fees::transaction_bytes(payments.len()) + extra_data_bytes(payments);

@@ -1,4 +1,4 @@
-//! What the wallet remembers of the chain: its coinbases and its payments.
+//! The wallet's history of coinbases and payments.
 
 use raftpool_chain::Hash;
 use serde::Deserialize;
@@ -44,7 +44,7 @@ struct ByHash {
     hash: String,
 }
 
-/// One entry of the history: what a block paid, or what a transaction in it did.
+/// A history entry: a block reward or a transaction.
 enum Entry<'a> {
     Coinbase,
     Outgoing(&'a Transaction),
@@ -52,7 +52,7 @@ enum Entry<'a> {
     Blob(&'a Transaction),
 }
 
-/// An entry with its place.
+/// An entry with its block and topoheight.
 struct Recorded<'a> {
     placed: &'a Placed,
     topoheight: u64,
@@ -71,7 +71,7 @@ impl ListParams {
 }
 
 impl Wallet {
-    /// Entries, the newest first. `skip` counts what is there, `limit` what is wanted of the rest.
+    /// Lists entries, newest first. `skip` applies before filtering by kind, and `limit` after it.
     pub(super) fn list_transactions(&self, params: Params) -> Result<Value, RpcError> {
         let wanted: ListParams = params.read_or_default()?;
         Ok(self.with_chain(|chain| {
@@ -121,7 +121,7 @@ impl Wallet {
         shown.into_iter().find(|entry| entry["hash"] == hash)
     }
 
-    /// Everything about this wallet at one place of the order, the newest first.
+    /// Returns the wallet's entries at `topoheight`, newest first.
     fn recorded<'a>(&self, chain: &'a Chain, topoheight: u64) -> Vec<Recorded<'a>> {
         let Some(placed) = chain.placed(topoheight) else {
             return Vec::new();
@@ -193,7 +193,7 @@ impl Wallet {
         })
     }
 
-    /// The history has the plain address, and the decrypted data beside it.
+    /// The history lists the plain address, with the decrypted data in a separate field.
     fn extra_data(&self, payment: &Payment) -> Option<Value> {
         let data = payment.payee(self.network)?.data_json()?;
         Some(json!({ "data": data, "flag": "private", "shared_key": hex::encode([0; 32]) }))

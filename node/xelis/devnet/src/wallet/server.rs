@@ -15,10 +15,9 @@ use base64::{Engine, engine::general_purpose::STANDARD};
 use super::Wallet;
 use crate::{net::Connection, rpc::answer_http};
 
-/// Largest body of a request, in bytes.
+/// Maximum size of a request body.
 const BODY_LIMIT_BYTES: usize = 256 * 1_024;
 
-/// Everything one wallet serves.
 pub(crate) fn router(wallet: Arc<Wallet>) -> Router {
     Router::new()
         .route("/json_rpc", post(answer))

@@ -1,13 +1,13 @@
-//! Chance that is the same again for the same seed, and costs a few bytes for each miner.
+//! A seeded random number generator that needs only a few bytes per miner.
 
 use std::time::Duration;
 
-/// SplitMix64: good enough to spread arrivals, no good for secrets.
+/// Good enough to randomize arrivals, but not cryptographically secure.
 #[derive(Debug, Clone)]
 pub(super) struct Chance(u64);
 
 impl Chance {
-    /// One of many streams of a seed.
+    /// Creates the generator for one of a seed's streams.
     pub(super) fn new(seed: u64, stream: u64) -> Self {
         let mut mixed = Self(seed);
         let seed = mixed.draw() ^ stream.wrapping_mul(0xd134_2543_de82_ef95);
@@ -22,12 +22,13 @@ impl Chance {
         z ^ (z >> 31)
     }
 
-    /// From 0 up to, and without, 1.
+    /// Returns a value in `[0, 1)`.
     pub(super) fn part(&mut self) -> f64 {
         (self.draw() >> 11) as f64 / (1_u64 << 53) as f64
     }
 
-    /// Time to the next arrival of a Poisson process of so many a second, at most a day.
+    /// Returns the time to the next arrival of a Poisson process with the given rate, capped at one
+    /// day.
     pub(super) fn gap(&mut self, per_second: f64) -> Duration {
         let seconds = -(1.0 - self.part()).ln() / per_second;
         Duration::from_secs_f64(seconds.clamp(0.0, 86_400.0))

@@ -1,58 +1,60 @@
-//! What a load is made of, checked before the first connection.
+//! Load test configuration, validated before the first connection.
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::tls::LoadTls;
 
-/// Just beyond the three heights that pools of this program pay late work for, if every height
-/// brings one job; where there are more jobs than heights such a share may still count.
+/// Default age of a stale share's job. With one job per height, it is just beyond the three heights
+/// for which Raftpool pays late work. With more jobs than heights, such a share may still be
+/// credited.
 pub const STALE_AGE_JOBS: u64 = 5;
 
-/// Most emulated miners of one process.
+/// Maximum number of emulated miners per process.
 const CONNECTIONS_MAX: usize = 200_000;
-/// Most source addresses; each lies in a network of its own.
+/// Maximum number of source addresses. Each is in its own subnet.
 const SOURCE_ADDRESSES_MAX: usize = 10_000;
-/// Miners of one source address when their number is not given: an address has about 28,000 ports.
+/// Miners per source address if the number of addresses is not configured. An address has about
+/// 28,000 ports.
 const CONNECTIONS_PER_SOURCE: usize = 20_000;
 
-/// What the emulated miners speak.
+/// The protocol used by the emulated miners.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LoadProtocol {
     /// JSON lines over TCP.
     Stratum,
-    /// The daemon's WebSocket, as the official miner does. Its answers do not say which share they
-    /// are for, so each miner has one share without an answer at a time.
+    /// The daemon's WebSocket protocol, as used by the official miner. Responses do not identify
+    /// their share, so each miner has at most one share in flight.
     Getwork,
 }
 
-/// How shares come.
+/// The rate at which shares are submitted.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Rate {
-    /// Not at all: the miners connect and listen.
+    /// No shares. The miners only connect and receive jobs.
     Idle,
-    /// So many a second, of all miners together, at random times (a Poisson process) that do not
-    /// depend on how fast the pool answers.
+    /// Total shares per second across all miners, sent as a Poisson process that is independent of
+    /// the pool's response time.
     PerSecond(f64),
-    /// As real miners of about so many hashes a second would send them, at whatever difficulty the pool
-    /// gives. Their speeds lie between a third of it and three times as much.
+    /// The rate of real miners with about this many hashes per second, at the difficulty that the
+    /// pool assigns. Individual hashrates range from a third to three times this value.
     Hashrate(f64),
-    /// As fast as the pool answers: every miner always has as many shares without an answer as it
-    /// may. Measures the most the pool can do; its latencies say little.
+    /// Every miner always has the maximum number of shares in flight. This measures the pool's peak
+    /// throughput, but the latencies mean little.
     Saturate,
 }
 
-/// Which part of the shares is bad, in percent. The rest is valid.
+/// Percentages of invalid shares by kind. The remainder is valid.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
 pub struct Mix {
-    /// For jobs that are too old.
+    /// Shares for expired jobs.
     pub stale: f64,
-    /// Sent a second time.
+    /// Resubmitted shares.
     pub duplicate: f64,
-    /// Below the difficulty. So many percent of the miners ask for a difficulty that no share of
-    /// theirs meets, since at difficulty 1 every share is good.
+    /// Shares below the difficulty. Every share is valid at difficulty 1, so this percentage of the
+    /// miners requests a difficulty that none of their shares meets.
     pub low: f64,
-    /// With a nonce or a job that is none.
+    /// Shares with a malformed nonce or job.
     pub malformed: f64,
 }
 
@@ -62,92 +64,83 @@ impl Mix {
     }
 }
 
-/// A load.
+/// Configuration of a load test.
 #[derive(Debug, Clone)]
 pub struct LoadConfig {
-    /// Nodes of the pool. Miners spread over them evenly, and one that loses its node goes to the
-    /// next.
+    /// The pool's nodes. Miners are spread evenly over them and fail over to the next one.
     pub pools: Vec<SocketAddr>,
-    /// Says that every pool that is not on this machine belongs to whoever started this.
+    /// Confirms that the user operates every listed pool that is not on this machine.
     pub is_own_pool: bool,
-    /// What the miners speak.
     pub protocol: LoadProtocol,
-    /// How they encrypt, if they do.
+    /// TLS settings, or `None` for plaintext.
     pub tls: Option<LoadTls>,
-    /// Addresses that earn, taken in turn; at least one.
+    /// Payout addresses, assigned round-robin. At least one is required.
     pub addresses: Vec<String>,
-    /// How many names the workers of one address have, taken in turn.
+    /// Number of worker names per address, assigned round-robin.
     pub workers: usize,
-    /// What every miner sends as its password, before the difficulty it asks for.
+    /// Password sent by every miner, followed by the requested difficulty.
     pub password: String,
-    /// Difficulty to ask for; 0 asks for none.
+    /// Difficulty to request, or 0 to request none.
     pub difficulty: u64,
-    /// Difficulty that miners ask for whose shares shall be too low.
+    /// Difficulty requested by the miners that send low-difficulty shares.
     pub low_difficulty: u64,
-    /// Emulated miners.
+    /// Number of emulated miners.
     pub connections: usize,
-    /// Connects a second; as fast as [`LoadConfig::connecting_max`] lets them if absent.
+    /// Connection rate. With `None`, only [`LoadConfig::connecting_max`] limits it.
     pub connects_per_second: Option<f64>,
-    /// Connections that are being made at a time, without a rate.
+    /// Maximum number of concurrent connection attempts if no rate is set.
     pub connecting_max: usize,
-    /// How shares come.
     pub rate: Rate,
-    /// Shares of one miner without an answer; one that is due beyond waits, and the waiting counts.
+    /// Maximum number of shares per miner that await a response. Further shares are delayed, and
+    /// the delay counts toward their latency.
     pub in_flight_max: usize,
-    /// Which of them are bad.
     pub mix: Mix,
-    /// How many jobs old a stale share's job is. Until a miner has had as many it names a job that
-    /// never was, which costs a pool no hash.
+    /// Age of a stale share's job, in jobs. Until a miner has received that many, it uses a
+    /// nonexistent job, which the pool rejects without hashing.
     pub stale_age_jobs: u64,
-    /// Mean time after which a miner reconnects by itself.
+    /// Mean time after which a miner reconnects voluntarily.
     pub reconnect_every: Option<Duration>,
-    /// How long shares are sent and jobs awaited, once every miner has tried to connect.
+    /// Length of the measurement, which starts once every miner has tried to connect.
     pub duration: Duration,
-    /// How long a connection may take, with everything up to its first job.
+    /// Timeout for connecting, up to the first job.
     pub connect_timeout: Duration,
-    /// How long answers are awaited at the end.
+    /// How long to wait for outstanding responses at the end.
     pub drain_timeout: Duration,
-    /// Addresses 127.x.y.1 to connect from, each in a network of its own, so that a pool on this
-    /// machine does not take all miners for one; 0 takes what the number of miners needs.
+    /// Number of source addresses (127.x.y.1), each in its own subnet, so that a local pool does
+    /// not treat all miners as one client. With 0, it follows from the number of miners.
     pub source_addresses: usize,
-    /// Name and version of the program, as the pool shows it.
+    /// Program name and version reported to the pool.
     pub agent: String,
-    /// Decides all that is left to chance.
+    /// Seed for all random choices.
     pub seed: u64,
 }
 
-/// Why a load cannot start.
+/// The reason why a load test cannot start.
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
     /// There is no pool, no address or no miner.
     #[error("a load test requires at least one {0}")]
     Missing(&'static str),
-    /// A pool is somewhere else, and nobody said that it may be loaded.
+    /// A pool is not on this machine, and `is_own_pool` is not set.
     #[error("{0} is not on this machine; load testing a pool that you do not operate is an attack")]
     NotLoopback(SocketAddr),
-    /// A number is out of its bounds.
     #[error("{what} must be between {minimum} and {maximum}")]
     OutOfBounds {
-        /// Which one.
         what: &'static str,
-        /// The least it may be.
         minimum: f64,
-        /// The most it may be.
         maximum: f64,
     },
-    /// Bad shares are more than all shares.
     #[error("the percentages of invalid shares total {0}, which exceeds 100")]
     Mix(f64),
-    /// Source addresses make sense on this machine only, and for IPv4.
+    /// Source addresses work only with a local IPv4 pool.
     #[error("source addresses 127.x.y.1 cannot reach {0}")]
     SourceAddresses(SocketAddr),
-    /// TLS cannot be set up.
     #[error("cannot set up TLS")]
     Tls(#[source] tokio_rustls::rustls::Error),
 }
 
 impl LoadConfig {
-    /// An idle load of one miner with the usual settings.
+    /// Creates a configuration for one idle miner with default settings.
     pub fn new(pools: Vec<SocketAddr>, address: String) -> Self {
         Self {
             pools,
@@ -176,10 +169,7 @@ impl LoadConfig {
         }
     }
 
-    /// Checks what the types leave open.
-    ///
-    /// # Errors
-    /// The first thing that cannot work.
+    /// Validates the configuration and returns the first error.
     pub fn check(&self) -> Result<(), LoadError> {
         for (what, is_missing) in [
             ("pool", self.pools.is_empty()),
@@ -234,13 +224,14 @@ impl LoadConfig {
         }
     }
 
-    /// Miners whose shares are too low: the first ones.
+    /// Returns the number of miners that send low-difficulty shares. They are the lowest-numbered
+    /// ones.
     pub(super) fn low_miners(&self) -> usize {
-        // At most 100 percent of a number that fits.
+        // The result is at most `connections`, so the cast cannot overflow.
         (self.connections as f64 * self.mix.low / 100.0).ceil() as usize
     }
 
-    /// How many source addresses are used; 0 leaves it to the system.
+    /// Returns the number of source addresses to use. With 0, the OS chooses the address.
     pub(super) fn sources(&self) -> usize {
         let can_choose = self.pools.iter().all(takes_sources);
         match self.source_addresses {
@@ -252,13 +243,13 @@ impl LoadConfig {
     }
 }
 
-/// Whether source addresses 127.x.y.1 reach a pool.
+/// Returns whether `pool` is reachable from source addresses 127.x.y.1.
 fn takes_sources(pool: &SocketAddr) -> bool {
     pool.ip().is_loopback() && pool.is_ipv4()
 }
 
 fn within(what: &'static str, value: f64, minimum: f64, maximum: f64) -> Result<(), LoadError> {
-    // Written so that what is no number fails too.
+    // This form also rejects NaN.
     if (minimum..=maximum).contains(&value) {
         return Ok(());
     }

@@ -1,23 +1,23 @@
-//! What this process costs itself, so that a report can say whether the pool or the load was slow.
+//! This process's resource usage, which lets a report show whether the pool or the generator was
+//! the bottleneck.
 
 use std::time::Duration;
 
-/// What the system says about this process at one moment; all 0 where it says nothing.
+/// A snapshot of the process's resource usage. Values that the OS does not report are 0.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Cost {
-    /// Time its threads had a core.
+    /// CPU time of all threads.
     pub(super) cpu: Duration,
-    /// Time its threads could have run but had none.
+    /// Time that threads spent runnable but waiting for a core.
     pub(super) waited: Duration,
-    /// Memory it has.
     pub(super) resident_bytes: u64,
 }
 
-/// A page of memory; on machines with larger ones the memory is shown too small.
+/// Assumed page size. Memory is underreported on machines with larger pages.
 const PAGE_BYTES: u64 = 4_096;
 
 impl Cost {
-    /// Asks the system.
+    /// Reads the current usage from `/proc`.
     pub(super) fn now() -> Self {
         let mut cost = Self::default();
         let statm = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The getwork dialect as an emulated miner speaks it: the daemon's WebSocket.
+//! An emulated miner's client for getwork, the daemon's WebSocket protocol.
 
 use std::borrow::Cow;
 
@@ -16,13 +16,13 @@ use super::share::Verdict;
 use super::text::without_numbers;
 use super::wire::{Lost, Wire};
 
-/// Read at a time; a job has about 400 bytes.
+/// Size of the read buffer. A job is about 400 bytes.
 const READ_BYTES: usize = 1_024;
-/// Longest message of a pool.
+/// Maximum size of a message from the pool.
 const MESSAGE_BYTES_MAX: usize = 16 * 1_024;
-/// Digits of a work that are the same for every miner: work hash and timestamp.
+/// Number of leading hex digits of a work that all miners share: the work hash and the timestamp.
 const COMMON_DIGITS: usize = 80;
-/// Digits of a work.
+/// Length of a work in hex digits.
 const WORK_DIGITS: usize = 224;
 
 #[derive(Deserialize)]
@@ -42,13 +42,13 @@ struct NewJob<'a> {
     difficulty: &'a str,
 }
 
-/// A connection.
+/// A getwork connection.
 pub(super) struct Getwork {
     socket: WebSocketStream<Box<dyn Wire>>,
 }
 
 impl Getwork {
-    /// Connects to the miner's path, and waits for the first job.
+    /// Connects to the miner's getwork path and waits for the first job.
     pub(super) async fn open(
         wire: Box<dyn Wire>,
         session: &mut Session,
@@ -70,7 +70,7 @@ impl Getwork {
         Ok(link)
     }
 
-    /// Waits for the pool to say something and takes note of it. May be dropped at any time.
+    /// Receives one message from the pool and applies it to `session`. This method is cancel safe.
     pub(super) async fn hear(&mut self, session: &mut Session) -> Result<(), Lost> {
         let message = match self.socket.next().await {
             None => return Err(Lost::because("the pool closed the connection")),
@@ -87,15 +87,14 @@ impl Getwork {
                     reason.unwrap_or_default()
                 )))
             }
-            // The library answers pings.
+            // The library responds to pings.
             _ => Ok(()),
         }
     }
 
-    /// Sends messages.
     pub(super) async fn send(&mut self, messages: Vec<Vec<u8>>) -> Result<(), Lost> {
         for message in messages {
-            // All of them are made of ASCII.
+            // All messages are ASCII.
             let text = String::from_utf8(message).unwrap_or_default();
             let sent = self.socket.feed(Message::text(text)).await;
             sent.map_err(|error| lost(&error))?;
@@ -146,7 +145,8 @@ fn lost(error: &Error) -> Lost {
         Error::Http(response) => {
             let body = response.body().as_deref().unwrap_or_default();
             let words = String::from_utf8_lossy(body);
-            // The number is the kind of refusal and must not be lost among the others.
+            // The status code identifies the kind of rejection, so it is not masked like other
+            // numbers.
             let status = response.status();
             Lost(format!("HTTP {}: {}", status.as_u16(), without_numbers(&words)))
         }

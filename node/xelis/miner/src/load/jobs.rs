@@ -1,7 +1,7 @@
-//! The jobs of one pool: read once for all miners, and how long each took to the last of them.
+//! A pool's jobs, parsed once for all miners, with their fan-out delays.
 //!
-//! A pool sends the same line to thousands of miners (and in getwork a work of which the beginning
-//! is the same), so whoever gets it first reads it and all others compare bytes.
+//! A pool sends the same line to thousands of miners (in getwork, a work with the same prefix). The
+//! first miner to receive it parses it, and the others only compare bytes.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -12,26 +12,26 @@ use tokio::time::Instant;
 use super::report::{JobReport, Quantiles};
 use super::tally::Times;
 
-/// Jobs kept; older ones are forgotten, also by the report.
+/// Number of cached jobs. Older ones are evicted and omitted from the report.
 const KNOWN_MAX: usize = 256;
-/// How many of the newest are compared with what comes in.
+/// Number of recent jobs that an incoming job is compared with.
 const COMPARED: usize = 8;
 
-/// One job, as the first miner that got it read it.
+/// A job, as parsed by the first miner that received it.
 pub(super) struct Job {
-    /// Counts the jobs of the pool, from 1.
+    /// Sequence number within the pool, starting at 1.
     pub(super) number: u64,
-    /// What was recognized: the line, or the beginning of the work.
+    /// The bytes that identify the job: the line, or the prefix of the work.
     seen: Box<[u8]>,
-    /// Its name on the wire; empty in getwork.
+    /// The job's ID on the wire. Empty in getwork.
     pub(super) name: Box<str>,
     first_at: Instant,
-    /// Time from the first miner's to each other's that had a job before.
+    /// Delays from the first receipt to each receipt by a miner that already had a job.
     arrivals: Mutex<Times>,
 }
 
 impl Job {
-    /// Notes that a miner that had an older job got this one.
+    /// Records that a miner with an older job has received this one.
     pub(super) fn arrived(&self, at: Instant) {
         let delay = at.saturating_duration_since(self.first_at);
         self.arrivals.lock().record(delay);
@@ -43,7 +43,7 @@ impl Job {
 pub(super) struct Jobs(RwLock<VecDeque<Arc<Job>>>);
 
 impl Jobs {
-    /// The job that begins like this; read by `read`, which gives its name, when nobody had it.
+    /// Returns the job identified by `key`. If it is new, calls `read` to parse its ID.
     pub(super) fn find(
         &self,
         seen: &[u8],
@@ -55,7 +55,7 @@ impl Jobs {
         }
         let name = read()?;
         let mut known = self.0.write();
-        // Another miner may have been faster.
+        // Another miner may have inserted the job in the meantime.
         if let Some(known) = find_newest(&known, seen) {
             return Some(known);
         }
@@ -73,7 +73,7 @@ impl Jobs {
         Some(job)
     }
 
-    /// How each job spread that miners got which had one before.
+    /// Returns the fan-out of every job that reached a miner with an earlier job.
     pub(super) fn reports(&self, pool: &str) -> Vec<JobReport> {
         let known = self.0.read().clone();
         let report = |job: &Arc<Job>| {

@@ -1,4 +1,4 @@
-//! One emulated miner: connects, mines by the clock instead of by hashing, and comes back.
+//! An emulated miner, which connects, submits shares on a schedule without hashing, and reconnects.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -17,34 +17,34 @@ use super::stratum::Stratum;
 use super::tally::count;
 use super::wire::{self, Lost, source_address};
 
-/// Mean pause before a miner whose connection failed tries the next node; miners do not hurry.
+/// Mean delay before a miner whose connection failed tries the next node. Real miners do not retry
+/// immediately.
 const PAUSE: Duration = Duration::from_secs(1);
-/// A pool that takes no bytes for this long is as good as gone.
+/// A pool that accepts no data for this long is considered dead.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// An emulated miner.
 pub(super) struct Emulated {
     shared: Arc<Shared>,
     number: usize,
     chance: Chance,
-    /// Its hashrate over the typical one.
+    /// Hashrate relative to the typical one.
     speed: f64,
-    /// Which of the pools it is at, or will try next.
+    /// Index of the current pool, or of the next one to try.
     pool: usize,
     was_connected: bool,
 }
 
 enum Link {
     Stratum(Stratum),
-    // Its buffers would make every stratum miner larger.
+    // Boxed, because its buffers would enlarge every stratum miner.
     Getwork(Box<Getwork>),
 }
 
-/// Why a connection is over.
+/// The reason why a connection ended.
 enum End {
-    /// The load is.
+    /// The load test has ended.
     Stopped,
-    /// It was time to reconnect.
+    /// A scheduled reconnect is due.
     Due,
     Lost(Lost),
 }
@@ -57,12 +57,13 @@ impl Emulated {
         Self { shared, number, chance, speed, pool, was_connected: false }
     }
 
-    /// Mines until the load stops.
+    /// Mines until the load test stops.
     pub(super) async fn run(mut self) {
         let shared = self.shared.clone();
         let mut is_first = true;
         loop {
-            // Boxed, because what it takes to connect is larger than what it takes to stay.
+            // Boxed, because the future for connecting is larger than the one for serving the
+            // connection.
             let connecting = Box::pin(self.connect());
             let connected = tokio::select! {
                 biased;
@@ -72,7 +73,8 @@ impl Emulated {
             if let Some(Ok(_)) = &connected {
                 shared.connected.fetch_add(1, Ordering::Relaxed);
             }
-            // After it is counted: whoever waits for the last one counts them then.
+            // This must follow the increment above, because the task that waits for the last
+            // attempt then reads the count.
             if std::mem::take(&mut is_first) {
                 shared.has_tried();
             }
@@ -108,7 +110,7 @@ impl Emulated {
         }
     }
 
-    /// A connection with a first job, or why there is none.
+    /// Connects and waits for the first job, or returns the reason for the failure.
     async fn connect(&mut self) -> Result<(Link, Session), String> {
         let shared = self.shared.clone();
         let turn = shared.pace.turn().await;
@@ -132,7 +134,8 @@ impl Emulated {
         let sources = config.sources();
         let source = (sources > 0).then(|| source_address(self.number % sources));
         let wire = wire::connect(pool, source, self.shared.tls.as_ref()).await?;
-        // Miners of one address are not neighbours, so that names are spread over addresses.
+        // Consecutive miners get different addresses, so that worker names are spread over all
+        // addresses.
         let address = &config.addresses[self.number % config.addresses.len()];
         let worker = format!("load{}", self.number / config.addresses.len() % config.workers);
         let difficulty = match self.number < config.low_miners() {
@@ -162,14 +165,14 @@ impl Emulated {
         }
     }
 
-    /// Serves a connection until it, or the load, ends.
+    /// Serves a connection until it or the load test ends.
     async fn serve(&mut self, link: &mut Link, session: &mut Session) -> End {
         let shared = self.shared.clone();
         let mut stopped = pin!(shared.stop.cancelled());
         let mut begun = pin!(shared.begin.cancelled());
         let mut timer = pin!(tokio::time::sleep(PAUSE));
         let mut mining = Mining::new(&shared.config, self.speed, &mut self.chance);
-        // When to give up waiting for answers, and what then.
+        // While draining: the deadline for outstanding responses, and the result to return.
         let mut leaving: Option<(Instant, End)> = None;
         loop {
             let messages = match leaving {
@@ -238,7 +241,7 @@ impl Link {
         sent.unwrap_or_else(|_| Err(Lost::because("the pool is not accepting data")))
     }
 
-    /// Answers pings.
+    /// Responds to pings.
     async fn reply(&mut self, session: &mut Session) -> Result<(), Lost> {
         match session.replies.is_empty() {
             true => Ok(()),

@@ -1,4 +1,4 @@
-//! When the shares of one connection are due: by the clock, and whatever the pool does.
+//! Schedules a connection's shares by the clock, independently of the pool's responses.
 
 use std::time::Duration;
 
@@ -8,27 +8,29 @@ use super::chance::Chance;
 use super::config::{LoadConfig, LoadProtocol, Rate};
 use super::session::Session;
 
-/// A timer that has nothing to do.
+/// Timer duration when nothing is scheduled.
 const LONG: Duration = Duration::from_secs(86_400);
-/// Shares that are counted as overdue, at most, for each miner.
+/// Maximum number of overdue shares counted per miner.
 const OVERDUE_MAX: u64 = 100_000;
 
-/// When shares of one connection are due.
+/// The share schedule of one connection.
 pub(super) struct Mining {
     rate: Rate,
-    /// Shares a second of this miner.
+    /// This miner's shares per second.
     per_second: f64,
-    /// For a rate that follows the difficulty: its hashes a second, and the difficulty of `per_second`.
+    /// With [`Rate::Hashrate`], the miner's hashes per second and the difficulty for which
+    /// `per_second` was computed.
     follows: Option<(f64, u64)>,
     in_flight_max: usize,
     has_begun: bool,
-    /// When the next share is due; absent before the load has begun, and without a rate.
+    /// When the next share is due. `None` before the test has begun, or if there is no rate.
     next: Option<Instant>,
-    /// Since when there is room for a share: one that was due before has waited for the pool.
+    /// When an in-flight slot last became free. A share that was due earlier was delayed by the
+    /// pool.
     has_room_since: Instant,
     is_full: bool,
     reconnect_at: Option<Instant>,
-    /// Far enough away.
+    /// A deadline in the far future.
     never: Instant,
 }
 
@@ -78,7 +80,7 @@ impl Mining {
         self.reconnect_at.is_some_and(|at| at <= Instant::now())
     }
 
-    /// The shares that are due and have room, as messages to be sent.
+    /// Returns the messages for the shares that are due and fit within the in-flight limit.
     pub(super) fn due(&mut self, session: &mut Session, chance: &mut Chance) -> Vec<Vec<u8>> {
         let mut messages = Vec::new();
         if !self.has_begun {
@@ -88,7 +90,7 @@ impl Mining {
         if let Some((hashrate, difficulty)) = &mut self.follows
             && *difficulty != session.difficulty()
         {
-            // The wait for a share has no memory, so it may be drawn anew.
+            // The interval between shares is memoryless, so it can be redrawn.
             *difficulty = session.difficulty();
             self.per_second = *hashrate / *difficulty as f64;
             self.next = Some(now + chance.gap(self.per_second));
@@ -114,7 +116,7 @@ impl Mining {
         messages
     }
 
-    /// Notes whether an answer has made room.
+    /// Records whether a response has freed an in-flight slot.
     pub(super) fn note_room(&mut self, session: &Session) {
         if self.is_full && session.open() < self.in_flight_max {
             self.is_full = false;
@@ -129,7 +131,7 @@ impl Mining {
         next.unwrap_or(self.never)
     }
 
-    /// Shares that should have been sent by now and were not.
+    /// Counts the shares that are past due and have not been sent.
     pub(super) fn overdue(&self, chance: &mut Chance) -> u64 {
         let now = Instant::now();
         let (mut next, mut overdue) = (self.next, 0);

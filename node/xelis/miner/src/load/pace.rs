@@ -1,4 +1,4 @@
-//! When connections may be made: at a rate, or so many at a time.
+//! Limits connection attempts by rate or by concurrency.
 
 use std::time::Duration;
 
@@ -6,17 +6,17 @@ use parking_lot::Mutex;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::Instant;
 
-/// Gives out turns.
+/// Issues permits to connect.
 pub(super) struct Pace {
-    /// Time between two, and when the next is due.
+    /// The interval between attempts, and the time of the next one.
     rate: Option<(Duration, Mutex<Instant>)>,
     at_a_time: Semaphore,
 }
 
-/// The right to connect now.
+/// Permission to connect now.
 pub(super) struct Turn<'a> {
-    /// When it should have begun: what a connection takes is measured from here, so that a slow
-    /// pool cannot hide behind connections that were not tried.
+    /// The scheduled start. Connection time is measured from here, so that a slow pool cannot hide
+    /// its latency by delaying attempts.
     pub(super) due: Instant,
     _permit: Option<SemaphorePermit<'a>>,
 }
@@ -30,7 +30,7 @@ impl Pace {
         Self { rate, at_a_time: Semaphore::new(at_a_time) }
     }
 
-    /// Waits for a turn.
+    /// Waits for a permit.
     pub(super) async fn turn(&self) -> Turn<'_> {
         let Some((gap, next)) = &self.rate else {
             // The semaphore is never closed.
@@ -39,7 +39,7 @@ impl Pace {
         };
         let due = {
             let mut next = next.lock();
-            // Turns nobody wanted are not made up for.
+            // Unused permits do not accumulate.
             let due = (*next).max(Instant::now());
             *next = due + *gap;
             due

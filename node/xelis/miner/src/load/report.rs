@@ -1,4 +1,4 @@
-//! What a load has found, for programs and for people.
+//! The results of a load test, in serializable and human-readable form.
 
 mod text;
 
@@ -12,30 +12,25 @@ use super::cost::Cost;
 use super::share::{Kind, Verdict};
 use super::tally::{Tally, Times};
 
-/// Part of its cores beyond which the load may have been what was slow.
+/// Fraction of its cores above which the generator may have been the bottleneck.
 const BUSY_CORES: f64 = 0.85;
-/// Own delay beyond which latencies are more the load's than the pool's, if it is also a good part
-/// of them.
+/// Generator lag above which latencies reflect the generator rather than the pool, if it also
+/// exceeds [`LAG_FRACTION_MAX`].
 const LAG_MS_MAX: f64 = 5.0;
-/// Part of the latency that own delay may be.
+/// Maximum fraction of the latency that generator lag may account for.
 const LAG_PART_MAX: f64 = 0.25;
-/// Jobs reported one by one.
+/// Maximum number of jobs reported individually.
 const JOBS_MAX: usize = 64;
 
-/// Times in milliseconds.
+/// Quantiles of a duration, in milliseconds.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct Quantiles {
-    /// How many there were; all others are 0 when this is.
+    /// Number of samples. If it is 0, all other fields are 0.
     pub count: u64,
-    /// Half of them were at most this.
     pub p50_ms: f64,
-    /// 90 percent.
     pub p90_ms: f64,
-    /// 99 percent.
     pub p99_ms: f64,
-    /// 99.9 percent.
     pub p999_ms: f64,
-    /// The longest.
     pub max_ms: f64,
 }
 
@@ -53,149 +48,141 @@ impl Quantiles {
     }
 }
 
-/// What became of the shares of one kind.
+/// Outcomes of the shares of one kind.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KindReport {
-    /// Sent.
     pub sent: u64,
-    /// Answered "accepted".
     pub accepted: u64,
-    /// Refused.
     pub refused: u64,
-    /// Of both, those that are not what such a share should be told.
+    /// Accepted or rejected shares whose response was wrong for their kind.
     pub unexpected: u64,
-    /// Sent, but the connection or the load ended before the answer came.
+    /// Shares that had no response when the connection or the test ended.
     pub unanswered: u64,
 }
 
 /// The work of valid shares, in expected hashes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WorkReport {
-    /// Accepted.
     pub accepted: u64,
-    /// Rejected, or never answered.
+    /// Work that was rejected or got no response.
     pub lost: u64,
 }
 
-/// One reason of refusals.
+/// The rejections with one reason.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RefusalReport {
-    /// What kind of share was refused.
+    /// The kind of the rejected shares.
     pub kind: Kind,
-    /// The error code; getwork has none.
+    /// The error code. Getwork has none.
     pub code: Option<i64>,
-    /// The pool's words, with every number replaced by `#`.
+    /// The pool's message, with every number replaced by `#`.
     pub words: String,
-    /// How often.
     pub count: u64,
-    /// Whether such a share should be refused like this.
+    /// Whether this rejection is correct for this kind of share.
     pub is_expected: bool,
 }
 
-/// How one job spread.
+/// The fan-out of one job.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct JobReport {
-    /// Address of the pool it came from.
+    /// Address of the pool that sent the job.
     pub pool: String,
-    /// Counts the jobs of that pool, from 1.
+    /// Sequence number within that pool, starting at 1.
     pub number: u64,
-    /// Miners that got it and had a job before.
+    /// Number of miners that received the job after an earlier one.
     pub miners: u64,
-    /// Time from the first miner's to each other's.
+    /// Delay of each receipt after the first.
     pub delay: Quantiles,
 }
 
-/// How jobs spread: medians over the jobs that at least half of a pool's miners got.
+/// Job fan-out, as medians over the jobs that reached at least half of a pool's miners.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct FanOutReport {
-    /// Jobs.
+    /// Number of such jobs.
     pub jobs: u64,
-    /// Time from the first miner's to that of half of them.
+    /// Time from the first receipt until half of the miners had the job.
     pub p50_ms: f64,
-    /// To that of 99 percent.
+    /// Time from the first receipt until 99% of the miners had the job.
     pub p99_ms: f64,
-    /// To the last one's.
+    /// Time from the first receipt to the last.
     pub last_ms: f64,
-    /// The longest time to a last one's.
+    /// Maximum time from the first receipt to the last, over all jobs.
     pub worst_last_ms: f64,
 }
 
-/// What the load itself has cost, on the machine that made it.
+/// The load generator's own resource usage.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct OwnReport {
-    /// Processor time from start to end, user and system.
+    /// User and system CPU time over the whole test.
     pub cpu_s: f64,
-    /// Cores it used on average while shares were sent.
+    /// Average number of cores used while sending shares.
     pub cores_used: f64,
-    /// Cores it could use.
+    /// Number of available cores.
     pub cores: u64,
-    /// Time its threads could have run but had no core, while shares were sent.
+    /// Time that threads spent waiting for a core while sending shares.
     pub waited_for_core_s: f64,
-    /// Memory of one emulated miner, when all were connected.
+    /// Memory per emulated miner once all were connected.
     pub memory_per_connection_bytes: u64,
     /// Memory of the process at the end.
     pub memory_bytes: u64,
-    /// How late shares were sent that nothing but this process kept back.
+    /// Delay in sending shares that was caused only by the generator.
     pub lag: Quantiles,
-    /// Whether the load, and not the pool, may have been the limit.
+    /// Whether the generator, rather than the pool, may have been the bottleneck.
     pub is_bottleneck: bool,
 }
 
-/// What a load has found.
+/// The results of a load test.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LoadReport {
-    /// Emulated miners.
+    /// Number of emulated miners.
     pub connections: u64,
-    /// Those that were connected when shares began to be sent.
+    /// Miners connected when share submission started.
     pub connected: u64,
-    /// Those that were connected at the end.
+    /// Miners connected at the end.
     pub connected_at_end: u64,
-    /// Time until every miner had connected or failed to, once.
+    /// Time until every miner had completed its first connection attempt.
     pub connecting_s: f64,
-    /// From when a connection was due to its first job.
+    /// Time from a connection's scheduled start to its first job.
     pub connects: Quantiles,
-    /// As `connects`, of miners that had been connected before.
+    /// Like `connects`, for miners that had been connected before.
     pub reconnects: Quantiles,
-    /// Why connections did not come about, and how often.
+    /// Failed connection attempts by reason.
     pub connect_failures: BTreeMap<String, u64>,
-    /// Why connections ended before the load did, and how often.
+    /// Connections lost during the test, by reason.
     pub disconnects: BTreeMap<String, u64>,
-    /// How long shares were sent.
+    /// Duration of share submission.
     pub measured_s: f64,
-    /// Shares a second that were asked for; none when idle, and when as fast as possible.
+    /// Target shares per second. `None` unless a fixed rate was configured.
     pub asked_per_second: Option<f64>,
-    /// Accepted shares a second.
     pub accepted_per_second: f64,
-    /// Shares by kind.
     pub shares: BTreeMap<Kind, KindReport>,
     /// Work in each second since the first miner began to connect.
     #[serde(default)]
     pub work_by_second: Vec<WorkReport>,
-    /// Why shares were refused.
+    /// Rejected shares by reason.
     pub refusals: Vec<RefusalReport>,
-    /// Shares that were due and never sent, because too many had no answer.
+    /// Shares that were due but never sent, because too many were in flight.
     pub overdue: u64,
-    /// From when an accepted share was due to its answer.
+    /// Time from an accepted share's scheduled submission to its response.
     pub latency: Quantiles,
-    /// From when a refused share was due to its answer.
+    /// Time from a rejected share's scheduled submission to its response.
     pub refusal_latency: Quantiles,
-    /// How jobs spread.
     pub fan_out: FanOutReport,
-    /// The newest of these jobs, one by one.
+    /// The most recent jobs.
     pub jobs: Vec<JobReport>,
-    /// Messages of the pool a second, over the whole time.
+    /// Messages received per second, over the whole test.
     pub messages_in_per_second: f64,
-    /// Shares sent a second, over the whole time.
+    /// Shares sent per second, over the whole test.
     pub messages_out_per_second: f64,
-    /// Jobs that came, over all miners.
+    /// Total jobs received by all miners.
     pub jobs_received: u64,
-    /// What the load itself has cost.
+    /// The generator's own resource usage.
     pub own: OwnReport,
-    /// What makes the figures doubtful.
+    /// Conditions that make the results unreliable.
     pub warnings: Vec<String>,
 }
 
-/// What a report is made of.
+/// The raw data from which a report is computed.
 pub(super) struct Measured<'a> {
     pub(super) config: &'a LoadConfig,
     pub(super) tally: Tally,
@@ -204,7 +191,7 @@ pub(super) struct Measured<'a> {
     pub(super) measured: Duration,
     pub(super) connected: usize,
     pub(super) connected_at_end: usize,
-    /// Before, when shares began, and at the end.
+    /// Resource usage before connecting, when share submission started, and at the end.
     pub(super) costs: [Cost; 3],
     pub(super) cores: usize,
 }
@@ -251,12 +238,12 @@ impl LoadReport {
         report
     }
 
-    /// Accepted shares of all kinds.
+    /// Returns the number of accepted shares of all kinds.
     pub fn accepted(&self) -> u64 {
         self.shares.values().map(|kind| kind.accepted).sum()
     }
 
-    /// The percentage of the work in these seconds that was lost; `None` when there was none.
+    /// Returns the percentage of work lost in these seconds, or `None` if there was no work.
     pub fn lost_percent(&self, seconds: std::ops::Range<usize>) -> Option<f64> {
         let work = || self.work_by_second.iter().take(seconds.end).skip(seconds.start);
         let lost: f64 = work().map(|work| work.lost as f64).sum();
@@ -264,12 +251,12 @@ impl LoadReport {
         (all > 0.0).then(|| 100.0 * lost / all)
     }
 
-    /// Shares without an answer, of all kinds.
+    /// Returns the number of shares of all kinds that got no response.
     pub fn unanswered(&self) -> u64 {
         self.shares.values().map(|kind| kind.unanswered).sum()
     }
 
-    /// Answers that were not what the share should be told.
+    /// Returns the number of responses that were wrong for the share's kind.
     pub fn unexpected(&self) -> u64 {
         self.shares.values().map(|kind| kind.unexpected).sum()
     }
@@ -317,7 +304,7 @@ fn refusals(tally: &Tally) -> Vec<RefusalReport> {
 
 fn fan_out(jobs: &[JobReport], config: &LoadConfig) -> FanOutReport {
     let half = config.connections.div_ceil(2 * config.pools.len()) as u64;
-    // The first miner's own time is among them, and it is one of those that had a job before.
+    // The count includes the first recipient, which also had an earlier job.
     let whole: Vec<&JobReport> = jobs.iter().filter(|job| job.miners >= half).collect();
     let median = |figure: fn(&Quantiles) -> f64| {
         let mut figures: Vec<f64> = whole.iter().map(|job| figure(&job.delay)).collect();

@@ -1,4 +1,4 @@
-//! A load from its first connection to its report.
+//! Runs a load test from the first connection to the report.
 
 use std::future::Future;
 use std::pin::pin;
@@ -21,23 +21,23 @@ use super::report::{LoadReport, Measured};
 use super::tally::Tally;
 use super::tls::Tls;
 
-/// Tallies; more than threads, so that two rarely wait for each other.
+/// Number of tally shards. It exceeds the number of threads, to keep contention low.
 const TALLIES: usize = 8;
-/// How much longer than its miners a load waits for their end.
+/// Time to wait for the miners to exit, in addition to their drain timeout.
 const GRACE: Duration = Duration::from_secs(5);
 
-/// What all emulated miners share.
+/// State shared by all emulated miners.
 pub(super) struct Shared {
     pub(super) config: LoadConfig,
     pub(super) started: Instant,
     pub(super) tls: Option<Tls>,
     pub(super) pace: Pace,
-    /// By pool.
+    /// Indexed by pool.
     pub(super) jobs: Vec<Arc<Jobs>>,
     tallies: Vec<Mutex<Tally>>,
-    /// From now on shares are sent.
+    /// Cancelled when share submission starts.
     pub(super) begin: CancellationToken,
-    /// From now on nothing is sent.
+    /// Cancelled when share submission ends.
     pub(super) stop: CancellationToken,
     pub(super) connected: AtomicUsize,
     tried: AtomicUsize,
@@ -45,38 +45,35 @@ pub(super) struct Shared {
 }
 
 impl Shared {
-    /// Where the miner of this number counts.
+    /// Locks the tally shard of miner `number`.
     pub(super) fn tally(&self, number: usize) -> MutexGuard<'_, Tally> {
         self.tallies[number % TALLIES].lock()
     }
 
-    /// Notes that one more miner has tried to connect for the first time.
+    /// Records that a miner has completed its first connection attempt.
     pub(super) fn has_tried(&self) {
         if 1 + self.tried.fetch_add(1, Ordering::AcqRel) == self.config.connections {
             self.all_tried.notify_one();
         }
     }
 
-    /// Until when answers are awaited from now on.
+    /// Returns the deadline for outstanding responses if draining starts now.
     pub(super) fn drain_until(&self) -> Instant {
         Instant::now() + self.config.drain_timeout
     }
 }
 
-/// A load that runs.
+/// A running load test.
 pub struct Load {
     shared: Arc<Shared>,
     tasks: TaskTracker,
     before: Cost,
-    /// A load that is dropped must not go on unseen.
+    /// Stops the miners when the test is dropped.
     _on_drop: DropGuard,
 }
 
 impl Load {
-    /// Begins to connect. Must be called within a tokio runtime.
-    ///
-    /// # Errors
-    /// When the configuration cannot work.
+    /// Validates the configuration and starts connecting. Must be called within a Tokio runtime.
     pub fn start(config: LoadConfig) -> Result<Self, LoadError> {
         config.check()?;
         let tls = config.tls.as_ref().map(|tls| tls.open()).transpose();
@@ -101,19 +98,19 @@ impl Load {
         Ok(Self { shared, tasks, before, _on_drop: stop.drop_guard() })
     }
 
-    /// How many miners are connected at present, with their first job.
+    /// Returns the number of miners that are connected and have a job.
     pub fn connected(&self) -> usize {
         self.shared.connected.load(Ordering::Relaxed)
     }
 
-    /// Waits until every miner has connected or failed to, once.
+    /// Waits until every miner has completed its first connection attempt.
     pub async fn all_tried(&self) {
         if self.shared.tried.load(Ordering::Acquire) < self.shared.config.connections {
             self.shared.all_tried.notified().await;
         }
     }
 
-    /// Sends shares for the configured time, or until `stop`, and reports.
+    /// Sends shares for the configured duration or until `stop` completes, and returns the report.
     pub async fn run(self, stop: impl Future<Output = ()>) -> LoadReport {
         let shared = &self.shared;
         let mut stop = pin!(stop);
@@ -132,7 +129,7 @@ impl Load {
         let connected_at_end = self.connected();
         shared.stop.cancel();
         self.tasks.close();
-        // Each of them gives up by itself; this only keeps a mistake from lasting for ever.
+        // Each miner times out on its own. This timeout only keeps a bug from causing a hang.
         let _ = timeout(shared.config.drain_timeout + GRACE, self.tasks.wait()).await;
         let mut tally = Tally::default();
         for part in &shared.tallies {

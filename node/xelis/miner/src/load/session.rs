@@ -1,5 +1,5 @@
-//! What one emulated miner knows while it is connected: its jobs, its shares without an answer,
-//! and what it sends next. No I/O, whatever it speaks.
+//! The state of an emulated miner's connection: its jobs, in-flight shares and outgoing messages.
+//! It does no I/O and serves both protocols.
 
 use std::collections::VecDeque;
 use std::io::Write as _;
@@ -15,10 +15,10 @@ use super::share::{Kind, Verdict};
 use super::tally::Tally;
 use super::wire::Lost;
 
-/// Digits of the nonce in a work of the getwork dialect: bytes 40 to 47.
+/// Hex digits of the nonce in a getwork work (bytes 40 to 47).
 const NONCE_DIGITS: std::ops::Range<usize> = 80..96;
 
-/// What a share can be made of: a job, and in getwork the work that only this miner has, in hex.
+/// A job and, in getwork, this miner's own work in hex.
 #[derive(Clone)]
 struct Work {
     job: Arc<Job>,
@@ -26,7 +26,7 @@ struct Work {
     difficulty: u64,
 }
 
-/// A share without an answer.
+/// A share that awaits its response.
 struct Open {
     id: u64,
     due: Instant,
@@ -37,25 +37,26 @@ struct Open {
 /// One connection of an emulated miner.
 pub(super) struct Session {
     shared: Arc<Shared>,
-    /// Which of the miners it is, and which of the pools it is connected to.
+    /// The miner's index. `pool` is the index of its pool.
     number: usize,
     pub(super) pool: usize,
-    /// All its shares are below their difficulty.
+    /// Whether all of this miner's shares are below their difficulty.
     is_low: bool,
     pub(super) is_authorized: bool,
-    /// Holds from the next job on.
+    /// Applies from the next job on.
     pub(super) next_difficulty: u64,
     newest: Option<Work>,
-    /// Oldest first, from the one that a stale share is for; empty without stale shares.
+    /// Recent jobs, oldest first, starting with the one used for stale shares. Empty if the miner
+    /// sends no stale shares.
     older: VecDeque<Work>,
-    /// The last valid share, for sending it again.
+    /// The last valid share, used for duplicates.
     last: Option<(Work, u64)>,
     open: Vec<Open>,
     next_id: u64,
     next_nonce: u64,
-    /// What the pool said last that was no answer: often why it closes.
+    /// The pool's last informational message, which often explains a disconnect.
     pub(super) last_words: Option<String>,
-    /// To be written: answers to pings.
+    /// Responses to pings that have not been written yet.
     pub(super) replies: Vec<u8>,
     messages_in: u64,
     jobs_in: u64,
@@ -87,27 +88,27 @@ impl Session {
         &self.shared
     }
 
-    /// Authorized, with a job.
+    /// Returns whether the miner is authorized and has a job.
     pub(super) fn is_ready(&self) -> bool {
         self.is_authorized && self.newest.is_some()
     }
 
-    /// Of its newest job.
+    /// Returns the difficulty of the newest job.
     pub(super) fn difficulty(&self) -> u64 {
         self.newest.as_ref().map_or(1, |work| work.difficulty)
     }
 
-    /// Shares without an answer.
+    /// Returns the number of shares that await a response.
     pub(super) fn open(&self) -> usize {
         self.open.len()
     }
 
-    /// Counts a message of the pool.
+    /// Counts a message from the pool.
     pub(super) fn heard(&mut self) {
         self.messages_in += 1;
     }
 
-    /// The pool has sent a job; in getwork with this miner's own work, in hex.
+    /// Records a job from the pool. In getwork, `hex` is this miner's own work.
     pub(super) fn job(&mut self, job: Arc<Job>, hex: Option<&str>, at: Instant) {
         self.jobs_in += 1;
         let before = self.newest.as_ref().map(|work| work.job.number);
@@ -119,7 +120,7 @@ impl Session {
             let age = self.shared.config.stale_age_jobs;
             let oldest = work.job.number.saturating_sub(age);
             self.older.push_back(work.clone());
-            // What follows the one that is old enough is kept until it is so itself.
+            // Keep the newest job that is old enough, and all later ones.
             while self.older.len() > 1 && self.older[1].job.number <= oldest {
                 self.older.pop_front();
             }
@@ -127,7 +128,8 @@ impl Session {
         self.newest = Some(work);
     }
 
-    /// The pool has answered the share of this id; in getwork, which has none, the oldest.
+    /// Records the response to share `id`. Getwork has no IDs, so there it applies to the oldest
+    /// share.
     pub(super) fn answer(&mut self, id: Option<u64>, verdict: Verdict, at: Instant) {
         let index = match id {
             Some(id) => self.open.iter().position(|open| open.id == id),
@@ -148,7 +150,7 @@ impl Session {
         }
     }
 
-    /// Makes the share that was due at `due`, as the message to be sent.
+    /// Creates the share that was scheduled for `due` and returns its message.
     pub(super) fn share(&mut self, due: Instant, chance: &mut Chance) -> Option<Vec<u8>> {
         let kind = self.choose(chance);
         self.next_id += 1;
@@ -179,12 +181,12 @@ impl Session {
         Some(message)
     }
 
-    /// Notes how late this process was with a share that nothing else kept back.
+    /// Records the lag of a share that only the generator delayed.
     pub(super) fn note_lag(&self, due: Instant) {
         self.shared.tally(self.number).lag.record(due.elapsed());
     }
 
-    /// Counts what was left over when the connection ended.
+    /// Flushes the counters and counts in-flight shares as unanswered when the connection ends.
     pub(super) fn end(&mut self) {
         let mut tally = self.shared.tally(self.number);
         tally.messages_in += std::mem::take(&mut self.messages_in);
@@ -195,7 +197,7 @@ impl Session {
         }
     }
 
-    /// The reason to give for a connection that ended like this.
+    /// Formats the reason for a disconnect, including the pool's last message.
     pub(super) fn reason(&self, lost: Lost) -> String {
         match &self.last_words {
             Some(words) => format!("{} (pool message: {words})", lost.0),
@@ -208,7 +210,7 @@ impl Session {
             return Kind::Low;
         }
         let mix = self.shared.config.mix;
-        // Of the shares of those that send no low ones.
+        // Scale to the shares of the miners that send no low-difficulty ones.
         let mut at = chance.part() * (100.0 - mix.low);
         for (kind, part) in [
             (Kind::Stale, mix.stale),
@@ -227,7 +229,7 @@ impl Session {
         Kind::Valid
     }
 
-    /// A share for a work, or for a job that never was.
+    /// Encodes a share for `work`, or for a nonexistent job if it is `None`.
     fn message(&self, work: Option<&Work>, nonce: u64) -> Vec<u8> {
         match self.shared.config.protocol {
             LoadProtocol::Stratum => {
@@ -266,7 +268,7 @@ impl Session {
 
     fn submit(&self, params: std::fmt::Arguments<'_>) -> Vec<u8> {
         let mut line = Vec::with_capacity(112);
-        // Writing to memory does not fail.
+        // Writing to a `Vec` cannot fail.
         let _ = writeln!(
             line,
             "{{\"id\":{},\"method\":\"mining.submit\",\"params\":[\"w\",{params}]}}",

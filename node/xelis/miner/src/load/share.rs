@@ -1,29 +1,28 @@
-//! The kinds of shares, and what a pool should say to each.
+//! Kinds of shares and the response expected for each.
 
 use serde::{Deserialize, Serialize};
 
-/// A kind of share.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Kind {
     /// Should be accepted.
     Valid,
-    /// For a job that is too old.
+    /// For an expired job.
     Stale,
-    /// Sent before.
+    /// Already submitted.
     Duplicate,
     /// Below the difficulty.
     Low,
-    /// Not a share at all.
+    /// Not a well-formed share.
     Malformed,
 }
 
 impl Kind {
-    /// All kinds, in the order of their numbers.
+    /// All kinds, in declaration order.
     pub const ALL: [Self; 5] =
         [Self::Valid, Self::Stale, Self::Duplicate, Self::Low, Self::Malformed];
 
-    /// The error code that stratum has for it; `None` when it should be accepted.
+    /// Returns the stratum error code for this kind, or `None` if it should be accepted.
     pub fn expected_code(self) -> Option<i64> {
         match self {
             Self::Valid => None,
@@ -34,7 +33,7 @@ impl Kind {
         }
     }
 
-    /// Its name in reports.
+    /// Returns the name used in reports.
     pub fn name(self) -> &'static str {
         match self {
             Self::Valid => "valid",
@@ -46,20 +45,20 @@ impl Kind {
     }
 }
 
-/// What a pool said to a share.
+/// The pool's response to a share.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Verdict {
     Accepted,
     Refused {
-        /// Absent in getwork.
+        /// `None` in getwork.
         code: Option<i64>,
-        /// Its words, with every number replaced by one sign, so that there are few of them.
+        /// The pool's message, with numbers masked to keep the number of distinct messages small.
         words: String,
     },
 }
 
 impl Verdict {
-    /// Whether a share of this kind should get this answer.
+    /// Returns whether this is the correct response to a share of `kind`.
     pub(super) fn is_expected_of(&self, kind: Kind) -> bool {
         match self {
             Self::Accepted => kind == Kind::Valid,

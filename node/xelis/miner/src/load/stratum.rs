@@ -1,7 +1,7 @@
-//! Stratum as an emulated miner speaks it: lines over TCP or TLS.
+//! An emulated miner's stratum client, over TCP or TLS.
 //!
-//! Bytes are read into a buffer on the stack and looked at while it lasts; a connection keeps only
-//! the beginning of a line whose end has not come.
+//! Input is read into a stack buffer and processed immediately. A connection retains only an
+//! incomplete line.
 
 use std::future::poll_fn;
 use std::io;
@@ -18,18 +18,18 @@ use super::wire::{Lost, Wire};
 use crate::lines::LINE_BYTES_MAX;
 use crate::protocol::{self, AUTHORIZE_ID, Message, SUBSCRIBE_ID};
 
-/// Bytes read at a time.
+/// Size of the read buffer.
 const READ_BYTES: usize = 4 * 1024;
 
-/// A connection.
+/// A stratum connection.
 pub(super) struct Stratum {
     wire: Box<dyn Wire>,
-    /// A line whose end has not come.
+    /// The start of an incomplete line.
     partial: Vec<u8>,
 }
 
 impl Stratum {
-    /// Subscribes and authorizes, and waits for the first job.
+    /// Subscribes, authorizes and waits for the first job.
     pub(super) async fn open(
         wire: Box<dyn Wire>,
         session: &mut Session,
@@ -45,7 +45,7 @@ impl Stratum {
         Ok(link)
     }
 
-    /// Waits for the pool to say something and takes note of it. May be dropped at any time.
+    /// Receives data from the pool and applies it to `session`. This method is cancel safe.
     pub(super) async fn hear(&mut self, session: &mut Session) -> Result<(), Lost> {
         poll_fn(|context| self.poll_hear(context, session)).await
     }
@@ -96,7 +96,7 @@ impl Stratum {
 
 fn take_line(line: &[u8], session: &mut Session, now: Instant) -> Result<(), Lost> {
     session.heard();
-    // Most lines are one of these two, and neither needs to be parsed.
+    // Fast paths: most lines are accept responses or jobs, and neither needs to be parsed.
     if let Some(id) = accepted_id(line) {
         take_accepted(id, session, now);
         return Ok(());
@@ -138,7 +138,7 @@ fn take_accepted(id: u64, session: &mut Session, now: Instant) {
     }
 }
 
-/// The id in `{"id":N,"result":true}`.
+/// Extracts the ID from `{"id":N,"result":true}`.
 fn accepted_id(line: &[u8]) -> Option<u64> {
     let digits = line.strip_prefix(b"{\"id\":")?.strip_suffix(b",\"result\":true}")?;
     std::str::from_utf8(digits).ok()?.parse().ok()

@@ -1,4 +1,4 @@
-//! What the miners saw, counted where many of them may count at the same time.
+//! Counters and histograms of the emulated miners, kept in shards for concurrent updates.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,16 +8,15 @@ use hdrhistogram::Histogram;
 use super::report::WorkReport;
 use super::share::{Kind, Verdict};
 
-/// Different reasons that are counted apart; all others are one. Pools have few words, so this is
-/// only reached by one that makes them up.
+/// Maximum number of distinct reasons. Further ones share one entry. Real pools use few messages,
+/// so only a misbehaving pool reaches this.
 const REASONS_MAX: usize = 64;
-/// What all others are.
 const OTHER_REASONS: &str = "other reasons";
 
-/// Longest time that is told from longer ones, which bounds a histogram's memory.
+/// Maximum recorded duration, which bounds a histogram's memory.
 const MICROS_MAX: u64 = 3_600_000_000;
 
-/// Times in microseconds, to three digits; it grows with what it is given.
+/// An auto-resizing histogram of durations in microseconds, with three significant digits.
 pub(super) struct Times(pub(super) Histogram<u64>);
 
 impl Default for Times {
@@ -27,39 +26,38 @@ impl Default for Times {
 }
 
 impl Times {
-    /// Counts a time; one of more than an hour counts as an hour.
+    /// Records a duration, capped at one hour.
     pub(super) fn record(&mut self, time: Duration) {
         let micros = u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
-        // A histogram that grows takes whatever is below its bound.
+        // An auto-resizing histogram accepts every value up to the cap.
         let _ = self.0.record(micros.min(MICROS_MAX));
     }
 }
 
-/// Counts.
 #[derive(Default)]
 pub(super) struct Tally {
-    /// From when a connection was due to the miner's first job.
+    /// Time from a connection's scheduled start to its first job.
     pub(super) connects: Times,
-    /// As `connects`, of miners that had been connected before.
+    /// Like `connects`, for miners that had been connected before.
     pub(super) reconnects: Times,
-    /// Why connections did not come about.
+    /// Failed connection attempts by reason.
     pub(super) connect_failures: BTreeMap<String, u64>,
-    /// Why connections ended before the load did.
+    /// Connections lost during the test, by reason.
     pub(super) disconnects: BTreeMap<String, u64>,
     pub(super) sent: BTreeMap<Kind, u64>,
     pub(super) verdicts: BTreeMap<(Kind, Verdict), u64>,
-    /// Shares whose connection or load ended before their answer came.
+    /// Shares that had no response when the connection or the test ended.
     pub(super) unanswered: BTreeMap<Kind, u64>,
-    /// Shares that were due and never sent, because too many had no answer.
+    /// Shares that were due but never sent, because too many were in flight.
     pub(super) overdue: u64,
-    /// From when an accepted share was due to its answer.
+    /// Time from an accepted share's scheduled submission to its response.
     pub(super) accepted: Times,
-    /// From when a refused share was due to its answer.
+    /// Time from a rejected share's scheduled submission to its response.
     pub(super) refused: Times,
-    /// From when a share was due to when it was sent, of those that nothing kept back but this
-    /// process.
+    /// Time from a share's scheduled to its actual submission, for shares that only the generator
+    /// delayed.
     pub(super) lag: Times,
-    /// By the second since the start in which a share was due.
+    /// Indexed by the second, since the start, in which a share was due.
     pub(super) work: Vec<WorkReport>,
     pub(super) messages_in: u64,
     pub(super) messages_out: u64,
@@ -67,7 +65,6 @@ pub(super) struct Tally {
 }
 
 impl Tally {
-    /// Counts an answer.
     pub(super) fn answered(&mut self, kind: Kind, verdict: Verdict, took: Duration) {
         let times = match verdict {
             Verdict::Accepted => &mut self.accepted,
@@ -83,7 +80,7 @@ impl Tally {
         *self.verdicts.entry(key).or_default() += 1;
     }
 
-    /// Counts the work of a valid share; all after the first hour counts as one second.
+    /// Counts the work of a valid share. All work after the first hour goes into one bucket.
     pub(super) fn count_work(&mut self, second: u64, work: u64, is_accepted: bool) {
         let second = second.min(3_600) as usize;
         if self.work.len() <= second {
@@ -96,7 +93,6 @@ impl Tally {
         *sum = sum.saturating_add(work);
     }
 
-    /// Adds another one's counts.
     pub(super) fn add(&mut self, other: &Self) {
         for (second, work) in (0..).zip(&other.work) {
             self.count_work(second, work.accepted, true);
@@ -109,7 +105,7 @@ impl Tally {
             (&mut self.refused, &other.refused),
             (&mut self.lag, &other.lag),
         ] {
-            // Both resize themselves, so that nothing is out of range.
+            // Both histograms auto-resize, so no value is out of range.
             let _ = mine.0.add(&theirs.0);
         }
         sum(&mut self.connect_failures, &other.connect_failures);
@@ -124,7 +120,7 @@ impl Tally {
     }
 }
 
-/// Counts one more of a reason.
+/// Increments the count of `reason`, or of the shared entry if there are too many reasons.
 pub(super) fn count(reasons: &mut BTreeMap<String, u64>, reason: &str) {
     let has_room = reasons.len() < REASONS_MAX || reasons.contains_key(reason);
     let reason = if has_room { reason } else { OTHER_REASONS };
@@ -146,7 +142,7 @@ mod tests {
         let mut tally = Tally::default();
         for number in 0..1_000 {
             count(&mut tally.disconnects, &format!("{number:x}"));
-            // A code is part of the reason, so that there is a last one for each.
+            // The code is part of the key, so each code has its own overflow entry.
             let verdict = Verdict::Refused { code: Some(21), words: format!("{number:x}") };
             tally.answered(Kind::Stale, verdict, Duration::from_micros(5));
         }

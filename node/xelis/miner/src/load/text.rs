@@ -1,9 +1,9 @@
-//! Words of others, made fit to be counted and shown.
+//! Normalizes external messages for counting and display.
 
 use crate::protocol::clean;
 
-/// The text with every number as one `#`, without what could drive a terminal, and cut: two
-/// messages that differ in an age or a difficulty are the same reason.
+/// Replaces every number with `#`, removes control characters and truncates the text, so that
+/// messages that differ only in an age or a difficulty count as one reason.
 pub(super) fn without_numbers(text: &str) -> String {
     let mut words = String::new();
     let mut was_digit = false;

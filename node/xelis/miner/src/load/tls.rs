@@ -1,4 +1,4 @@
-//! TLS of emulated miners: which certificates they take, with every connection a full handshake.
+//! TLS settings of the emulated miners. Every connection performs a full handshake.
 
 use std::sync::Arc;
 
@@ -16,25 +16,24 @@ use tokio_rustls::rustls::{
     ClientConfig, DigitallySignedStruct, Error, OtherError, RootCertStore, SignatureScheme,
 };
 
-/// Which certificates are taken.
+/// The server certificates to accept.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Trust {
-    /// All of them, as most miners do.
+    /// Any certificate, like most miners.
     Anything,
-    /// Those that one of the certificates in this PEM text has signed, or that are among them.
+    /// The certificates in this PEM text, and those signed by one of them.
     Pem(Vec<u8>),
 }
 
-/// How emulated miners use TLS.
+/// TLS settings of the emulated miners.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LoadTls {
-    /// Which certificates they take.
     pub trust: Trust,
-    /// The name they ask for, and that the certificate must have: a DNS name or an IP address.
+    /// The DNS name or IP address to request, which the certificate must match.
     pub server_name: String,
 }
 
-/// What a connection needs to use TLS.
+/// A TLS connector with its server name.
 #[derive(Clone)]
 pub(super) struct Tls {
     pub(super) connector: TlsConnector,
@@ -56,7 +55,7 @@ impl LoadTls {
                 builder.with_root_certificates(read_roots(text)?).with_no_client_auth()
             }
         };
-        // Miners that come after a fail-over have no session to resume either.
+        // Real miners have no session to resume after a failover either.
         config.resumption = Resumption::disabled();
         let name = ServerName::try_from(self.server_name.clone())
             .map_err(|error| Error::Other(OtherError(Arc::new(error))))?;
@@ -76,7 +75,7 @@ fn read_roots(pem: &[u8]) -> Result<RootCertStore, Error> {
     }
 }
 
-/// Checks that the other side has the key of its certificate, and nothing about the certificate.
+/// Verifies that the server holds its certificate's key, but does not validate the certificate.
 #[derive(Debug)]
 struct TakesAnything(Arc<CryptoProvider>);
 

@@ -1,4 +1,4 @@
-//! From an address to a stream of bytes: TCP from a chosen source address, and TLS around it.
+//! Opens TCP connections from a chosen source address, optionally with TLS.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -9,18 +9,20 @@ use tokio::net::TcpSocket;
 use super::text::without_numbers;
 use super::tls::Tls;
 
-/// What an emulated miner talks over: a socket, or TLS.
+/// An emulated miner's TCP or TLS stream.
 pub(super) trait Wire: AsyncRead + AsyncWrite + Unpin + Send {}
 
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Wire for T {}
 
-/// Why a connection did not come about, or ended: few different texts, which are counted.
+/// The reason why a connection failed or ended. The text is normalized, so that equal reasons are
+/// counted together.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Lost(pub(super) String);
 
 impl Lost {
     pub(super) fn at(stage: &str, error: &io::Error) -> Self {
-        // The kind has fewer words than the system's text, and the text is there when it has none.
+        // The error kind varies less than the OS message, which is used only if the kind is
+        // `Other`.
         let words = match error.kind() {
             io::ErrorKind::Other => error.to_string(),
             kind => kind.to_string(),
@@ -33,15 +35,15 @@ impl Lost {
     }
 }
 
-/// The source address of this number: each in a /24 of its own.
+/// Returns the source address with index `number`. Each is in its own /24.
 pub(super) fn source_address(number: usize) -> IpAddr {
-    // Below 127.1.0.0 live other things; the bound on source addresses keeps both within a byte.
+    // Addresses below 127.1.0.0 have other uses. The limit on source addresses keeps both octets
+    // within a byte.
     let [second, third] =
         [1 + number / 250, number % 250].map(|octet| u8::try_from(octet).unwrap_or(u8::MAX));
     Ipv4Addr::new(127, second, third, 1).into()
 }
 
-/// Connects.
 pub(super) async fn connect(
     pool: SocketAddr,
     source: Option<IpAddr>,

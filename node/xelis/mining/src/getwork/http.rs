@@ -1,5 +1,7 @@
-//! HTTP on a listener of miners, as much of it as leads to a WebSocket: one request a connection,
-//! within the hello time-out. On the API's listener somebody else does this.
+//! Minimal HTTP server for getwork on a mining listener.
+//!
+//! Serves one request per connection, within the hello timeout, to upgrade it to a WebSocket. On
+//! the API listener, the API server does this instead.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -22,10 +24,10 @@ use tokio_util::sync::CancellationToken;
 use super::routes::{GetworkDoor, getwork_router};
 use crate::coin::Context;
 
-/// Bytes a connection buffers; the head of its request must fit.
+/// Size of a connection's buffer. The request head must fit into it.
 const HEAD_BYTES_MAX: usize = 8 * 1024;
 
-/// The place of a connection whose request is still to come.
+/// Holds a connection's permit until its request is upgraded.
 #[derive(Clone)]
 pub(super) struct Seat {
     place: Arc<Mutex<Option<Place>>>,
@@ -33,12 +35,12 @@ pub(super) struct Seat {
 }
 
 impl Seat {
-    /// The place, for the one who is served on it.
+    /// Takes the permit for the WebSocket session.
     pub(super) fn take(&self) -> Option<Place> {
         self.place.lock().take()
     }
 
-    /// Who has connected, as long as nobody is served on the place.
+    /// Returns the connection info, or `None` if the permit has been taken.
     pub(super) fn visitor(&self) -> Option<Visitor> {
         (!self.is_taken()).then(|| self.visitor.clone())
     }
@@ -48,7 +50,7 @@ impl Seat {
     }
 }
 
-/// Brings the miners of one listener to their WebSockets.
+/// Upgrades the connections of one listener to WebSockets.
 pub(crate) struct HttpPort {
     context: Arc<Context>,
     router: Router,
@@ -85,11 +87,12 @@ impl HttpPort {
         }
     }
 
-    /// Serves one request, which has to come in time. A WebSocket that comes of it is served on, and
-    /// counted, by itself.
+    /// Serves one request, which must arrive before the hello deadline. A resulting WebSocket is
+    /// served and counted separately.
     ///
     /// # Errors
-    /// Why there is none: one of a small set of words.
+    ///
+    /// Returns the disconnect reason, one of a small fixed set, if the connection was not upgraded.
     async fn serve_request(&self, arrival: Arrival) -> Result<(), &'static str> {
         let Arrival { stream, visitor, place, hello_until: until } = arrival;
         let remote = visitor.remote();
@@ -115,14 +118,14 @@ impl HttpPort {
                 .max_buf_size(HEAD_BYTES_MAX)
                 .serve_connection(TokioIo::new(stream), service)
                 .with_upgrades();
-            // What a stranger breaks off or sends amiss is told by the place that is left.
+            // An aborted or invalid request is detected below, by the untaken permit.
             let _ = connection.await;
             Ok::<_, &'static str>(())
         };
         tokio::select! {
             served = tokio::time::timeout_at(until, connection) => served.map_err(|_| "hello")??,
             () = self.drain.cancelled() => return Err("drained"),
-            // Before its request there is nobody to tell in HTTP.
+            // No HTTP response can be sent before a request has arrived.
             reason = seat.visitor.dismissed(), if !seat.is_taken() => return Err(reason),
         }
         match seat.is_taken() {

@@ -1,4 +1,4 @@
-//! The messages of the getwork dialect, as the official daemon writes and reads them.
+//! Getwork messages, in the official daemon's format.
 
 use raftpool_coin::Job as _;
 use serde::{Deserialize, Serialize};
@@ -15,26 +15,26 @@ enum Message<'a> {
     BlockRejected(&'a str),
 }
 
-/// The fields in the daemon's order.
+/// The field order matches the daemon's.
 #[derive(Serialize)]
 struct NewJob {
     algorithm: String,
     miner_work: String,
     /// At least one miner ignores a job of height 0.
     height: u64,
-    /// Decimal text: the network's difficulty does not fit any number of JSON.
+    /// A decimal string, because the network difficulty does not fit into a JSON number.
     difficulty: String,
     topoheight: u64,
 }
 
 #[derive(Deserialize)]
 struct Submission {
-    /// One miner calls it by its older name.
+    /// One miner uses the older field name.
     #[serde(alias = "block_template")]
     miner_work: String,
 }
 
-/// A job with the work that one miner gets of it.
+/// Encodes a job with one miner's work.
 pub(crate) fn new_job(job: &Job, work: Work, difficulty: u64) -> String {
     write(&Message::NewJob(NewJob {
         algorithm: job.algorithm(Spelling::Daemon).into_owned(),
@@ -45,12 +45,12 @@ pub(crate) fn new_job(job: &Job, work: Work, difficulty: u64) -> String {
     }))
 }
 
-/// The answer to an accepted share.
+/// Encodes the response to an accepted share.
 pub(crate) fn accepted() -> String {
     write(&Message::BlockAccepted)
 }
 
-/// The answer to a refused share.
+/// Encodes the response to a rejected share.
 pub(crate) fn rejected(reason: &str) -> String {
     write(&Message::BlockRejected(reason))
 }
@@ -59,9 +59,9 @@ fn write(message: &Message<'_>) -> String {
     serde_json::to_string(message).expect("text and numbers are always JSON")
 }
 
-/// Reads a message of a miner: the work in a submission, or `None` when it is none.
+/// Returns the work in a miner's message, or `None` if the message is not a submission.
 pub(crate) fn read(text: &str) -> Option<String> {
-    // The JSON library would also read an array as the fields in their order.
+    // Serde would also deserialize the struct from an array.
     if !text.trim_start().starts_with('{') {
         return None;
     }

@@ -1,13 +1,12 @@
-//! The door for miners that come over HTTP: `/getwork/{address}/{worker}`.
+//! The getwork HTTP route, `/getwork/{address}/{worker}`.
 //!
-//! The API's HTTP listener belongs to somebody else and may serve before miners are served, so the
-//! routes ask for the way in with every request; a listener of our own has the same routes (module
-//! `http`). Everything that can be wrong with a miner is said as HTTP, since the official miner
-//! prints only that.
+//! The API listener may start before the mining server, so the route looks up the acceptor on every
+//! request. Mining listeners serve the same route (module `http`). All login errors are reported as
+//! HTTP errors, because the official miner prints no others.
 //!
-//! The dialect has no password. What stratum miners say in theirs is said in the query instead
-//! (`?scheme=solo&d=5000`), which reaches the pool also from the official miner, since that one
-//! writes a worker's name into the address as it is. A difficulty may follow the worker's name too.
+//! Getwork has no password, so the options of a stratum password go into the query
+//! (`?scheme=solo&d=5000`). This also works with the official miner, which inserts the worker name
+//! into the URL unescaped. A difficulty may also follow the worker name.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -32,21 +31,21 @@ use super::socket::Socket;
 use crate::coin::Context;
 use crate::listeners::GETWORK;
 
-/// Longest message read: a submission has about 250 bytes.
+/// Maximum size of an incoming message. A submission has about 250 bytes.
 const MESSAGE_BYTES_MAX: usize = 4 * 1024;
-/// Written bytes that wait for the miner; jobs have about 400.
+/// Maximum size of the write buffer. A job has about 400 bytes.
 const WRITE_BYTES_MAX: usize = 64 * 1024;
-/// Longest worker name, in characters, as at the daemon.
+/// Maximum length of a worker name in characters, the same as the daemon's.
 const WORKER_CHARS_MAX: usize = 32;
 const ONE_REQUEST: &str = "only one request per connection is allowed";
 
-/// The way in to a running server for miners that come over HTTP.
+/// Accepts getwork connections for a running server.
 #[derive(Clone)]
 pub struct GetworkDoor {
     pub(super) context: Arc<Context>,
 }
 
-/// What a miner says with its request.
+/// The parameters of a miner's upgrade request.
 struct ConnectRequest<'a> {
     remote: SocketAddr,
     address: &'a str,
@@ -54,20 +53,22 @@ struct ConnectRequest<'a> {
     query: Vec<(String, String)>,
     agent: String,
     is_encrypted: bool,
-    /// `None`: it has no place yet.
+    /// `None` if the connection has no permit yet.
     seat: Option<Seat>,
 }
 
 impl GetworkDoor {
-    /// The way in to a server; `None` if it serves another coin. It leads nowhere once the server shuts down.
+    /// Returns the acceptor for `server`, or `None` if it serves another coin. Connections are
+    /// rejected once the server shuts down.
     pub fn of(server: &StratumServer) -> Option<Self> {
         server.context().map(|context| Self { context })
     }
 }
 
-/// The routes of the getwork dialect. `find` gives the way in, or `None` while miners are not
-/// served. They need the remote address as `ConnectInfo<SocketAddr>`, and connections that can be
-/// upgraded. A request that came over TLS has [`Scheme::HTTPS`] among its extensions.
+/// Creates the getwork router. `get_acceptor` returns `None` while miners are not being served.
+///
+/// The router requires upgradable connections and the remote address as `ConnectInfo<SocketAddr>`.
+/// Requests received over TLS must have [`Scheme::HTTPS`] in their extensions.
 pub fn getwork_router(
     find: impl Fn() -> Option<GetworkDoor> + Clone + Send + Sync + 'static,
 ) -> Router {
@@ -151,7 +152,7 @@ impl GetworkDoor {
             return refuse(StatusCode::BAD_REQUEST, ONE_REQUEST);
         };
         let agent = request.agent;
-        // Counted from now on, so that a shutdown waits for it.
+        // Taken before the upgrade, so that a shutdown waits for this connection.
         let token = self.context.delay_shutdown();
         upgrade
             .max_message_size(MESSAGE_BYTES_MAX)
@@ -162,7 +163,7 @@ impl GetworkDoor {
             .on_upgrade(move |socket| async move {
                 let open = |client: &Arc<_>| self.open(client, grant, agent, socket);
                 let served = self.context.clone();
-                // It has said who it is.
+                // The miner is already authorized, so it needs no time for a handshake.
                 served.serve(visitor, place, Instant::now(), open).await;
                 drop(token);
             })
@@ -189,7 +190,7 @@ impl GetworkDoor {
     }
 }
 
-/// The worker's name, and what would be the password of a stratum miner.
+/// Returns the worker name and the equivalent stratum password.
 pub(crate) fn login_of_request<'a>(
     worker: &'a str,
     query: &[(String, String)],
@@ -205,7 +206,7 @@ pub(crate) fn login_of_request<'a>(
     };
     parts.extend(query.iter().map(|(key, value)| match &**key {
         "password" => value.clone(),
-        // What one part of a query says must not pass for another part of a password.
+        // Replace separators, so that a query parameter cannot inject other password options.
         _ => match read_difficulty(value).filter(|_| is_difficulty(key)) {
             Some(difficulty) => format!("{key}={difficulty}"),
             None => format!("{key}={value}").replace(is_between_parts, "?"),
@@ -214,7 +215,7 @@ pub(crate) fn login_of_request<'a>(
     (name, parts.join(";"))
 }
 
-/// The query, and the token of an `Authorization: Bearer` header when the query has none.
+/// Adds the token of an `Authorization: Bearer` header to the query, unless it already has one.
 fn with_bearer(mut query: Vec<(String, String)>, headers: &HeaderMap) -> Vec<(String, String)> {
     let bearer = || {
         let header = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
@@ -229,7 +230,7 @@ fn with_bearer(mut query: Vec<(String, String)>, headers: &HeaderMap) -> Vec<(St
     query
 }
 
-/// What is the miner's fault is not worth trying again.
+/// Returns 400 for client errors, which are not worth retrying, and 503 otherwise.
 fn status_of(refusal: &Refusal) -> StatusCode {
     if refusal.is_unauthorized() {
         StatusCode::BAD_REQUEST

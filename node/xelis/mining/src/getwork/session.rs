@@ -1,4 +1,4 @@
-//! What follows from a miner's messages. No I/O: messages go in, messages to send come out.
+//! Getwork session logic. Performs no I/O: consumes messages and produces messages to send.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::jobs::Job;
 use crate::work::Work;
 use crate::works::{ReturnedWork, Works};
 
-/// One miner's session; the miner has been authorized.
+/// The session of an authorized miner.
 pub(crate) struct Session {
     client: Arc<Client>,
     works: Works,
@@ -29,12 +29,12 @@ impl Session {
         }
     }
 
-    /// Whether a share was answered since the last job.
+    /// Returns whether a share response was written since the last job.
     pub(crate) fn needs_job(&self) -> bool {
         self.needs_job
     }
 
-    /// Handles a message. What is no submission gets no answer, as from the daemon.
+    /// Handles a text message. Like the daemon, responds only to submissions.
     pub(crate) fn text(&mut self, text: &str, context: &Context, out: &mut Vec<Message>) -> Next {
         let Some(work) = messages::read(text) else {
             return self.malformed(context);
@@ -46,7 +46,7 @@ impl Session {
         Next::Continue
     }
 
-    /// Counts a message that is no submission.
+    /// Counts a message that is not a submission.
     pub(super) fn malformed(&mut self, context: &Context) -> Next {
         let detail = "the message is not a share submission";
         context.note_rejected_request(self.client.remote(), RefusalKind::Malformed, detail);
@@ -56,7 +56,7 @@ impl Session {
         Next::Continue
     }
 
-    /// Writes the answer to a share.
+    /// Writes the response to a share.
     pub(crate) fn answer(&mut self, result: Result<(), Refusal>, out: &mut Vec<Message>) {
         self.needs_job = true;
         out.push(Message::text(match result {
@@ -65,7 +65,7 @@ impl Session {
         }));
     }
 
-    /// Writes a job, with an extra nonce it shares with no other.
+    /// Writes a job with a unique extra nonce.
     pub(crate) fn job(&mut self, job: &Arc<Job>, context: &Context, out: &mut Vec<Message>) {
         let Some((work, difficulty)) = self.works.draw(job, context) else {
             return;

@@ -1,4 +1,4 @@
-//! The getwork dialect over a WebSocket.
+//! The WebSocket transport for getwork.
 
 use std::error::Error;
 use std::io;
@@ -14,14 +14,14 @@ use super::session::Session;
 use crate::coin::{Context, Xelis};
 use crate::jobs::Job;
 
-/// How long the miner may take to say goodbye as well. A socket closed over unread input would
-/// take back what was written last.
+/// Time to wait for the miner's close frame. Closing a socket with unread input would discard the
+/// data written last.
 const GOODBYE_WAIT: Duration = Duration::from_secs(1);
 
-/// Most bytes of a reason in a close frame (RFC 6455, 5.5: 125 with the code).
+/// Maximum size of the reason in a close frame (RFC 6455, 5.5: 125 bytes including the code).
 const CLOSE_BYTES_MAX: usize = 123;
 
-/// A WebSocket and the session on it.
+/// A WebSocket and its session.
 pub(crate) struct Socket {
     socket: WebSocket,
     session: Session,
@@ -38,7 +38,7 @@ impl Socket {
 impl Dialect<Xelis> for Socket {
     type Input = Option<Result<Message, axum::Error>>;
 
-    /// Who a miner is was said with the request for the WebSocket.
+    /// Always true, because the upgrade request authorized the miner.
     fn is_ready(&self) -> bool {
         true
     }
@@ -55,7 +55,7 @@ impl Dialect<Xelis> for Socket {
         match message {
             Some(Ok(Message::Text(text))) => self.session.text(&text, context, &mut self.out),
             Some(Ok(Message::Binary(_))) => self.session.malformed(context),
-            // The library answers pings by itself.
+            // The library responds to pings automatically.
             Some(Ok(Message::Ping(_) | Message::Pong(_))) => Next::Continue,
             Some(Ok(Message::Close(_))) | None => Next::Close("client"),
             Some(Err(error)) => match reason_of(&error) {

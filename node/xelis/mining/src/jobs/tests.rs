@@ -74,7 +74,7 @@ async fn new_tips_go_out_at_once_and_new_transactions_wait() {
     sender.send_replace(Some(template(101, 0)));
     assert_eq!((next().await.0, board.newest().unwrap().template.height), (101, 101));
 
-    // The same template again is no news; its refresh is, and it goes on without a feed.
+    // A repeated template creates no job. Refreshes do, and they continue after the feed closes.
     sender.send_replace(Some(template(101, 0)));
     drop(sender);
     for refresh in 1..=3 {
@@ -95,18 +95,18 @@ async fn no_job_is_earlier_than_its_newest_parent() {
     let task = tokio::spawn(follow(board.clone(), receiver, PACE, stop.clone()));
     let mut jobs = board.subscribe();
 
-    // The newest parent was found by a clock that is 1.9 s ahead; the job waits for the answer.
+    // The latest parent's timestamp is 1.9 s ahead. The job waits for the daemon's response.
     let parents = next_of(&mut wanted).await;
     assert!(board.newest().is_none());
     parents.note_latest(1_000_100 + 1_900);
     let first = next_of(&mut jobs).await;
     assert_eq!(first.timestamp_ms, 1_000_100 + 1_900);
-    // Other transactions come on the same parents, a second later by a clock that is still behind.
+    // A second later the transactions change, with the same parents and the clock still behind.
     sender.send_replace(Some(template(100, 1)));
     let second = next_of(&mut jobs).await;
     assert_eq!(second.timestamp_ms, 1_000_100 + 1_900);
 
-    // Nobody answers in time: miners get the job, and a better one with the answer.
+    // The response is late, so the job is published and then reissued when it arrives.
     sender.send_replace(Some(template(101, 0)));
     let early = next_of(&mut jobs).await;
     assert_eq!(early.timestamp_ms, 1_000_101);
@@ -117,7 +117,7 @@ async fn no_job_is_earlier_than_its_newest_parent() {
     assert_eq!((right.timestamp_ms, answered.elapsed()), (1_000_101 + 1_500, Duration::ZERO));
     assert_eq!(right.template.height, 101);
 
-    // Once the clock has passed the parent, it is the clock's time again.
+    // Once the clock has passed the parent's timestamp, jobs use the clock again.
     let refreshed = next_of(&mut jobs).await;
     assert!(refreshed.timestamp_ms > 1_000_101 + 14_000);
     stop.cancel();
@@ -132,7 +132,7 @@ async fn a_board_is_forsaken_only_while_no_template_comes_at_all() {
     let task = tokio::spawn(follow(board.clone(), receiver, PACE, stop.clone()));
     let mut jobs = board.subscribe();
     jobs.changed().await.unwrap();
-    // The chain stands still, and a daemon says so: the same template again.
+    // The chain does not advance, but a daemon keeps supplying the same template.
     for _ in 0..3 {
         tokio::time::sleep(SILENCE_MAX - Duration::from_secs(1)).await;
         assert!(!board.is_forsaken());

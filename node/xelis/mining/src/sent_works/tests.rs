@@ -10,7 +10,7 @@ use crate::testing::template;
 const KEY: [u8; 32] = [5; 32];
 const TEMPLATE_MS: u64 = 1_000_000;
 
-/// A connection that was sent jobs from a board of its own.
+/// A connection with its own job board.
 struct Scene {
     board: JobBoard,
     nonces: ExtraNonces,
@@ -33,7 +33,7 @@ impl Scene {
         self.last_number.get()
     }
 
-    /// Sends a job and returns the work in it.
+    /// Sends a job and returns its work.
     fn send(&mut self, height: u64, timestamp_ms: u64, difficulty: u64) -> MinerWork {
         self.send_template(height, TEMPLATE_MS, timestamp_ms, difficulty)
     }
@@ -52,7 +52,7 @@ impl Scene {
         job.work(0, self.nonces.numbered(number)).0
     }
 
-    /// What a work is worth when its miner has written another time into it.
+    /// Returns the difficulty of `work` after replacing its timestamp.
     fn difficulty_at(&self, mut work: MinerWork, timestamp_ms: u64) -> Result<u64, Unfit> {
         work.timestamp_ms = timestamp_ms;
         self.difficulty_of(&work)
@@ -199,6 +199,6 @@ async fn a_parent_ahead_of_the_daemons_clock_makes_no_later_timestamp_right() {
     assert_eq!(found, Err(Unfit::Early(1)));
     let found = scene.difficulty_at(work, TEMPLATE_MS + 1_501);
     assert_eq!(found, Err(Unfit::Late(1_501)), "by the daemon's clock");
-    // Whoever works on what was sent before the answer is not to blame.
+    // Work sent before the parents' timestamp was known stays valid.
     assert_eq!(scene.difficulty_of(&early), Ok(100));
 }

@@ -1,9 +1,9 @@
-//! The words of the stratum dialect: requests as tolerant as its miners are different, answers
-//! as strict as the strictest of them needs.
+//! Stratum message encoding. Parsing accepts the variations of all known miners, and output
+//! satisfies the strictest of them.
 //!
-//! Answers are compact JSON on one line with their keys in a fixed order, because at least one
-//! miner searches the raw text instead of parsing it. Ids are repeated exactly as they were
-//! written: number, string or null.
+//! Responses are compact single-line JSON with a fixed key order, because at least one miner
+//! searches the raw text instead of parsing it. IDs are echoed verbatim, whether number, string or
+//! null.
 
 use bytes::{BufMut, BytesMut};
 use raftpool_ledger::text::WORKER_CHARS_MAX;
@@ -14,19 +14,19 @@ use serde_json::value::{RawValue, Value};
 
 use crate::address::begins_like_address;
 
-/// One line of a miner.
+/// A parsed line from a miner.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Request {
     pub(crate) id: RequestId,
     pub(crate) call: Call,
 }
 
-/// What a miner asks for.
+/// A request's method and parameters.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Call {
     Subscribe {
         agent: String,
-        /// `None`: the miner named none.
+        /// `None` if the miner listed none.
         algorithms: Option<Vec<String>>,
     },
     Authorize {
@@ -36,19 +36,18 @@ pub(crate) enum Call {
     },
     Submit(Result<Submission, &'static str>),
     Ping,
-    /// An answer to something of ours, or a message that needs nothing done: `true` is answered
-    /// when it has an id.
+    /// A message that requires no action. The response is `true` if it has an ID.
     Harmless,
-    /// A message that is never answered.
+    /// A message that never gets a response.
     Ignored,
     Unknown(String),
 }
 
-/// A share as it came in.
+/// An unverified share.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Submission {
-    /// The user name it came under, if that begins with an address. Other names say nothing: miners
-    /// send all sorts of them.
+    /// The user name sent with the share, if it starts with an address. Other names are ignored,
+    /// because miners send arbitrary ones.
     pub(crate) sender: Option<Box<str>>,
     pub(crate) job: u64,
     pub(crate) nonce: u64,
@@ -58,7 +57,7 @@ pub(crate) struct Submission {
 struct RawRequest<'a> {
     #[serde(borrow, default)]
     id: Option<&'a RawValue>,
-    /// How one miner calls the id of its shares.
+    /// One miner uses this field for the ID of its shares.
     #[serde(borrow, default)]
     rpc_id: Option<&'a RawValue>,
     #[serde(default)]
@@ -67,13 +66,10 @@ struct RawRequest<'a> {
     params: Value,
 }
 
-/// Reads one line.
-///
-/// # Errors
-/// A sentence for the miner, when the line is no request at all.
+/// Parses one line. The error is a message for the miner.
 pub(crate) fn parse(line: &str) -> Result<Request, &'static str> {
     const NO_REQUEST: &str = "the line is not a JSON request";
-    // The JSON library would also read an array as the fields in their order.
+    // Serde would also deserialize the struct from an array.
     if !line.trim_start().starts_with('{') {
         return Err(NO_REQUEST);
     }
@@ -84,7 +80,7 @@ pub(crate) fn parse(line: &str) -> Result<Request, &'static str> {
         Value::Array(params) => params,
         _ => Vec::new(),
     };
-    // Miners answer our pings with a result instead of a method.
+    // Miners respond to pings with a result instead of a method.
     let call = raw.method.map_or(Call::Ignored, |name| call(&name, &params));
     Ok(Request { id, call })
 }
@@ -143,21 +139,22 @@ fn submission(params: &[Value]) -> Result<Submission, &'static str> {
     })
 }
 
-/// Whether a name begins with an address and not with the name of a rig, which may have a colon too.
+/// Returns whether `user` starts with an address rather than a rig name, which may also contain a
+/// colon.
 fn has_address(user: &str) -> bool {
     let (_, user) = split_scheme(user);
     begins_like_address(user) && user.len() > WORKER_CHARS_MAX
 }
 
-/// 1 to 16 hexadecimal digits in any case, with or without `0x`.
+/// Parses 1 to 16 hexadecimal digits in either case, with or without `0x`.
 fn read_hex(text: &str) -> Option<u64> {
     let digits = text.strip_prefix("0x").or_else(|| text.strip_prefix("0X")).unwrap_or(text);
     let valid = (1..=16).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_hexdigit());
     u64::from_str_radix(digits, 16).ok().filter(|_| valid)
 }
 
-/// Appends a good answer. `with_error` adds `"error":null`, which one marketplace insists on and
-/// the dialect advises against.
+/// Appends a success response. `with_error` adds `"error":null`, which one marketplace requires
+/// although the protocol discourages it.
 pub(crate) fn write_result(
     out: &mut BytesMut,
     id: &RequestId,
@@ -171,7 +168,7 @@ pub(crate) fn write_result(
     out.put_slice(if with_error { b",\"error\":null}\n" } else { b"}\n" });
 }
 
-/// Appends a bad answer. The error is an object: an array makes at least one miner fail.
+/// Appends an error response. The error is an object, because an array breaks at least one miner.
 pub(crate) fn write_refusal(out: &mut BytesMut, id: &RequestId, refusal: &Refusal) {
     out.put_slice(b"{\"id\":");
     out.put_slice(id.as_bytes());
@@ -182,34 +179,34 @@ pub(crate) fn write_refusal(out: &mut BytesMut, id: &RequestId, refusal: &Refusa
     out.put_slice(b",\"data\":null}}\n");
 }
 
-/// Appends the difficulty of the job that follows, as an integer.
+/// Appends the difficulty of the next job, as an integer.
 pub(crate) fn write_set_difficulty(out: &mut BytesMut, difficulty: u64) {
     out.put_slice(b"{\"id\":null,\"method\":\"mining.set_difficulty\",\"params\":[");
     put_json(out, &difficulty);
     out.put_slice(b"]}\n");
 }
 
-/// Appends a ping. The id is always 1: miners want an unsigned integer, and one of them takes
-/// every id that begins with a 4 for the answer to a share.
+/// Appends a ping. The ID is always 1: miners expect an unsigned integer, and one treats any ID
+/// starting with 4 as a share response.
 pub(crate) fn write_ping(out: &mut BytesMut) {
     out.put_slice(b"{\"id\":1,\"method\":\"mining.ping\"}\n");
 }
 
-/// Appends the answer to a miner's ping.
+/// Appends the response to a miner's ping.
 pub(crate) fn write_pong(out: &mut BytesMut, id: &RequestId) {
     out.put_slice(b"{\"id\":");
     out.put_slice(id.as_bytes());
     out.put_slice(b",\"method\":\"mining.pong\"}\n");
 }
 
-/// How a miner shows a line to its owner.
+/// The severity of a `mining.print` message.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Level {
     Warning = 1,
     Error = 2,
 }
 
-/// Appends a line the miner shows to its owner.
+/// Appends a message that the miner displays to its user.
 pub(crate) fn write_print(out: &mut BytesMut, level: Level, message: &str) {
     out.put_slice(b"{\"id\":null,\"method\":\"mining.print\",\"params\":[");
     put_json(out, &(level as u8));
@@ -218,8 +215,8 @@ pub(crate) fn write_print(out: &mut BytesMut, level: Level, message: &str) {
     out.put_slice(b"]}\n");
 }
 
-/// Appends a job. The last parameter tells the miner to drop its present job and is always true:
-/// one miner ignores every other job.
+/// Appends a job. The last parameter, which tells the miner to drop its current job, is always true
+/// because one miner ignores the job otherwise.
 pub(crate) fn write_notify(
     out: &mut BytesMut,
     job: u64,

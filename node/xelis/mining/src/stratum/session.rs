@@ -1,5 +1,5 @@
-//! What a stratum connection has agreed on with its miner, and what follows from each request. No
-//! I/O: lines go in, bytes to write and steps to take come out.
+//! Stratum session state and request handling. Performs no I/O: consumes lines and produces output
+//! bytes and the next action.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,44 +18,43 @@ use crate::spelling::Spelling;
 use crate::stratum::messages::{self, Call, Level, Request};
 use crate::xatum;
 
-/// Refused authorize requests after which a connection is closed that was never authorized.
+/// Number of rejected authorize requests after which an unauthorized connection is closed.
 const AUTHORIZE_FAILURES_MAX: u32 = 3;
 
-/// Sentences for a miner's owner that wait for the first job; further ones are not said.
+/// Maximum number of warnings queued until the first job. Further ones are dropped.
 const REMARKS_MAX: usize = 8;
 
-/// How tnn-miner reads stratum: into buffers of Boost, which ask for 512 bytes.
+/// Pacing for tnn-miner, which reads stratum into Boost buffers, 512 bytes at a time.
 const PACING: LinePacing = LinePacing { gap: Duration::from_millis(100), read_bytes: Some(512) };
 
-/// One miner's session.
 pub(crate) struct Session {
     client: Arc<Client>,
     extra_nonce: [u8; 32],
     is_subscribed: bool,
     spelling: Spelling,
-    /// One marketplace wants `"error":null` in good answers.
+    /// One marketplace requires `"error":null` in success responses.
     wants_error_null: bool,
     authorize_failures: u32,
     malformed_lines: MalformedLines,
-    /// Before it was authorized.
+    /// Number of requests received before authorization.
     early_requests: u32,
     sent: SentJobs,
-    /// Whether it may have lost what it was told of its difficulty.
+    /// Set for miners that may lose a difficulty message.
     is_forgetful: bool,
     has_job: bool,
-    /// Sentences for the miner's owner, to be written behind a job.
+    /// Warnings for the miner's user, written after a job.
     remarks: Vec<String>,
-    /// Whether the owner was told that the connection's rigs are one worker.
+    /// Whether the user was warned that all rigs on this connection count as one worker.
     is_told_of_rigs: bool,
 }
 
 impl LineSession<Xelis> for Session {
-    /// Subscribed and authorized: ready for jobs.
+    /// A session is ready for jobs once it is subscribed and authorized.
     fn is_ready(&self) -> bool {
         self.is_subscribed && self.client.is_authorized()
     }
 
-    /// Xatum has a word and a tilde where stratum has a brace.
+    /// A Xatum line starts with a message type and a tilde, a stratum line with a brace.
     fn detect(&self, first_line: &str) -> Option<Box<dyn LineSession<Xelis>>> {
         match xatum::is_message(first_line) {
             true => Some(Box::new(xatum::Session::new(self.client.clone()))),
@@ -95,8 +94,7 @@ impl LineSession<Xelis> for Session {
         self.write_answer(&id, result, out);
     }
 
-    /// Writes a job, preceded by its difficulty when that is another one than before, or when the
-    /// miner may have lost it.
+    /// Writes a job, preceded by its difficulty if that has changed or the miner may have lost it.
     fn job(&mut self, job: &Arc<Job>, context: &Context, out: &mut BytesMut) {
         let Some(difficulty) = context.difficulty_for(&self.client, job) else {
             return;
@@ -197,14 +195,16 @@ impl Session {
         Next::Continue
     }
 
-    /// Refuses a line without having read a request in it.
+    /// Rejects a line without handling it as a request.
     fn refuse_line(&self, kind: RefusalKind, words: &str, context: &Context, out: &mut BytesMut) {
         context.note_rejected_request(self.client.remote(), kind, words);
         messages::write_refusal(out, &RequestId::null(), &Refusal::other(words));
     }
 
-    /// Returns why the connection is closed, when that was one refusal too many. One that works is
-    /// not closed for what it asks for besides: all miners of a proxy would go with it.
+    /// Records a rejected login, and returns a close reason if the connection must be closed.
+    ///
+    /// An authorized connection is never closed for this, because that would disconnect all miners
+    /// behind a proxy.
     fn note_refusal(&mut self, refusal: &Refusal, context: &Context) -> Option<&'static str> {
         let is_too_often = context.note_rejected_login(self.client.remote(), refusal);
         if self.client.is_authorized() {
@@ -223,7 +223,7 @@ impl Session {
         context: &Context,
         out: &mut BytesMut,
     ) {
-        // A second subscribe on the connection gets the same answer and changes no name.
+        // A repeated subscribe gets the same response and does not change the agent name.
         self.client.set_agent(agent.into());
         match context.coin().jobs.choose_spelling(algorithms) {
             Ok(spelling) => self.spelling = spelling,

@@ -1,4 +1,4 @@
-//! The messages of the Xatum dialect, one a line: a word, a tilde, and an object in JSON.
+//! Xatum messages, one per line: a message type, a tilde and a JSON object.
 
 use bytes::{BufMut, BytesMut};
 use raftpool_stratum::put_json;
@@ -6,28 +6,28 @@ use serde::{Deserialize, Serialize};
 
 use crate::work::Work;
 
-/// Longest word of a message; the longest known one has seven letters.
+/// Maximum length of a message type. The longest known one has seven letters.
 const WORD_BYTES_MAX: usize = 16;
 
-/// A miner shows it in red.
+/// Miners display this level in red.
 const LEVEL_ERROR: u8 = 3;
-/// A miner shows it in yellow.
+/// Miners display this level in yellow.
 const LEVEL_WARNING: u8 = 2;
 
-/// One line of a miner.
+/// A parsed line from a miner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Message {
     Shake(Shake),
     Submit(Submission),
     Ping,
-    /// The answer to a ping, or a word of a later version.
+    /// A pong, or a message type from a later protocol version.
     Ignored,
 }
 
-/// What a miner begins with.
+/// A miner's first message.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub(crate) struct Shake {
-    /// As the user name of stratum.
+    /// Has the same format as a stratum user name.
     pub(crate) addr: String,
     #[serde(rename = "work")]
     pub(crate) worker: Option<String>,
@@ -35,30 +35,27 @@ pub(crate) struct Shake {
     pub(crate) agent: String,
     #[serde(default)]
     pub(crate) algos: Vec<String>,
-    /// Not in the specification; as the password of stratum.
+    /// An extension to the specification, with the same format as a stratum password.
     #[serde(rename = "pass")]
     pub(crate) password: Option<String>,
 }
 
-/// A share as it came in.
+/// An unverified share.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub(crate) struct Submission {
     data: String,
-    /// Whatever it is: a miner that leaves it out or spoils it loses nothing.
+    /// Accepts any value, so that a missing or invalid hash does not invalidate the share.
     #[serde(default)]
     hash: serde_json::Value,
 }
 
 impl Submission {
-    /// The work in it.
-    ///
-    /// # Errors
-    /// A sentence for the miner.
+    /// Decodes the work. The error is a message for the miner.
     pub(crate) fn work(&self) -> Result<Work, &'static str> {
         Work::from_base64(&self.data)
     }
 
-    /// The hash its work is said to have.
+    /// Returns the hash claimed by the miner, if it is well-formed.
     pub(crate) fn claimed_hash(&self) -> Option<[u8; 32]> {
         let mut hash = [0; 32];
         hex::decode_to_slice(self.hash.as_str()?, &mut hash).ok()?;
@@ -66,24 +63,21 @@ impl Submission {
     }
 }
 
-/// Whether a line looks like one of this dialect, which no line of stratum does.
+/// Returns whether `line` looks like a Xatum message. No stratum line does.
 pub(crate) fn is_message(line: &str) -> bool {
     split(line).is_some()
 }
 
-/// Reads one line.
-///
-/// # Errors
-/// A sentence for the miner.
+/// Parses one line. The error is a message for the miner.
 pub(crate) fn parse(line: &str) -> Result<Message, &'static str> {
-    // One miner forgets the word before its shares.
+    // One miner omits the message type for shares.
     let is_bare = line.trim_start().starts_with('{');
     let (word, body) = if is_bare {
         ("submit", line)
     } else {
         split(line).ok_or("the line is not a Xatum message")?
     };
-    // The JSON library would also read an array as the fields in their order.
+    // Serde would also deserialize the struct from an array.
     let is_object = body.trim_start().starts_with('{');
     match word {
         "shake" if is_object => serde_json::from_str(body)
@@ -123,40 +117,40 @@ struct Print<'a> {
     lvl: u8,
 }
 
-/// Appends a job with the work that one miner gets of it.
+/// Appends a job with one miner's work.
 pub(crate) fn write_job(out: &mut BytesMut, algorithm: &str, work: Work, difficulty: u64) {
     let job = Job { algo: algorithm, diff: difficulty, blob: work.to_base64() };
     write(out, "job", &job);
 }
 
-/// Appends the answer to an accepted share; a miner counts by exactly this text.
+/// Appends the response to an accepted share. Miners match this exact text.
 pub(crate) fn write_accepted(out: &mut BytesMut) {
     write(out, "success", &Success { msg: "ok" });
 }
 
-/// Appends the answer to a refused share.
+/// Appends the response to a rejected share.
 pub(crate) fn write_rejected(out: &mut BytesMut, reason: &str) {
     write(out, "success", &Success { msg: reason });
 }
 
-/// Appends a warning to the miner's owner.
+/// Appends a warning for the miner's user.
 pub(crate) fn write_warning(out: &mut BytesMut, message: &str) {
     let lvl = LEVEL_WARNING;
     write(out, "print", &Print { msg: message, lvl });
 }
 
-/// Appends why the connection is going to be closed.
+/// Appends the reason for closing the connection.
 pub(crate) fn write_farewell(out: &mut BytesMut, message: &str) {
     let lvl = LEVEL_ERROR;
     write(out, "print", &Print { msg: message, lvl });
 }
 
-/// Appends a ping, which one miner recognizes by all its bytes.
+/// Appends a ping. One miner matches it byte for byte.
 pub(crate) fn write_ping(out: &mut BytesMut) {
     out.put_slice(b"ping~{}\n");
 }
 
-/// Appends the answer to a miner's ping.
+/// Appends the response to a miner's ping.
 pub(crate) fn write_pong(out: &mut BytesMut) {
     out.put_slice(b"pong~{}\n");
 }

@@ -1,4 +1,4 @@
-//! What follows from a Xatum miner's lines. No I/O: lines go in, bytes to write come out.
+//! Xatum session logic. Performs no I/O: consumes lines and produces output bytes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,23 +16,22 @@ use crate::listeners::{XATUM, loses_lines};
 use crate::spelling::Spelling;
 use crate::works::{ReturnedWork, Works};
 
-/// How tnn-miner reads Xatum: it sleeps after each read, and compares pings as a whole.
+/// Pacing for tnn-miner, which sleeps after each read and matches pings byte for byte.
 const PACING: LinePacing = LinePacing { gap: Duration::from_millis(300), read_bytes: None };
 
 const NO_HANDSHAKE: &str = "the handshake must be sent first";
 
-/// One miner's session.
 pub(crate) struct Session {
     client: Arc<Client>,
     works: Works,
     spelling: Spelling,
     malformed_lines: MalformedLines,
-    /// Sentences for the miner's owner, to be written behind a job.
+    /// Warnings for the miner's user, written after a job.
     remarks: Vec<String>,
 }
 
 impl LineSession<Xelis> for Session {
-    /// Whether the miner has shaken hands.
+    /// A session is ready once the handshake is complete.
     fn is_ready(&self) -> bool {
         self.client.is_authorized()
     }
@@ -75,7 +74,7 @@ impl LineSession<Xelis> for Session {
         }
     }
 
-    /// Writes a job, with an extra nonce it shares with no other.
+    /// Writes a job with a unique extra nonce.
     fn job(&mut self, job: &Arc<Job>, context: &Context, out: &mut BytesMut) {
         let Some((work, difficulty)) = self.works.draw(job, context) else {
             return;
@@ -114,7 +113,7 @@ impl Session {
         }
     }
 
-    /// Nothing goes before the handshake, and there is only one try.
+    /// Handles the first message, which must be a valid handshake. There is no second attempt.
     fn begin(
         &mut self,
         message: Result<Message, &'static str>,

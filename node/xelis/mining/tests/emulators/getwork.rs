@@ -1,4 +1,4 @@
-//! The miners that take a pool for their daemon.
+//! Emulators of getwork miners, which treat the pool as their daemon.
 
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
@@ -8,31 +8,30 @@ use tokio_tungstenite::tungstenite::Message;
 use super::lines::Wire;
 use super::{Answer, Gone, PATIENCE};
 
-/// Digits of a work, in hexadecimal: its time, its nonce, and the part of the extra nonce that
-/// miners change.
+/// Field offsets in hex-encoded work: the timestamp, the nonce and the parts of the extra nonce
+/// that miners change.
 const TIMESTAMP: std::ops::Range<usize> = 64..80;
 const NONCE: std::ops::Range<usize> = 80..96;
 const THREAD: std::ops::Range<usize> = 156..160;
 const TAIL: std::ops::Range<usize> = 152..160;
 
-/// A miner that speaks getwork.
+/// A getwork miner implementation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum GetworkKind {
-    /// The official miner with one thread: it writes the thread's number into the last two bytes of
-    /// the extra nonce, moves the time on, and stands still after a share until the next job.
+    /// The official miner with one thread. It writes the thread number into the last two bytes of
+    /// the extra nonce, advances the timestamp, and stops after a share until the next job.
     XelisMiner,
-    /// Sends its shares under the older name, and takes only jobs of another height than its own.
+    /// Submits shares under the older field name, and ignores jobs at its current height.
     TnnMiner,
-    /// The official proxy, as its source (version 1.1.0) has it: a blank in the name of its worker,
-    /// the last four bytes of the extra nonce for the miners behind it, and no pause after a share.
+    /// The official proxy, version 1.1.0. It puts a space into the worker name, uses the last four
+    /// bytes of the extra nonce for its downstream miners, and does not pause after a share.
     MiningProxy,
 }
 
 impl GetworkKind {
-    /// All miners that speak getwork.
     pub const ALL: [Self; 3] = [Self::XelisMiner, Self::TnnMiner, Self::MiningProxy];
 
-    /// How the name of a worker stands in the address.
+    /// Returns the worker name as it appears in the URL.
     fn path(self, worker: &str) -> String {
         match self {
             Self::XelisMiner | Self::TnnMiner => worker.to_owned(),
@@ -40,7 +39,7 @@ impl GetworkKind {
         }
     }
 
-    /// The name that its worker has in the books, which have no blanks.
+    /// Returns the worker name as stored in the ledger, without spaces.
     pub fn worker(self, worker: &str) -> String {
         self.path(worker).replace("%20", "")
     }
@@ -50,7 +49,7 @@ impl GetworkKind {
 pub struct GetworkEmulator {
     kind: GetworkKind,
     socket: WebSocketStream<Box<dyn Wire>>,
-    /// Of the newest job.
+    /// The difficulty of the newest job.
     pub difficulty: u64,
     work: String,
     height: u64,
@@ -59,7 +58,7 @@ pub struct GetworkEmulator {
 }
 
 impl GetworkEmulator {
-    /// Connects over a socket or TLS, and waits for the first job.
+    /// Logs in over TCP or TLS and waits for the first job.
     pub async fn login(
         kind: GetworkKind,
         wire: Box<dyn Wire>,
@@ -84,7 +83,7 @@ impl GetworkEmulator {
         Ok(miner)
     }
 
-    /// Sends a share, whose hash nobody looks at, and waits for its answer.
+    /// Submits a share without hashing it, and waits for the response.
     pub async fn share(&mut self) -> Result<Answer, Gone> {
         if self.kind == GetworkKind::XelisMiner {
             self.wait_for_job().await?;
@@ -113,7 +112,7 @@ impl GetworkEmulator {
         self.socket.send(message).await.map_err(|_| Gone)?;
         loop {
             if let Some(answer) = self.read().await? {
-                // Its threads stand still until a job comes; one from before does not count.
+                // The miner's threads wait for a job that arrives after the response.
                 self.has_new_job = false;
                 return Ok(answer);
             }

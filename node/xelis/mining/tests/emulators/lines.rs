@@ -1,4 +1,4 @@
-//! Lines as miners write and read them.
+//! Line-based I/O that mimics real miners.
 
 use tokio::io::{
     AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader, ReadHalf,
@@ -7,15 +7,15 @@ use tokio::io::{
 
 use super::{Gone, PATIENCE};
 
-/// What Boost's buffer of a stream asks for at once (`basic_streambuf.hpp`).
+/// The read size of Boost's stream buffer (`basic_streambuf.hpp`).
 const BOOST_READ_BYTES: usize = 512;
 
-/// What a miner talks over: a socket, or TLS.
+/// A miner's transport: TCP or TLS.
 pub trait Wire: AsyncRead + AsyncWrite + Unpin + Send {}
 
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Wire for T {}
 
-/// A connection of lines.
+/// A line-based connection.
 pub(super) struct Lines {
     reader: BufReader<ReadHalf<Box<dyn Wire>>>,
     writer: WriteHalf<Box<dyn Wire>>,
@@ -33,8 +33,8 @@ impl Lines {
         self.writer.flush().await.map_err(|_| Gone)
     }
 
-    /// The next line as Boost's `read_until` brings it into a new buffer, which is thrown away with
-    /// all that came behind the line. What is left of a line that was torn apart is no line.
+    /// Reads the next line like Boost's `read_until` with a fresh buffer, discarding any bytes read
+    /// past the line. The next call may therefore return the tail of a line.
     pub(super) async fn next_of_new_buffer(&mut self) -> Result<String, Gone> {
         assert!(self.reader.buffer().is_empty(), "a miner reads in one way");
         let mut buffer = Vec::new();
@@ -52,13 +52,13 @@ impl Lines {
         }
     }
 
-    /// The next line as it was written, without its end.
+    /// Returns the next line without its terminator.
     pub(super) async fn next(&mut self) -> Result<String, Gone> {
         let mut line = String::new();
         let read = tokio::time::timeout(PATIENCE, self.reader.read_line(&mut line)).await;
         match read.expect("no line came in time") {
             Ok(0) | Err(_) => Err(Gone),
-            // A pool that is killed may leave half a line.
+            // A killed pool may leave a partial line.
             Ok(_) if !line.ends_with('\n') => Err(Gone),
             Ok(_) => {
                 assert!(!line.ends_with("\r\n"), "{line:?}");

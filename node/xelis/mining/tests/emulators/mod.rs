@@ -1,14 +1,15 @@
-//! The known miners, each as strict as it is: what they send, what they read, and what they choke
-//! on. Run against one server in the tests of the miners' side, and against a cluster that loses
-//! its leader in the tests of whole pools; both include this module.
+//! Emulators of known miners, each as strict as the original in the messages it sends and accepts.
 //!
-//! Of the miners whose source is closed (Rigel, SRBMiner-MULTI, OneZeroMiner, BzMiner) only what
-//! their help and their release notes tell is here: how they say hello, and no more.  What they
-//! choke on is not known. The same holds for the older proxy of XelPool, of which there is no
-//! source; the one of the XELIS project has taken its place.
+//! The mining tests run them against one server, and the system tests against a cluster that loses
+//! its leader. Both include this module.
 //!
-//! What a miner could not read is a failed assertion. A connection that ends is a value, because
-//! nodes may be killed.
+//! For closed-source miners (Rigel, SRBMiner-MULTI, OneZeroMiner, BzMiner), only the login
+//! described in their help and release notes is emulated; their parsing limitations are unknown.
+//! The same applies to XelPool's older proxy, which has no published source and was superseded by
+//! the XELIS project's proxy.
+//!
+//! A message that the miner could not parse fails an assertion. A closed connection is returned as
+//! an error, because tests may kill nodes.
 
 mod getwork;
 mod lines;
@@ -24,42 +25,41 @@ use std::time::Duration;
 
 use raftpool_pow::Algorithm;
 
-/// Longest wait for one message.
+/// Maximum wait for one message.
 pub const PATIENCE: Duration = Duration::from_secs(30);
 
-/// A miner.
+/// A stratum miner implementation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
-    /// Hashes version 2 alone. Reads raw text: the first line is the subscribe reply, the second the authorize reply, the
-    /// rest is searched for fixed pieces without parsing.
+    /// Supports only algorithm version 2. Does not parse JSON: it expects the subscribe response on
+    /// the first line and the authorize response on the second, and searches the rest for fixed
+    /// substrings.
     BernMiner,
-    /// Needs a first line, an integer third result, a string job id, an object as error, a true
-    /// clean flag; hashes version 2 alone, under its older name.
+    /// Requires a first line, an integer as third result, a string job ID, an error object and a
+    /// true clean flag. Supports only algorithm version 2, under its older name.
     TnnMiner,
-    /// The same miner since 2026, which hashes version 3: it reads each line into a new buffer and
-    /// throws away what came with it, has no difficulty until it was told one, and mines nothing
-    /// without.
+    /// tnn-miner since 2026, which supports version 3. It reads each line into a fresh buffer and
+    /// discards the remainder, and does not mine until it has received a difficulty.
     TnnMiner2026,
-    /// Sends authorize right behind subscribe; its share ids are large multiples.
+    /// Sends authorize immediately after subscribe, and uses very large share IDs.
     LuminousMiner,
-    /// Says `jsonrpc`, splits `wallet.worker` itself, offers several spellings.
+    /// Sends `jsonrpc`, splits `wallet.worker` itself and offers several algorithm spellings.
     MoMiner,
-    /// Two parameters, the worker in the user name, the difficulty in the password.
+    /// Sends two parameters, with the worker in the user name and the difficulty in the password.
     SrbMiner,
-    /// Three parameters and no `jsonrpc`, and drops what it does not know.
+    /// Sends three parameters and no `jsonrpc`, and ignores unknown messages.
     Rigel,
-    /// The published dialect, as it says itself.
+    /// Claims to follow the published protocol.
     OneZeroMiner,
-    /// Two parameters, the worker in the user name, a password that means nothing.
+    /// Sends two parameters, with the worker in the user name and a dummy password.
     BzMiner,
-    /// Authorizes before it subscribes, with ids that are text and null.
+    /// Authorizes before subscribing, with a string ID and a null ID.
     AuthorizesFirst,
-    /// The marketplace that wants `"error":null` in good answers.
+    /// The marketplace that requires `"error":null` in success responses.
     NiceHash,
 }
 
 impl Kind {
-    /// All miners that speak stratum.
     pub const ALL: [Self; 11] = [
         Self::BernMiner,
         Self::TnnMiner,
@@ -74,7 +74,7 @@ impl Kind {
         Self::NiceHash,
     ];
 
-    /// What it can hash.
+    /// Returns the algorithm that the miner supports.
     pub fn algorithm(self) -> Algorithm {
         match self {
             Self::BernMiner | Self::TnnMiner => Algorithm::V2,
@@ -82,22 +82,21 @@ impl Kind {
         }
     }
 
-    /// All miners that can hash this.
+    /// Returns all miners that support `algorithm`.
     pub fn of(algorithm: Algorithm) -> impl Iterator<Item = Self> {
         let can = move |kind: &Self| kind.algorithm() == algorithm;
         Self::ALL.into_iter().filter(can)
     }
 }
 
-/// The connection is over.
+/// The connection was closed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Gone;
 
-/// What a miner understood of the answer to a share.
+/// The response to a share, as parsed by the miner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Answer {
-    /// It counts.
     Accepted,
-    /// It does not, for this reason.
+    /// Contains the reason.
     Refused(String),
 }

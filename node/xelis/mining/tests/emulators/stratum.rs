@@ -1,4 +1,4 @@
-//! The miners that speak stratum.
+//! Emulators of stratum miners.
 
 use raftpool_chain::MinerWork;
 use raftpool_pow::{Difficulty, Hasher};
@@ -7,40 +7,40 @@ use serde_json::{Value, json};
 use super::lines::{Lines, Wire};
 use super::{Answer, Gone, Kind};
 
-/// A job as a miner reads it.
+/// A job as parsed by a miner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Job {
     id: String,
     timestamp_ms: u64,
     work_hash: [u8; 32],
-    /// Fixed when it was sent.
+    /// The difficulty in effect when the job arrived.
     difficulty: u64,
 }
 
-/// A miner that is connected.
+/// A connected miner.
 pub struct Emulator {
     kind: Kind,
     lines: Lines,
     extra_nonce: [u8; 32],
     miner_key: [u8; 32],
-    /// Newest difficulty the pool has set.
+    /// The latest difficulty set by the pool.
     pub difficulty: u64,
     job: Option<Job>,
-    /// Shares that were sent.
+    /// Number of shares sent.
     sent: u64,
     nonce: u64,
 }
 
-/// What a line meant to the miner.
+/// The miner's interpretation of a line.
 enum Said {
-    /// An answer to the share of this id.
+    /// The response to the last share.
     Answer(Answer),
     Job,
     Nothing,
 }
 
 impl Emulator {
-    /// Connects as this miner does, and waits for its first job.
+    /// Logs in like the emulated miner and waits for the first job.
     pub async fn login(
         kind: Kind,
         wire: Box<dyn Wire>,
@@ -81,7 +81,7 @@ impl Emulator {
         if self.kind != Kind::LuminousMiner {
             self.lines.send(&authorize.to_string()).await?;
         }
-        // Nothing may come between the two: some miners take whatever line it is.
+        // Some miners treat the next line as the authorize response, so nothing may precede it.
         let second = self.next_line().await?;
         let error = match self.kind {
             Kind::NiceHash => ",\"error\":null",
@@ -99,7 +99,7 @@ impl Emulator {
         }
     }
 
-    /// Its threads spin until there is one, whatever job they have.
+    /// Waits for a difficulty. Until then the miner's threads spin, even if they have a job.
     async fn wait_for_difficulty(&mut self) -> Result<(), Gone> {
         while self.difficulty == 0 {
             self.read().await?;
@@ -131,18 +131,17 @@ impl Emulator {
         self.miner_key = bytes32(&reply["result"][3]);
     }
 
-    /// Waits for the next job.
     pub async fn next_job(&mut self) -> Result<(), Gone> {
         while !matches!(self.read().await?, Said::Job) {}
         Ok(())
     }
 
-    /// Sends a share for the newest job and waits for its answer. `solves` says whether its hash
-    /// must meet the job's difficulty.
+    /// Submits a share for the newest job and waits for the response. If `solves` is set, the share
+    /// meets the job's difficulty.
     pub async fn share(&mut self, solves: bool) -> Result<Answer, Gone> {
         let mut job = self.job.clone().expect("a miner that logged in has a job");
         if self.kind == Kind::TnnMiner2026 {
-            // One for all jobs: the newest it has heard of.
+            // This miner applies the latest difficulty to all jobs.
             job.difficulty = self.difficulty;
         }
         self.nonce += 1;
@@ -153,7 +152,7 @@ impl Emulator {
         self.submit(&job.id, nonce).await
     }
 
-    /// Sends a share for a job that never was; every miner must understand why it is refused.
+    /// Submits a share for a nonexistent job. Every miner must be able to parse the rejection.
     pub async fn share_for_no_job(&mut self) -> Result<Answer, Gone> {
         self.submit("0000000000000bad", 1).await
     }
@@ -209,7 +208,7 @@ impl Emulator {
             return Ok(self.search(&line));
         }
         let message: Value = match serde_json::from_str(&line) {
-            // It shows an error for half a line, and goes on.
+            // This miner prints an error for a partial line and continues.
             Err(_) if self.kind == Kind::TnnMiner2026 => return Ok(Said::Nothing),
             message => message.expect("a line is JSON"),
         };
@@ -230,14 +229,14 @@ impl Emulator {
                 self.lines.send(&pong.to_string()).await?;
                 Ok(Said::Nothing)
             }
-            // Written where it does not belong by one miner, so that it must never be sent.
+            // One miner stores this value in the wrong place, so the pool must never send it.
             Some("mining.set_extranonce") => panic!("{line}"),
             Some(_) => Ok(Said::Nothing),
             None => Ok(self.read_answer(&message, &line)),
         }
     }
 
-    /// Without parsing: whatever has these pieces is what they say.
+    /// Classifies a line by substring search, as BernMiner does.
     fn search(&mut self, line: &str) -> Said {
         if line.contains(r#""id":4"#) {
             let is_refused = line.contains("\"error\":{");
@@ -272,7 +271,7 @@ impl Emulator {
             assert!(is_quiet && error.is_null(), "{line}");
             return Said::Answer(Answer::Accepted);
         }
-        // An array makes one miner fail, and another shows the text.
+        // One miner fails on an array, and another displays the message.
         let words = error["message"].as_str().expect("an object with a message");
         assert!(error["code"].is_i64(), "{line}");
         Said::Answer(Answer::Refused(words.to_owned()))
@@ -300,12 +299,12 @@ impl Emulator {
     }
 }
 
-/// How a miner subscribes and authorizes.
+/// Returns a miner's subscribe and authorize requests.
 fn hello(kind: Kind, address: &str, worker: &str) -> (Value, Value) {
     let three = json!([address, worker, "x"]);
     let two = |password| json!([format!("{address}.{worker}"), password]);
     let (subscribe, authorize) = match kind {
-        // What it offers is not known; the list may be left out.
+        // Its algorithm list is unknown, and the parameter is optional.
         Kind::BernMiner => (json!(["BernMiner/1.0"]), three),
         Kind::TnnMiner => (json!(["tnn-miner/0.5", ["xel/1"]]), three),
         Kind::TnnMiner2026 => (json!(["tnn-miner/0.6", ["xel/v3"]]), three),

@@ -1,4 +1,4 @@
-//! The miners that speak Xatum.
+//! An emulator of Xatum miners.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -7,14 +7,14 @@ use serde_json::{Value, json};
 use super::lines::{Lines, Wire};
 use super::{Answer, Gone};
 
-/// Where the nonce stands in a work.
+/// The offset of the nonce in the work.
 const NONCE: std::ops::Range<usize> = 40..48;
 
-/// A miner after the reference: it knows four words, compares pings as a whole, and mines on after
-/// a share.
+/// Emulates the reference miner, which knows four message types, matches pings byte for byte and
+/// keeps mining after a share.
 pub struct XatumEmulator {
     lines: Lines,
-    /// Of the newest job.
+    /// The difficulty of the newest job.
     pub difficulty: u64,
     work: Vec<u8>,
     nonce: u64,
@@ -27,7 +27,7 @@ enum Said {
 }
 
 impl XatumEmulator {
-    /// Shakes hands, and waits for the first job.
+    /// Sends the handshake and waits for the first job.
     pub async fn login(wire: Box<dyn Wire>, address: &str, worker: &str) -> Result<Self, Gone> {
         let mut miner =
             Self { lines: Lines::over(wire), difficulty: 0, work: Vec::new(), nonce: 0 };
@@ -39,12 +39,12 @@ impl XatumEmulator {
         Ok(miner)
     }
 
-    /// Sends a share, whose hash nobody looks at, and waits for its answer.
+    /// Submits a share without hashing it, and waits for the response.
     pub async fn share(&mut self) -> Result<Answer, Gone> {
         self.nonce += 1;
         let mut work = self.work.clone();
         work[NONCE].copy_from_slice(&self.nonce.to_be_bytes());
-        // A hash of zeros meets every difficulty, and is no proof.
+        // An all-zero hash meets every difficulty, but proves nothing.
         let share = json!({"data": STANDARD.encode(work), "hash": "0".repeat(64)});
         self.lines.send(&format!("submit~{share}")).await?;
         loop {

@@ -1,11 +1,11 @@
-//! The committed corpora: what known miners say, and inputs that once failed.
+//! The checked-in corpora: messages of known miners and inputs that once failed.
 //!
-//! Files of sessions have a line per request; `$MINER`, `$JOB` and the like are filled in by
-//! `sessions.rs`, and stand for themselves in the targets of single parsers.
+//! Session files have one request per line. `sessions.rs` substitutes placeholders such as `$MINER`
+//! and `$JOB`; the parser targets use them literally.
 
 use std::path::Path;
 
-/// The contents of a folder's files, in order of their names.
+/// Returns the contents of a corpus's files, sorted by file name.
 pub fn files(name: &str) -> Vec<Vec<u8>> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fuzz/corpus");
     let entries = std::fs::read_dir(folder.join(name)).unwrap();
@@ -15,14 +15,14 @@ pub fn files(name: &str) -> Vec<Vec<u8>> {
     paths.iter().map(|path| std::fs::read(path).unwrap()).collect()
 }
 
-/// Every line of a folder's files.
+/// Returns all lines of a corpus's files.
 pub fn lines(name: &str) -> Vec<Vec<u8>> {
     let files = files(name);
     let lines = files.iter().flat_map(|file| file.split(|byte| *byte == b'\n'));
     lines.map(<[u8]>::to_vec).collect()
 }
 
-/// Every line of a folder's files, which are hexadecimal.
+/// Returns all lines of a corpus's files, decoded from hex.
 pub fn bytes(name: &str) -> Vec<Vec<u8>> {
     let lines = lines(name);
     lines.iter().map(|line| hex::decode(line).unwrap()).collect()

@@ -1,4 +1,4 @@
-//! The loop: take an input, change it, try it, keep it if it brought what no other did.
+//! The fuzzing loop: mutates an input, runs it, and keeps it if the outcome is new.
 
 use std::collections::HashSet;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -9,13 +9,14 @@ use rand::{Rng, SeedableRng};
 
 use super::mutate::mutate;
 
-/// Inputs kept beside the corpus; a new one then takes the place of an old one.
+/// Maximum number of inputs kept in addition to the corpus. Beyond it, a new input replaces an old
+/// one.
 const KEPT_MAX: usize = 4_096;
-/// Tries to make a failing input smaller.
+/// Maximum number of attempts to shrink a failing input.
 const SHRINKS_MAX: usize = 300;
 
-/// Runs a target over a corpus and over mutations of it. The target panics when something does not
-/// hold, and otherwise says in few words what came of the input.
+/// Runs `target` on a corpus and its mutations. The target must panic on failure, and otherwise
+/// return a short description of the outcome.
 pub fn fuzz(name: &str, corpus: Vec<Vec<u8>>, target: impl FnMut(&[u8]) -> String) {
     fuzz_for(name, duration(), corpus, target);
 }
@@ -71,7 +72,7 @@ fn attempt(name: &str, input: &[u8], target: &mut impl FnMut(&[u8]) -> String) -
     }
 }
 
-/// Leaves out whatever is not needed to fail.
+/// Removes the bytes that are not needed to reproduce the failure.
 fn shrink(mut input: Vec<u8>, mut fails: impl FnMut(&[u8]) -> bool) -> Vec<u8> {
     let (mut size, mut tries) = (input.len() / 2, 0);
     while size > 0 {
@@ -98,7 +99,7 @@ fn duration() -> Duration {
 fn seed() -> u64 {
     match std::env::var("RAFTPOOL_TEST_SEED") {
         Ok(text) => text.parse().unwrap(),
-        // Only a long run is meant to find something new.
+        // Short runs are deterministic; only long runs look for new failures.
         Err(_) if std::env::var_os("RAFTPOOL_FUZZ_SECONDS").is_none() => 7,
         Err(_) => {
             let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH);
@@ -107,7 +108,7 @@ fn seed() -> u64 {
     }
 }
 
-/// Seven half bytes in a row are too many for chance, but each one alone is found quickly.
+/// Seven specific nibbles in a row cannot be found by chance, but each single one is found quickly.
 #[test]
 fn what_brings_a_new_outcome_leads_on_to_a_failure() {
     let wanted = [3, 1, 4, 1, 5, 9, 2];

@@ -1,14 +1,14 @@
-//! Changes to an input. They know lines, numbers, quoted texts, and the words miners use.
+//! Input mutations that are aware of lines, numbers, quoted strings and protocol keywords.
 
 use rand::Rng;
 use rand::rngs::StdRng;
 
-/// A little more than the longest line that is read.
+/// Slightly more than the server's maximum line length.
 const INPUT_BYTES_MAX: usize = 18 * 1024;
-/// Changes to one input.
+/// Maximum number of mutations per input.
 const CHANGES_MAX: usize = 6;
 
-/// What a parser might trip over, and what miners say.
+/// Protocol keywords and tokens that tend to break parsers.
 const WORDS: &[&str] = &[
     "\n",
     "\r\n",
@@ -94,7 +94,7 @@ const WORDS: &[&str] = &[
     "\x20\0\0\0",
 ];
 
-/// A changed copy of `input`; `other` is an input to borrow from.
+/// Returns a mutated copy of `input`, which may include fragments of `other`.
 pub fn mutate(input: &[u8], other: &[u8], random: &mut StdRng) -> Vec<u8> {
     let mut bytes = input.to_vec();
     for _ in 0..random.random_range(1..=CHANGES_MAX) {
@@ -140,7 +140,7 @@ fn change(bytes: &mut Vec<u8>, other: &[u8], random: &mut StdRng) {
     }
 }
 
-/// Whole lines, so that sessions go another way.
+/// Mutates whole lines, to drive sessions down other paths.
 fn change_lines(bytes: &mut Vec<u8>, other: &[u8], random: &mut StdRng) {
     let mut lines: Vec<&[u8]> = bytes.split(|byte| *byte == b'\n').collect();
     let theirs: Vec<&[u8]> = other.split(|byte| *byte == b'\n').collect();
@@ -155,13 +155,13 @@ fn change_lines(bytes: &mut Vec<u8>, other: &[u8], random: &mut StdRng) {
     *bytes = lines.join(&b'\n');
 }
 
-/// A range of at most `length_max` bytes.
+/// Returns a random range of at most `length_max` bytes.
 fn range(size: usize, length_max: usize, random: &mut StdRng) -> std::ops::Range<usize> {
     let start = random.random_range(0..=size);
     start..(start + random.random_range(0..=length_max)).min(size)
 }
 
-/// The word or number around a place.
+/// Returns the range of the word or number around `position`.
 fn token_at(bytes: &[u8], place: usize) -> std::ops::Range<usize> {
     let is_inside = |byte: &u8| byte.is_ascii_alphanumeric() || b"._-+$".contains(byte);
     let before = bytes[..place].iter().rev().take_while(|byte| is_inside(byte));

@@ -1,15 +1,15 @@
-//! Who says independently whether a share may have been accepted: the work is hashed again, by the
-//! portable version, and compared with the job it is for.
+//! Independently verifies accepted shares by rehashing the work with the portable hasher and
+//! comparing it with its job.
 
 use std::collections::{HashMap, HashSet};
 
 use raftpool_chain::MinerWork;
 use raftpool_pow::{Algorithm, Difficulty, Hasher};
 
-/// Bytes of an extra nonce that a miner must leave as they are.
+/// Number of extra nonce bytes that a miner must not change.
 const FIXED_SIZE: usize = 28;
 
-/// The jobs of one session, and what was accepted of them.
+/// The jobs and accepted shares of one session.
 #[derive(Default)]
 pub struct Oracle {
     jobs: HashMap<Vec<u8>, (MinerWork, u64)>,
@@ -28,7 +28,7 @@ impl Oracle {
         self.newest
     }
 
-    /// Panics unless the work is worth it.
+    /// Records an accepted share, and panics if it should have been rejected.
     pub fn accept(&mut self, work: &MinerWork) {
         let bytes = work.to_bytes();
         let job = self.jobs.get(&work.extra_nonce[..FIXED_SIZE]);
@@ -47,7 +47,7 @@ impl Oracle {
     }
 }
 
-/// The hash of a work, by the portable version.
+/// Hashes `work` with the portable implementation.
 fn hash(work: &MinerWork) -> [u8; 32] {
     let mut hasher = Hasher::portable();
     hasher.hash(Algorithm::V3, &work.to_bytes()).unwrap()

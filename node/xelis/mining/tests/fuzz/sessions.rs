@@ -1,5 +1,5 @@
-//! Whole sessions: lines go in, and whatever they are, the pool answers within bounds and accepts
-//! no share without its work.
+//! Fuzzes whole sessions. For any input, the pool must respond within size and time limits and
+//! accept no share without valid proof of work.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,18 +19,18 @@ use super::oracle::Oracle;
 use crate::harness::xatum::hash_of;
 use crate::harness::{MINER, Pool, bytes32, config};
 
-/// Lines of one session.
+/// Maximum number of lines per session.
 const LINES_MAX: usize = 48;
-/// Longest line a connection reads.
+/// The server's maximum line length.
 const LINE_BYTES_MAX: usize = 16 * 1024;
-/// Longest reply to one line, whatever it is: a job and its difficulty, or a refusal.
+/// Maximum size of the reply to any line: a job with its difficulty, or a rejection.
 const REPLY_BYTES_MAX: usize = 2 * 1024;
-/// Sessions after which the pool is made anew, since its books grow.
+/// Number of sessions after which the pool is recreated, because its ledger grows.
 const SESSIONS_MAX: u64 = 2_000;
-/// Longest time for one line, with its hashing and its commit.
+/// Timeout for one line, including hashing and commit.
 const LINE_DEADLINE: Duration = Duration::from_secs(30);
 
-/// Fuzzes the sessions of a listener.
+/// Fuzzes the sessions of one protocol.
 pub fn fuzz_sessions(name: &str, speaks: Protocol, corpus: Vec<Vec<u8>>) {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     let runtime = builder.worker_threads(1).enable_all().build().unwrap();
@@ -50,9 +50,9 @@ pub fn fuzz_sessions(name: &str, speaks: Protocol, corpus: Vec<Vec<u8>>) {
 fn start(runtime: &Runtime) -> Pool {
     let config = StratumConfig {
         starting_difficulty: 2,
-        // One job for each session, whose number and time stay what they are.
+        // Keep one job, with a fixed number and timestamp, for the whole session.
         job_refresh_ms: 3_600_000_000,
-        // What follows one line must not depend on the bad shares, or the number, of all lines before.
+        // A line's outcome must not depend on the number of earlier lines or bad shares.
         connections_per_ip_max: 1_000_000,
         connections_per_network_max: 1_000_000,
         bans: BanConfig {
@@ -72,7 +72,7 @@ fn start(runtime: &Runtime) -> Pool {
     pool
 }
 
-/// One session and what its miner knows.
+/// A session and the state of its simulated miner.
 struct Script {
     session: Session,
     speaks: Protocol,
@@ -85,8 +85,8 @@ struct Script {
     outcome: Vec<String>,
 }
 
-/// What an accepted submission must have. Like the server it overlooks everything else, which need
-/// not even be text that could be written again: half a surrogate is read and dropped.
+/// The required fields of an accepted submission. Like the server, this ignores all other fields,
+/// which may not even be valid Unicode, such as a lone surrogate.
 #[derive(serde::Deserialize)]
 struct Sent {
     data: Option<String>,
@@ -129,14 +129,14 @@ impl Script {
                 break;
             }
         }
-        // The order matters less than what there was, and repetitions do not matter.
+        // Keep the outcome coarse: collapse repetitions and use only the first few events.
         self.outcome.dedup();
         self.outcome.truncate(6);
         let accepted = self.oracle.accepted().min(3);
         format!("{accepted} {}", self.outcome.join(" "))
     }
 
-    /// Puts in what a real miner would know at this moment.
+    /// Replaces placeholders with the values that a real miner would have at this point.
     fn fill_in(&mut self, line: &str) -> String {
         let mut filled = line.replace("$MINER", MINER).replace("$JOB", &self.job);
         for _ in 0..8 {
@@ -160,7 +160,7 @@ impl Script {
         filled
     }
 
-    /// The newest job's work with a new nonce; `^N` behind it turns a bit over.
+    /// Encodes the newest job's work with a new nonce. A following `^N` flips bit N.
     fn work_text<'a>(&self, rest: &'a str) -> (String, &'a str) {
         let mut bytes = self.next_work().map_or([0; 112], |work| work.to_bytes());
         let mut rest = rest;
@@ -179,12 +179,12 @@ impl Script {
 
     fn next_work(&self) -> Option<MinerWork> {
         let mut work = self.oracle.newest()?;
-        // The same share comes again now and then.
+        // Halving the counter produces occasional duplicate shares.
         work.nonce = self.nonce / 2;
         Some(work)
     }
 
-    /// Reads one line of the pool as its miner would.
+    /// Parses one line of the pool's output as a miner would.
     fn read(&mut self, line: &str, said: &str) {
         if let Some((word, body)) = said.split_once('~').filter(|_| !said.starts_with('{')) {
             let body: Value = serde_json::from_str(body).expect(said);
@@ -270,7 +270,7 @@ impl Script {
         self.note("answer", message["error"]["message"].as_str());
     }
 
-    /// The first letters of what was said: the rest may repeat what the miner made up.
+    /// Records only a prefix of the message, because the rest may echo the input.
     fn note(&mut self, what: &str, message: Option<&str>) {
         let message: String = message.unwrap_or_default().chars().take(16).collect();
         self.outcome.push(format!("{what}:{message}"));
@@ -281,8 +281,8 @@ fn work_of(bytes: Vec<u8>) -> MinerWork {
     MinerWork::from_bytes(&bytes.try_into().unwrap())
 }
 
-/// A line of stratum without its id, which is as the miner wrote it: JSON, but perhaps a number
-/// beyond all bounds.
+/// Parses a stratum line without its ID. The ID is echoed verbatim, so it is valid JSON but may be
+/// an out-of-range number.
 fn without_id(said: &str) -> Value {
     let parts: BTreeMap<String, Box<RawValue>> = serde_json::from_str(said).expect(said);
     let parts = parts.into_iter().filter(|(key, _)| key != "id");

@@ -1,4 +1,4 @@
-//! TLS, proxies, and listeners with terms of their own.
+//! TLS, the PROXY protocol and per-listener settings.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::harness::clock::hide_stalls;
 use crate::harness::tls::*;
 use crate::harness::*;
 
-/// A pool whose listener takes this machine for a proxy.
+/// Starts a pool whose listener treats loopback connections as proxied.
 pub async fn proxied(change: impl FnOnce(&mut StratumConfig)) -> Pool {
     let mut config = config();
     config.listeners[0].proxied_from = vec!["127.0.0.0/8".parse().unwrap()];
@@ -31,7 +31,7 @@ async fn assert_mines(client: &mut Client) {
     assert!(is_accepted(&client.share(1).await));
 }
 
-/// A PROXY protocol v2 header: TCP over IPv4 from `source`, port 4444.
+/// Returns a PROXY protocol v2 header for TCP over IPv4 from `source`, port 4444.
 pub fn proxy_header(source: [u8; 4]) -> Vec<u8> {
     let mut header = b"\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c".to_vec();
     header.extend_from_slice(&source);
@@ -71,13 +71,13 @@ async fn who_is_not_taken_is_told_so_over_tls_as_well() {
     }
 }
 
-/// Handshakes cost more than they tell: beyond some they get the alert that TLS has for it.
+/// Handshakes only to deliver a rejection are expensive, so beyond a limit clients get a TLS alert.
 #[tokio::test]
 async fn a_storm_on_a_tls_port_is_told_with_an_alert() {
     hide_stalls();
     let pool = Pool::with_tls(Encryption::Tls, |config| config.connections_per_ip_max = 1).await;
     let mut honest = tls_miner(&pool, pool.trusted()).await;
-    // No handshake is completed, so those that the server takes on keep their slots.
+    // No handshake completes, so those that the server starts keep their slots.
     let storm = (0..100).map(|_| async {
         let mut stream = TcpStream::connect(pool.address()).await.unwrap();
         let mut record = [0; 7];
@@ -111,7 +111,7 @@ async fn a_certificate_is_replaced_without_a_restart() {
     let pool = Pool::with(config).await;
     let mut before = tls_miner(&pool, &files.trusted).await;
 
-    // Half of a change is not taken up.
+    // A partial update is not applied.
     let [_, key] = files.paths();
     std::fs::write(&key, "no key").unwrap();
     let problem = certificate.reload().unwrap_err().to_string();
@@ -121,7 +121,7 @@ async fn a_certificate_is_replaced_without_a_restart() {
     let old = files.trusted.clone();
     files.replace();
     let new = files.trusted.clone();
-    // The server looks by itself.
+    // The server polls the files.
     let deadline = tokio::time::Instant::now() + DEADLINE;
     loop {
         let stream = TcpStream::connect(pool.address()).await.unwrap();
@@ -161,7 +161,7 @@ async fn noise_instead_of_a_greeting_ends_that_connection_alone() {
     let mut half = TcpStream::connect(pool.address()).await.unwrap();
     half.write_all(&[0x16, 3, 1]).await.unwrap();
     said(&mut noisy).await;
-    // Half a greeting leaves no language to say anything in.
+    // After a partial TLS hello, no protocol is available to send a message in.
     assert_eq!(said(&mut half).await, "");
     let words = said(&mut silent).await;
     assert!(words.contains("timed out"), "{words}");
@@ -185,7 +185,7 @@ async fn the_time_for_a_hello_begins_once_with_the_connection() {
     for address in pool.server.local_addresses() {
         clients.push(Client::connect(*address).await);
     }
-    // The first byte ends the wait for TLS, which may use up most of the time.
+    // The first byte ends TLS detection, which may have used most of the timeout.
     for client in &mut clients {
         let early = tokio::time::timeout_at(came + hello.mul_f64(0.7), client.raw_line()).await;
         assert!(early.is_err(), "closed at {:?}", came.elapsed());
@@ -211,7 +211,7 @@ async fn a_listed_proxy_says_whom_it_brings() {
     let remote = pool.server.sessions()[0].remote;
     assert_eq!(remote, "203.0.113.7:4444".parse().unwrap());
 
-    // Limits count whom it brings, not the proxy.
+    // Limits apply to the client's address, not the proxy's.
     let mut second = bring([203, 0, 113, 8]).await;
     second.login(MINER, "x").await;
     let refused = bring([203, 0, 113, 7]).await.last_words().await.unwrap();
@@ -237,7 +237,7 @@ async fn a_proxy_must_introduce_and_nobody_else_may() {
     long.assert_closed_with("PROXY protocol").await;
     assert_eq!(pool.disconnects("proxy_header"), 1.0);
 
-    // From a network that is not listed the header is nothing but a broken line.
+    // From an unlisted network, the header is just a malformed line.
     let pool = Pool::start().await;
     let mut liar = pool.connect().await;
     liar.send_bytes(&proxy_header([203, 0, 113, 7])).await;
@@ -269,7 +269,7 @@ async fn a_listener_has_its_own_difficulty_and_scheme() {
     solo.starting_difficulty = Some(7);
     solo.default_scheme = Some(Scheme::Solo);
     let pool = Pool::configured(|config| config.listeners.push(solo)).await;
-    // The network must be harder than the difficulty, which it otherwise bounds.
+    // The network difficulty caps the share difficulty, so it must be higher.
     pool.new_template(template_of(101, 1_000));
     let mut usual = pool.connect().await;
     let mut special = Client::connect(pool.server.local_addresses()[1]).await;

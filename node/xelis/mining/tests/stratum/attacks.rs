@@ -1,5 +1,5 @@
-//! Attacks of all kinds, with honest miners beside them: every honest share is accepted, and the
-//! attackers are shut out (promise P9). `benches/attack.rs` measures what the attacks cost.
+//! Runs attacks alongside honest miners. Every honest share must be accepted and the attackers must
+//! be blocked (guarantee P9). `benches/attack.rs` measures the cost of the attacks.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ const SHARES: u32 = 25;
 /// One phase can take more than a thousand hashes, each over 10 ms on a busy machine.
 const PHASE_DEADLINE: Duration = Duration::from_secs(90);
 
-/// Bounds that are reached soon.
+/// Lowers the limits so that attacks reach them quickly.
 fn strict(config: &mut StratumConfig) {
     config.connections_per_ip_max = 20;
     config.connects_per_minute_per_ip_max = 60;
@@ -35,7 +35,7 @@ async fn outdate_the_attackers_job(pool: &Pool, honest: &mut [Honest]) {
     }
 }
 
-/// Honest miners work while the attack goes on, until it is `shut_out`.
+/// Runs honest miners during an attack, which continues until `is_blocked` returns true.
 async fn honest_miners_bear(
     pool: &Pool,
     attack: Attack,
@@ -47,7 +47,7 @@ async fn honest_miners_bear(
     for number in 0..HONEST {
         honest.push(Honest::connect(pool.address(), number).await);
     }
-    // The last listener is the attackers'.
+    // The attackers use the last listener.
     let door = pool.server.local_addresses().last().copied().unwrap();
     let attackers = Attackers::start(door, attack, addresses, connections);
     let attempts = u64::from(addresses);
@@ -67,10 +67,9 @@ async fn honest_miners_bear(
     let mut honest = futures_util::future::join_all(work).await;
     until_within(PHASE_DEADLINE, "the attackers are shut out", || shut_out(pool)).await;
     drop(attackers);
-    // A new miner is let in as soon as the verifiers are through, and those who are there have not
-    // been harmed.
+    // A new miner is admitted once the verifiers catch up, and existing miners are unaffected.
     let deadline = tokio::time::Instant::now() + PHASE_DEADLINE;
-    // Without a pause it would use up its own connects, and the time that the verifiers need.
+    // Retrying without a delay would exhaust the miner's connect limit and starve the verifiers.
     let mut tries = tokio::time::interval(Duration::from_millis(500));
     loop {
         tries.tick().await;
@@ -87,7 +86,7 @@ async fn honest_miners_bear(
     let banned = |name: &str| pool.read(|view| view.ban(OTHER_MINER, name, 0)).is_some();
     assert!((0..workers).all(|number| !banned(&format!("honest-{number}"))));
     let credited = pool.ledger_miner(OTHER_MINER).unwrap().shares;
-    // The first share of each, those beside the attack, and the last one.
+    // Each miner's first and last share, plus those sent during the attack.
     let wanted = u64::from(HONEST) * u64::from(SHARES + 2) + 2;
     assert_eq!(credited, wanted);
 }
@@ -118,7 +117,8 @@ async fn one_good_share_again_and_again() {
         .await;
 }
 
-/// Shares of an old job cost a hash each and speak against nobody: the bounds have to do.
+/// A stale share costs a hash but does not count towards a ban, so the limits alone must contain
+/// the attack.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn shares_of_a_job_that_becomes_old() {
     let pool = Pool::configured(strict).await;

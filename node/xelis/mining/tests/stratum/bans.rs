@@ -1,4 +1,4 @@
-//! Bans by the ratio of bad shares: who gets them, what they are told, and what never counts.
+//! Bans by bad share ratio: their targets, their messages and the rejections that never count.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use tokio::io::AsyncWriteExt;
 
 use crate::harness::*;
 
-/// A difficulty no share of a test meets.
+/// A difficulty that no test share meets.
 const TOO_HARD: &str = "d=1000000000";
 
 fn with_bans(change: impl FnOnce(&mut BanConfig)) -> StratumConfig {
@@ -21,8 +21,8 @@ fn with_bans(change: impl FnOnce(&mut BanConfig)) -> StratumConfig {
     config
 }
 
-/// Sends shares that do not meet their difficulty until one brings a ban; its answer, and the last
-/// line.
+/// Sends low-difficulty shares until one triggers a ban. Returns its response and the connection's
+/// last line.
 async fn flood(client: &mut Client) -> (Value, String) {
     let job = client.job.clone().unwrap();
     for nonce in 0..200 {
@@ -63,7 +63,7 @@ fn ban_by_hand(pool: &Pool, name: &str, duration_ms: u64) {
     assert_eq!(pool.cluster.command(now_ms, ban), Outcome::Done);
 }
 
-/// What an authorize request is told that must be refused.
+/// Returns the response to a login that must be rejected.
 async fn refused(pool: &Pool, name: &str) -> Value {
     let mut client = pool.connect().await;
     client.ask_in(&worker(name), "x").await;
@@ -83,7 +83,7 @@ async fn a_worker_of_bad_shares_is_told_why_closed_and_refused_and_others_are_no
     assert_refused(&answer, 23, "banned for another 600 s");
     assert_refused(&answer, 23, "10 of its 10 shares");
     assert!(last.contains("banned for another"), "{last}");
-    // Its other connection ends as well, with the reason.
+    // The worker's other connection is also closed with the reason.
     twin.assert_closed_with("10 of its 10 shares").await;
     pool.until_disconnects("banned", 2.0).await;
 
@@ -138,7 +138,7 @@ async fn a_ban_ends_by_itself() {
     let pool = Pool::with(with_bans(|_| {})).await;
     ban_by_hand(&pool, "rig", 200);
     assert_refused(&refused(&pool, "rig").await, 24, "by hand");
-    // The clock of the tests moves by a millisecond with each look, and not otherwise.
+    // The test clock advances only when read, by one millisecond each time.
     loop {
         let mut client = pool.connect().await;
         client.ask_in(&worker("rig"), "x").await;
@@ -164,25 +164,25 @@ async fn without_a_quorum_a_ban_is_this_nodes_alone_and_can_be_lifted_there() {
     pool.cluster.open();
 }
 
-/// Promise P7: whatever a lost node or a lost quorum leads to is nobody's fault.
+/// Guarantee P7: rejections caused by a lost node or quorum do not count against the miner.
 #[tokio::test]
 async fn what_a_failover_brings_along_counts_against_nobody() {
     let pool = Pool::with(with_bans(|_| {})).await;
     let mut miner = pool.miner(&worker("rig"), "x").await;
     let job = miner.job.clone().unwrap();
-    // Jobs of the node it came from.
+    // Shares for jobs from the miner's previous node.
     for nonce in 0..30 {
         let (code, _) = refusal(&miner.submit("00000bad00000001", nonce).await);
         assert_eq!(code, 21);
     }
-    // Shares that wait for a quorum and are sent again and again meanwhile.
+    // Resubmissions of a share that is waiting for a quorum.
     let waiting = pool.cluster.hold_up(miner.send_share(&job.id, 1)).await;
     for _ in 0..30 {
         assert_eq!(refusal(&miner.submit(&job.id, 1).await).0, 22);
     }
     pool.cluster.open();
     assert!(is_accepted(&miner.answer(waiting).await));
-    // Shares that are too late.
+    // Stale shares.
     pool.new_template(template(110));
     until("the new template is out", || pool.metric("jobs_sent_total", None) > 1.0).await;
     for nonce in 100..130 {
@@ -193,7 +193,7 @@ async fn what_a_failover_brings_along_counts_against_nobody() {
     assert_eq!(pool.metric("bans_total", None), 0.0);
 }
 
-/// Promise P7: a pool that is slow is not the miner's fault, and one that waits may ask again.
+/// Guarantee P7: a miner may resend a share while the pool is slow to verify it.
 #[tokio::test]
 async fn copies_of_a_share_that_is_still_being_checked_count_against_nobody() {
     let pool = Pool::with(StratumConfig {
@@ -257,7 +257,7 @@ async fn a_reconnect_washes_nothing_away_and_a_good_ratio_bears_bad_shares() {
     let (answer, _) = flood(&mut again).await;
     assert_refused(&answer, 23, "20 of its 20 shares");
 
-    // Thirty good ones bear twenty bad ones.
+    // Thirty good shares offset twenty bad ones.
     let mut good = pool.miner(&worker("good"), "x").await;
     for nonce in 0..30 {
         assert!(is_accepted(&good.share(nonce).await));
@@ -287,7 +287,7 @@ async fn the_address_comes_last_and_not_while_more_of_its_miners_are_good() {
     let words = pool.connect().await.last_words().await.unwrap();
     assert!(words.contains("several of its workers"), "{words}");
     assert_eq!(pool.not_taken("banned"), 1.0);
-    // Who is connected stays.
+    // Existing connections stay open.
     assert!(is_accepted(&good[0].share(2).await));
     let ip = LocalBanOf::Ip([127, 0, 0, 1].into());
     assert!(pool.server.local_bans().iter().any(|ban| ban.who == ip));
@@ -418,12 +418,12 @@ async fn one_address_cannot_fill_the_verifiers_queue() {
     assert!(accepted >= 5 && refused > 0, "{accepted} accepted");
     let counted = pool.metric("verification_refused_total", Some("ip"));
     assert_eq!(counted, f64::from(refused));
-    // What was not looked at may come again.
+    // The limit is temporary, so later shares are accepted.
     assert!(is_accepted(&flooder.submit(&job.id, 1_000).await));
     tokio::time::timeout(Duration::from_secs(10), pool.server.shutdown()).await.unwrap();
 }
 
-/// Names of workers are public. Who takes one and sends rubbish must not have its owner banned.
+/// Worker names are public, so bad shares from an impostor must not get the real worker banned.
 #[tokio::test]
 async fn who_takes_another_ones_name_is_banned_alone() {
     let pool = Pool::with(with_bans(|_| {})).await;

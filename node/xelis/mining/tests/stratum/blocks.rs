@@ -1,4 +1,4 @@
-//! Shares that are blocks.
+//! Shares that meet the block target.
 
 use std::sync::atomic::Ordering;
 
@@ -96,7 +96,7 @@ async fn a_submission_no_daemon_took_is_tried_again() {
 async fn a_block_refused_for_now_is_submitted_until_it_is_taken() {
     let pool = Pool::start().await;
     let (mut client, job) = miner_on(&pool, 1, "x").await;
-    // The template's daemon restarts without its mempool, another one lags behind.
+    // The template's daemon restarts without its mempool, and another daemon lags behind.
     let for_now = ["NOT_FOUND_ON_DISK", "INVALID_TIPS_NOT_FOUND", "UNSPECIFIED"];
     pool.daemon.refusals.lock().extend(for_now);
     assert!(is_accepted(&client.submit(&job.id, 7).await));
@@ -128,7 +128,7 @@ async fn a_block_is_given_up_when_the_chain_is_stable_above_it() {
 async fn no_miner_gets_a_job_that_is_earlier_than_its_parents() {
     hide_stalls();
     let pool = Pool::without_template(config(), GatedCluster::new(), 1).await;
-    // Found by a clock that is ahead of the daemon's, which then made a template by its own.
+    // The parents' timestamp is ahead of the daemon's clock, which the template uses.
     let parents_ms = template(100).header.timestamp_ms + 1_900;
     pool.daemon.tips_ms.store(parents_ms, Ordering::Relaxed);
     pool.new_template(template(100));
@@ -175,7 +175,7 @@ async fn no_share_is_harder_than_a_block() {
     assert_eq!(client.next_job().await.difficulty, 1_000);
 }
 
-/// A miner and its job at height 101, where the network has this difficulty.
+/// Returns a miner and its job at height 101, with the given network difficulty.
 async fn miner_on(pool: &Pool, difficulty: u64, password: &str) -> (Client, ClientJob) {
     pool.new_template(template_of(101, difficulty));
     let mut client = pool.connect().await;
@@ -184,7 +184,7 @@ async fn miner_on(pool: &Pool, difficulty: u64, password: &str) -> (Client, Clie
     (client, job)
 }
 
-/// Waits for the job of a certain template.
+/// Waits for the job of the given template.
 async fn client_job_at(client: &mut Client, height: u64, difficulty: u64) -> ClientJob {
     loop {
         let job = client.next_job().await;

@@ -1,4 +1,4 @@
-//! Bans of whole addresses and of networks.
+//! Bans of wallet addresses and IP networks.
 
 use raftpool_ledger::Outcome;
 use raftpool_ledger::command::command::Body;

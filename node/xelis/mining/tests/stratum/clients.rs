@@ -1,4 +1,4 @@
-//! Known miners against one server, in plain text and over TLS on the same port.
+//! Runs the miner emulators against one server, in plaintext and over TLS on the same port.
 
 use raftpool_pow::Algorithm;
 use tokio::net::TcpStream;
@@ -12,7 +12,7 @@ const BOTH: [Protection; 2] = [Protection::Plain, Protection::Tls];
 #[tokio::test]
 async fn every_known_miner_mines_and_understands_why_a_share_is_refused() {
     for algorithm in [Algorithm::V3, Algorithm::V2] {
-        // Nothing of the server runs in between, so this is the first template that it sees.
+        // No server task runs in between, so this is the first template that the server sees.
         let pool = Pool::one_port().await;
         let mut first = template(100);
         first.algorithm = algorithm;
@@ -73,7 +73,7 @@ async fn a_miner_that_cannot_hash_what_is_mined_is_told_so() {
 async fn every_known_miner_over_getwork_and_xatum_mines() {
     let pool = Pool::one_port().await;
     let http = pool.serve_http().await;
-    // They do not hash here, so that their difficulty must stay.
+    // These emulators do not hash, so the difficulty must be fixed at 1.
     let user = format!("{MINER}+1");
     for kind in GetworkKind::ALL {
         let wire = TcpStream::connect(http).await.unwrap();

@@ -1,4 +1,4 @@
-//! Difficulty as miners see it.
+//! Difficulty adjustment as observed by miners.
 
 use raftpool_stratum::{StratumConfig, Verification};
 
@@ -100,7 +100,7 @@ async fn an_overloaded_node_raises_a_fixed_difficulty_and_pays_what_it_asks_for(
     let (mut work, mut nonces) = (0, 0..);
     let flood = async {
         while client.difficulty == 64 {
-            // Many at a time, so that the verifier is never idle.
+            // Send in batches, so that the verifier is never idle.
             let (job, mut ids) = (client.job.clone().unwrap(), Vec::new());
             for nonce in nonces.by_ref().take(32) {
                 ids.push(client.send_share(&job.id, nonce).await);

@@ -1,4 +1,4 @@
-//! What an answer is worth: promises P1, P2 and P6.
+//! The durability guarantees of share responses: guarantees P1, P2 and P6.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use raftpool_stratum::StratumConfig;
 use crate::harness::clock::hide_stalls;
 use crate::harness::*;
 
-/// Ids of all batches with shares that were proposed, one per attempt.
+/// Returns the IDs of all proposed non-empty batches, one per attempt.
 fn batch_ids(pool: &Pool) -> Vec<(u64, u64, u64)> {
     let id = |command: raftpool_ledger::command::Command| match command.body {
         Some(Body::CreditShares(credit)) if !credit.shares.is_empty() => {
@@ -27,7 +27,7 @@ async fn nothing_is_accepted_before_it_is_committed() {
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
     let share = pool.cluster.hold_up(client.send_share(&job.id, 1)).await;
-    // Whatever is written comes in order: a pong that overtakes proves the share is unanswered.
+    // Output is ordered, so receiving the pong first proves that the share has no response yet.
     client.send(r#"{"id":7,"method":"mining.ping"}"#).await;
     assert_eq!(client.line().await["method"], "mining.pong");
     assert!(pool.ledger_miner(MINER).is_none());
@@ -81,7 +81,7 @@ async fn without_a_quorum_shares_get_an_error_and_jobs_go_on() {
     assert_eq!(next.work_hash, template(101).work_hash.0);
     assert_refused(&client.answer(share).await, 20, "quorum");
 
-    // Whether it was stored is not known, so it is not taken again.
+    // The outcome of the first attempt is unknown, so a resubmission is rejected.
     assert_eq!(refusal(&client.submit(&job.id, 1).await).0, 20);
     pool.cluster.open();
     assert!(is_accepted(&client.submit(&next.id, 2).await));
@@ -120,7 +120,7 @@ async fn under_random_faults_accepted_shares_are_in_the_ledger_and_none_twice() 
             pool.cluster.memory.fail_next(1, fault);
         }
         let mut accepted = 0;
-        // Twice, as a miner that was told that its share may not count.
+        // Send twice, like a miner that was told that its share may not count.
         for round in 0..2 {
             for nonce in 0..SHARES {
                 client.send_share(&job.id, nonce).await;
@@ -152,7 +152,7 @@ async fn waiting_for_a_verifier_is_not_waiting_for_a_quorum() {
     for _ in 0..8 {
         clients.push(pool.miner(MINER, "x").await);
     }
-    // More hashing than fits into the wait for a quorum.
+    // Hashing these takes longer than the quorum timeout.
     for client in &mut clients {
         let job = client.job.clone().unwrap();
         for nonce in 0..60 {

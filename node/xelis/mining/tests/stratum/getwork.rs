@@ -1,4 +1,4 @@
-//! The getwork dialect: what the official miner and tnn-miner need, and what a share may be.
+//! Getwork: compatibility with the official miner and tnn-miner, and share validation.
 
 use std::sync::atomic::Ordering;
 
@@ -38,8 +38,8 @@ async fn the_first_job_is_what_the_daemon_would_send() {
     assert_eq!(pool.server.connections(), 1);
 }
 
-/// Each of its threads writes its number into the extra nonce, begins a job with its nonce, moves
-/// the timestamp on, and stops after a hit until the next job comes.
+/// Each thread writes its number into the extra nonce, starts at the job's nonce, advances the
+/// timestamp, and stops after a share until the next job.
 #[tokio::test]
 async fn the_official_miner_mines_with_all_its_threads() {
     let pool = Pool::start().await;
@@ -49,7 +49,7 @@ async fn the_official_miner_mines_with_all_its_threads() {
         let job = client.job.take().expect("the threads would wait for ever");
         for thread in 0..threads {
             let mut job = job.clone();
-            // A hit may come before the timestamp was moved on.
+            // A share may be found before the timestamp is advanced.
             job.work.timestamp_ms += round % 2;
             let share = job.solve(thread, job.difficulty, true, job.work.nonce);
             client.send_work(&share).await;
@@ -73,8 +73,8 @@ async fn the_official_miner_mines_with_all_its_threads() {
     assert_eq!(pool.server.sessions()[0].accepted, shares);
 }
 
-/// It writes its nonces from the other end, calls the work by its older name, ends its messages
-/// with a line feed, mines on after a hit, and ignores jobs by comparing heights with a counter.
+/// tnn-miner byte-swaps its nonces, uses the older field name, ends messages with a line feed,
+/// keeps mining after a share, and ignores a job whose height equals its counter.
 #[tokio::test]
 async fn tnn_miner_mines() {
     let pool = Pool::start().await;
@@ -162,8 +162,8 @@ async fn late_shares_count_within_the_grace_and_are_stale_beyond() {
     assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1);
 }
 
-/// Works that cannot have come from the job of `work`, with words of their refusals; `other` is
-/// that of another connection.
+/// Returns invalid variants of `work`, each with a substring of its rejection message. `other` is
+/// work from another connection.
 pub fn spoiled(work: MinerWork, other: MinerWork) -> [(&'static str, MinerWork); 7] {
     let changed = |change: &dyn Fn(&mut MinerWork)| {
         let mut work = work;
@@ -171,7 +171,7 @@ pub fn spoiled(work: MinerWork, other: MinerWork) -> [(&'static str, MinerWork);
         work
     };
     let early = changed(&|work| work.timestamp_ms -= 1);
-    // The test has a deadline below this.
+    // The offset exceeds the test's deadline, so the timestamp cannot become valid.
     let late = changed(&|work| work.timestamp_ms += 30_000);
     let foreign = changed(&|work| work.extra_nonce = other.extra_nonce);
     [
@@ -243,7 +243,7 @@ async fn who_may_not_come_in_is_told_by_http() {
     let mut first = GetworkClient::connect(http, &path).await.unwrap();
     first.next_job().await;
     assert_turned_away(http, &path, 503, "too many").await;
-    // There is one limit for both.
+    // Stratum and getwork share the limit.
     pool.connect().await.assert_closed_with("too many").await;
     drop(first);
     until("the place is free", || pool.server.connections() == 0).await;
@@ -327,7 +327,8 @@ async fn a_miner_is_pinged_and_closed_when_it_went_silent() {
     hide_stalls();
     let pool =
         Pool::with(StratumConfig { idle_timeout_ms: 400, ping_interval_ms: 100, ..config() }).await;
-    // One that answers pings is alive; the library answers while it is read from.
+    // A miner that responds to pings stays connected. The library responds while the socket is
+    // read.
     let mut alive = pool.getwork_miner(MINER, "alive").await;
     let silent = pool.getwork_miner(MINER, "silent").await;
     tokio::select! {
@@ -356,7 +357,7 @@ async fn a_share_under_way_is_answered_before_the_shutdown() {
 #[tokio::test]
 async fn a_shutdown_waits_until_the_connection_has_ended() {
     let pool = Pool::start().await;
-    // It does not read, so it does not say goodbye either.
+    // The client never reads, so it never sends a close frame.
     let _client = pool.getwork_miner(MINER, "w").await;
     let registry = pool.registry.clone();
     in_time(pool.server.shutdown()).await;
@@ -388,11 +389,11 @@ async fn a_slow_reader_is_dropped_and_others_notice_nothing() {
         stranger_requests_per_second: 1_000_000,
         ..config()
     };
-    // What it sends would have it banned before anything is full.
+    // Otherwise the miner would be banned before the buffers fill.
     config.bans.bad_percent = 0;
     let pool = Pool::with(config).await;
     let mut slow = pool.getwork_miner(MINER, "slow").await;
-    // It sends shares and reads no answer, until both directions are full.
+    // Send shares without reading responses until both directions are full.
     let flood = tokio::spawn(async move {
         let share = Message::text(json!({"miner_work": "zz"}).to_string());
         while slow.socket.send(share.clone()).await.is_ok() {}

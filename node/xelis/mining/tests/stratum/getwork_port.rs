@@ -1,4 +1,4 @@
-//! Getwork on a listener of miners: TLS, proxies, terms, and who does not get through.
+//! Getwork on a mining listener: TLS, proxies, listener settings and rejected connections.
 
 use raftpool_ledger::command::Scheme;
 use raftpool_stratum::{Encryption, StratumConfig};
@@ -22,7 +22,7 @@ async fn mines(client: &mut GetworkClient) {
     assert_eq!(client.submit(&share).await, Ok(()));
 }
 
-/// What comes back over a plain socket until it is closed.
+/// Sends `request` over plain TCP and returns all output until the connection closes.
 async fn answer_to(pool: &Pool, request: &[u8]) -> String {
     let mut stream = TcpStream::connect(pool.address()).await.unwrap();
     stream.write_all(request).await.unwrap();
@@ -151,7 +151,7 @@ async fn who_does_not_get_a_websocket_is_told_by_http_and_let_go() {
         (get("/getwork/x/y/z", upgrade), "404"),
         (get("/", &long), "431"),
         ("{\"id\":1,\"method\":\"mining.subscribe\"}\n".into(), "400"),
-        // Only the first request of a connection is answered.
+        // Only the first request on a connection gets a response.
         (get("/", "").repeat(2), "404"),
     ] {
         let answer = answer_to(&pool, request.as_bytes()).await;

@@ -1,4 +1,4 @@
-//! Bad input and bad manners cost the connection they come from, and nobody else's (promise P9).
+//! Invalid input and abuse affect only the offending connection (guarantee P9).
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use tokio::net::TcpStream;
 use crate::harness::clock::hide_stalls;
 use crate::harness::*;
 
-/// A share of an honest miner goes through.
+/// Asserts that an honest miner's share is accepted.
 async fn assert_alive(pool: &Pool) {
     let mut honest = pool.miner(OTHER_MINER, "x").await;
     assert!(is_accepted(&honest.share(1).await));
@@ -63,7 +63,7 @@ async fn lines_that_are_no_requests_end_the_connection_after_some() {
 
 #[tokio::test]
 async fn random_bytes_never_do_more_than_close_the_connection() {
-    // So much garbage of one address would have it refused.
+    // Otherwise this much garbage would get the IP address banned.
     let pool = Pool::configured(|config| config.bans.garbage_per_ip = 0).await;
     let seed = 0x5eed_u64;
     println!("seed {seed}");
@@ -141,7 +141,7 @@ async fn a_slow_reader_does_not_block_others() {
     .await;
     let slow = pool.miner(MINER, "x").await;
     let mut writer = slow.writer;
-    // It asks and asks and reads nothing, until both directions are full.
+    // Send requests without reading responses until both directions are full.
     let flood = tokio::spawn(async move {
         let line =
             format!("{{\"id\":\"{}\",\"method\":\"mining.ping\"}}\n", "x".repeat(200)).repeat(50);
@@ -182,7 +182,7 @@ async fn a_stranger_is_read_slowly_and_a_miner_that_works_is_not() {
     let job = worker.job.clone().unwrap();
     let mut stranger = pool.miner(OTHER_MINER, "x").await;
     let pings = |count| "{\"id\":1,\"method\":\"mining.ping\"}\n".repeat(count);
-    // Two requests were said, ten may come at once: the rest would take a minute.
+    // The login used two requests of a burst of ten, so the rest would take a minute.
     stranger.send_bytes(pings(130).as_bytes()).await;
     assert!(is_accepted(&worker.submit(&job.id, 1).await));
     worker.send_bytes(pings(130).as_bytes()).await;
@@ -236,7 +236,7 @@ async fn who_only_talks_and_never_authorizes_is_closed() {
         talker.send(PING).await;
     }
     talker.assert_closed_with("before authorization").await;
-    // A miner that is authorized may say as much as it likes.
+    // The limit does not apply to an authorized miner.
     let mut miner = pool.miner(MINER, "x").await;
     for id in 10..30 {
         let request = format!(r#"{{"id":{id},"method":"mining.hashrate","params":[1]}}"#);
@@ -253,7 +253,7 @@ async fn who_only_talks_over_many_connections_is_closed_too() {
         ..config()
     })
     .await;
-    // Four requests for each connection that may be open; this one has made two.
+    // The budget is four requests per allowed connection. This login uses two.
     let mut honest = pool.miner(MINER, "x").await;
     let mut talkers = [pool.connect().await, pool.connect().await];
     for talker in &mut talkers {

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::harness::*;
 
-/// The longest one with a text as its data.
+/// Returns an integrated address with the longest possible string as its data.
 fn integrated(plain: &str) -> String {
     let plain = Address::parse(plain, Network::Devnet).unwrap();
     let address = plain.with_json(&json!("7".repeat(255)), Network::Devnet);
@@ -40,7 +40,7 @@ async fn a_login_with_a_128_bit_number_is_rejected_with_the_reason() {
     let pool = Pool::over(config(), cluster.clone(), 1).await;
     cluster.command(0, finalize_version(1));
     let key = *Address::parse(MINER, Network::Devnet).unwrap().public_key();
-    // Alone, and as the only item of a list.
+    // The number by itself, and as the only item of a list.
     for tags in [&[0, 6][..], &[1, 1, 0, 6][..]] {
         let data = [tags, &1_u128.to_be_bytes()].concat();
         let address = Address::with_data(key, data, Network::Devnet).unwrap();

@@ -1,5 +1,5 @@
-//! Workers without an accepted share: their owners see what they were refused, and nothing of it is
-//! in the ledger.
+//! Workers without an accepted share. Their rejections are visible to the owner but not stored in
+//! the ledger.
 
 use std::collections::BTreeMap;
 
@@ -40,7 +40,7 @@ async fn what_a_worker_is_refused_before_its_first_share_is_seen_and_then_booked
     assert_eq!(pool.server.refused_workers_of(MINER), []);
     assert_eq!(pool.metric("refused_newcomers", None), 0.0);
     assert!(pool.server.sessions_of(MINER)[0].last_share_at_ms > 0);
-    // They are sent along with the next batch.
+    // The earlier rejections are included in the next batch.
     let next = client.find_nonce(&job, 4, true, good + 1);
     assert!(is_accepted(&client.submit(&job.id, next).await));
     until("the refusals are booked", || {

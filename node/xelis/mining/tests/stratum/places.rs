@@ -1,11 +1,11 @@
-//! Who keeps a place on a node that is full, and what those are told who do not.
+//! Which connections a full node evicts, and the reasons it sends them.
 
 use raftpool_stratum::StratumConfig;
 
 use crate::harness::attack::{Attack, Attackers, Honest};
 use crate::harness::*;
 
-/// Ten places.
+/// Returns a configuration that allows ten connections.
 fn small() -> StratumConfig {
     StratumConfig { connections_max: 10, reserve_for_known_percent: 0, ..config() }
 }
@@ -14,7 +14,7 @@ async fn works(client: &mut Client, nonce: u64) {
     assert!(is_accepted(&client.share(nonce).await));
 }
 
-/// A worker the ledger knows from then on, and that is not connected.
+/// Records a worker in the ledger by submitting one share, then disconnects it.
 async fn make_known(pool: &Pool, name: &str) {
     let mut client = pool.miner(&format!("{MINER}.{name}"), "x").await;
     works(&mut client, 1).await;
@@ -35,7 +35,7 @@ async fn who_never_authorizes_makes_room_the_oldest_first_and_is_told() {
     silent[0].assert_closed_with("closing its oldest unauthorized connection").await;
     assert_eq!(pool.metric("shed_total", Some("unauthorized")), 1.0);
     assert_eq!(pool.disconnects("shed"), 1.0);
-    // The others are still there.
+    // The other connections stay open.
     silent[1].login(MINER, "x").await;
     assert_eq!(pool.server.connections(), 10);
 }
@@ -75,7 +75,7 @@ async fn a_known_name_without_work_makes_room_for_one_that_comes_to_work() {
     assert_eq!(pool.metric("shed_total", Some("known")), 1.0);
 }
 
-/// Connections that say half a request come from everywhere, as many as there are places and more.
+/// Slowloris connections from many IP addresses exceed the connection limit.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn known_workers_come_back_while_a_node_is_full_of_connections_that_never_authorize() {
     const HONEST: u8 = 4;
@@ -83,7 +83,7 @@ async fn known_workers_come_back_while_a_node_is_full_of_connections_that_never_
         connections_max: 60,
         connections_per_ip_max: 4,
         connects_per_minute_per_ip_max: 30,
-        // Time-outs shall not help.
+        // Ensure that timeouts free no connections.
         hello_timeout_ms: 600_000,
         ..config()
     })
@@ -102,7 +102,7 @@ async fn known_workers_come_back_while_a_node_is_full_of_connections_that_never_
     for number in 0..HONEST {
         loop {
             assert!(tokio::time::Instant::now() < deadline, "locked out");
-            // Its connection may be the oldest of all while it says who it is.
+            // The connection may become the oldest one and be evicted during its login.
             if let Some(mut miner) = Honest::try_connect(pool.address(), number).await {
                 miner.share().await.unwrap();
                 break;

@@ -18,7 +18,7 @@ async fn mine(pool: &Pool, user: &str, password: &str, shares: u64) {
     }
 }
 
-/// A pool in which user 1 has the code `abcd2345`.
+/// Starts a pool in which user 1 has the code `abcd2345`.
 async fn offering() -> Pool {
     let pool = Pool::start().await;
     mine(&pool, OTHER_MINER, "x", 1).await;
@@ -48,7 +48,7 @@ async fn only_the_first_share_carries_the_code_and_binds_the_address() {
     assert_eq!(codes, ["", "abcd2345", ""]);
 }
 
-/// P1.
+/// Guarantee P1.
 #[tokio::test]
 async fn an_invalid_code_costs_neither_the_login_nor_a_share() {
     let pool = offering().await;

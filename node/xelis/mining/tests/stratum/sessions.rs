@@ -1,4 +1,4 @@
-//! Subscribing, authorizing, and everything that is not a share.
+//! Subscribe, authorize and all other messages except shares.
 
 use bech32::{Bech32, Hrp};
 use raftpool_ledger::command::Scheme;
@@ -103,7 +103,7 @@ async fn bad_addresses_get_an_error_that_says_what_is_wrong() {
     assert!(pool.server.sessions().is_empty());
 }
 
-/// An address text with a valid checksum over any payload.
+/// Encodes an arbitrary payload as an address with a valid checksum.
 fn reencoded(key: &[u8; 32], tail: &[u8]) -> String {
     let payload = [key.as_slice(), tail].concat();
     let text = bech32::encode::<Bech32>(Hrp::parse("xet").unwrap(), &payload).unwrap();

@@ -1,4 +1,4 @@
-//! Shares and the answers they deserve.
+//! Share validation and responses.
 
 use raftpool_ledger::command::RejectReason;
 use raftpool_stratum::{StratumConfig, Verification};
@@ -42,13 +42,13 @@ async fn a_share_sent_twice_is_credited_once() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
-    // Both at once, before the first is judged, and once more after it.
+    // Send two copies before the first is verified, and a third afterwards.
     let ids = [client.send_share(&job.id, 5).await, client.send_share(&job.id, 5).await];
     let answers = [client.line().await, client.line().await];
     let codes: Vec<_> = answers.iter().map(|answer| answer["error"]["code"].as_i64()).collect();
     assert!(codes.contains(&None) && codes.contains(&Some(22)), "{codes:?} for {ids:?}");
     assert_eq!(refusal(&client.submit(&job.id, 5).await).0, 22);
-    // Another spelling of the same nonce is the same share.
+    // A different encoding of the same nonce is a duplicate.
     client
         .send(&format!(r#"{{"id":9,"method":"mining.submit","params":["w","{}","0x5"]}}"#, job.id))
         .await;
@@ -84,7 +84,7 @@ async fn late_shares_count_within_the_grace_and_are_stale_beyond() {
     pool.new_template(template(104));
     client.next_job().await;
     assert_refused(&client.submit(&old.id, 104).await, 21, "4 blocks");
-    // The same share later: older by one height, and not hashed again.
+    // The same share, one height later, is not hashed again.
     pool.new_template(template(105));
     client.next_job().await;
     let hashed = pool.histogram("hash_seconds");

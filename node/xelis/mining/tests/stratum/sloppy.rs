@@ -1,4 +1,4 @@
-//! What miners and proxies get wrong, and what the pool makes of it.
+//! How the pool handles buggy or misconfigured miners and proxies.
 
 use raftpool_stratum::{Encryption, Protocol, StratumConfig};
 use raftpool_xelis_mining::{GETWORK, XATUM};
@@ -11,7 +11,7 @@ use crate::emulators::{Answer, Emulator, Kind, Wire};
 use crate::harness::tls::*;
 use crate::harness::*;
 
-/// Reads until a sentence for the miner's owner comes.
+/// Returns the next `mining.print` message.
 async fn told(client: &mut Client) -> String {
     loop {
         let line = client.line().await;
@@ -29,14 +29,14 @@ async fn submit_as(client: &mut Client, sender: &str, id: u64, nonce: u64) -> Va
     client.answer(id).await
 }
 
-/// Over TCP and TLS: the first lines, jobs that follow each other closely, and answers amid them.
+/// Covers the login, jobs in quick succession and interleaved responses, over TCP and TLS.
 #[tokio::test]
 async fn a_miner_that_keeps_one_line_of_each_read_mines() {
     let pool = Pool::one_port().await;
     for (number, protection) in [(1, Protection::Plain), (2, Protection::Tls)] {
         let wire: Box<dyn Wire> = Box::new(pool.wire(protection).await);
         let name = format!("tnn-{protection:?}");
-        // Shares come faster here than they are wanted, and would soon be too hard for a test.
+        // Fix the difficulty, because at this share rate it would soon be too high for a test.
         let user = format!("{MINER}+1");
         let miner = Emulator::login(Kind::TnnMiner2026, wire, &user, &name);
         let mut miner = miner.await.unwrap();
@@ -116,7 +116,7 @@ async fn a_miner_with_several_rigs_on_a_connection_is_told_that_they_are_one_wor
     let words = told(&mut client).await;
     assert!(words.contains("\"rig2\"") && words.contains("\"rig1\""), "{words}");
 
-    // One that does not authorize its rigs is told at the first share of another one, and once.
+    // A miner that does not authorize its rigs is warned once, at the first share from another rig.
     let mut client = pool.miner(&format!("{MINER}.rig1"), "x").await;
     let job = client.job.clone().unwrap().id;
     for (id, nonce) in [(8, 1), (9, 2)] {
@@ -165,7 +165,7 @@ async fn rigs_with_any_names_are_workers_of_their_own_and_told_their_names() {
         assert_eq!(booked, worker, "{name}");
         clients.push(client);
     }
-    // One of them sends nothing but rubbish, and goes alone.
+    // One rig sends only garbage, and only that rig is banned.
     let mut bad = clients.remove(0);
     for _ in 0..3 {
         bad.send(r#"{"id":9,"method":"mining.submit","params":["w","zz","1"]}"#).await;
@@ -209,7 +209,7 @@ async fn a_difficulty_is_what_was_meant_or_the_miner_is_told() {
     assert!(words.contains('5') && words.contains("100"), "{words}");
 }
 
-/// A name in the letters of an old code page, as a miner passes on what its system gives it.
+/// Miners pass on names in the system's legacy code page.
 #[tokio::test]
 async fn a_line_that_is_not_utf_8_is_read_all_the_same() {
     let pool = Pool::start().await;
@@ -230,7 +230,7 @@ async fn a_line_that_is_not_utf_8_is_read_all_the_same() {
     assert_eq!(pool.read(|view| view.workers(MINER, None, 10)).len(), 2);
 }
 
-/// Every dialect and protection, with both versions of the header.
+/// Covers every protocol, every encryption mode and both header versions.
 #[tokio::test]
 async fn a_proxy_that_is_not_listed_is_told_why_and_never_banned() {
     let files = Files::new();

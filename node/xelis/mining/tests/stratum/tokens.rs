@@ -1,4 +1,4 @@
-//! Tokens: whom an address lets in, and for how long.
+//! Mining tokens: login restrictions, expiry and revocation.
 
 use raftpool_ledger::Outcome;
 use raftpool_ledger::command::MakeToken;
@@ -17,7 +17,7 @@ fn command(pool: &Pool, body: Body) {
     assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
 }
 
-/// A pool in which `MINER` requires a token and has two.
+/// Starts a pool in which `MINER` requires a token and has two.
 async fn guarded() -> Pool {
     let pool = Pool::start().await;
     command(&pool, make_token(MINER, GARAGE));
@@ -26,7 +26,8 @@ async fn guarded() -> Pool {
     pool
 }
 
-/// Somebody is not let in, with these words; all that it is told.
+/// Asserts that a login is rejected with a message that contains `expected`, and returns the
+/// message.
 async fn assert_kept_out(pool: &Pool, user: &str, password: &str, words: &str) -> String {
     let answer = pool.connect().await.authorize(user, password).await;
     assert_refused(&answer, 24, words);
@@ -51,7 +52,7 @@ async fn an_address_that_requires_a_token_lets_in_whoever_gives_one_and_nobody_e
         let nonce = client.find_nonce(&job, job.difficulty, true, 0);
         assert!(is_accepted(&client.submit(&job.id, nonce).await));
     }
-    // Nobody else's address is guarded by it, and no token opens two addresses.
+    // Other addresses are unaffected, and a token is valid for only one address.
     pool.miner(OTHER_MINER, "x").await;
     assert_kept_out(&pool, OTHER_MINER, GARAGE, "invalid token").await;
 }
@@ -67,7 +68,7 @@ async fn a_revoked_token_closes_its_connections_and_no_others() {
     assert!(last.contains("invalid token") && last.contains("revoked"), "{last}");
     assert_kept_out(&pool, MINER, GARAGE, "invalid token").await;
 
-    // A second change looks at everybody once more.
+    // Another change makes the server recheck all connections.
     command(&pool, make_token(OTHER_MINER, "rpt_unused"));
     command(&pool, revoke_token(OTHER_MINER, "rpt_unused"));
     for client in [&mut attic, &mut other] {
@@ -84,7 +85,7 @@ async fn a_share_under_way_is_answered_before_its_token_closes_the_connection() 
     let job = client.job.clone().unwrap();
     let id = pool.cluster.hold_up(client.send_share(&job.id, 5)).await;
     command(&pool, revoke_token(MINER, GARAGE));
-    // Both are dismissed in one go, and this one has nothing to wait for.
+    // Both connections are signalled together, and this one has no share to wait for.
     idle.assert_closed_with("revoked").await;
     pool.cluster.open();
     assert!(is_accepted(&client.answer(id).await));
@@ -128,7 +129,8 @@ async fn a_token_ends_at_its_time_and_holds_for_its_worker() {
     assert_kept_out(&pool, &rig, GARAGE, "expired").await;
 }
 
-/// It was made when what cannot be shown was left out of names, and nothing stood for it.
+/// The token dates from a version that removed unsupported characters from worker names without a
+/// replacement.
 #[tokio::test]
 async fn a_token_for_a_workers_former_name_lets_it_in_and_stays_good() {
     let pool = Pool::start().await;
@@ -143,7 +145,7 @@ async fn a_token_for_a_workers_former_name_lets_it_in_and_stays_good() {
     assert_kept_out(&pool, &worker("rig#6"), GARAGE, "only for worker \"rig5\"").await;
     let mut client = pool.miner(&worker("rig#5"), GARAGE).await;
     let mut attic = pool.miner(MINER, ATTIC).await;
-    // Then everybody is looked at again.
+    // A revocation makes the server recheck all connections.
     command(&pool, revoke_token(MINER, ATTIC));
     attic.assert_closed_with("revoked").await;
     assert!(is_accepted(&client.share(5).await));
@@ -158,7 +160,7 @@ async fn getwork_takes_a_token_from_the_query_or_the_header() {
         ("", "requires a token"),
         ("?token=", "requires a token"),
         ("?token=rpt_wrong", "invalid token"),
-        // Nothing of a query is another part of a password.
+        // A query value cannot inject other password options.
         ("?token=x,scheme=nonsense", "invalid token"),
     ] {
         assert_turned_away(http, &format!("{path}{query}"), 400, word).await;
@@ -172,7 +174,7 @@ async fn getwork_takes_a_token_from_the_query_or_the_header() {
     assert!(client.last_words().await.contains("revoked"));
 }
 
-/// Asks for the WebSocket with a token in the header; returns the status of the answer.
+/// Requests an upgrade with a bearer token and returns the response status.
 async fn header(http: std::net::SocketAddr, path: &str, token: &str) -> u16 {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     let mut stream = tokio::net::TcpStream::connect(http).await.unwrap();
@@ -190,7 +192,7 @@ async fn header(http: std::net::SocketAddr, path: &str, token: &str) -> u16 {
 #[tokio::test]
 async fn whoever_is_refused_again_and_again_is_closed_on_and_a_good_token_is_not() {
     let pool = guarded().await;
-    // Thirty refusals are taken with patience, three on a connection.
+    // Thirty rejections are tolerated, three per connection.
     for _ in 0..10 {
         let mut client = pool.connect().await;
         for _ in 0..3 {
@@ -201,7 +203,7 @@ async fn whoever_is_refused_again_and_again_is_closed_on_and_a_good_token_is_not
     let mut client = pool.connect().await;
     assert_eq!(refusal(&client.authorize(MINER, "rpt_guess").await).0, 24);
     assert_eq!(client.last_words().await, None, "closed on at the first refusal");
-    // An honest miner behind the same address does not suffer for it.
+    // An honest miner on the same IP address is unaffected.
     pool.miner(MINER, GARAGE).await;
 }
 

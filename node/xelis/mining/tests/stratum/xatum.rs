@@ -1,4 +1,4 @@
-//! The Xatum dialect: what its miners need, and what a share may be.
+//! Xatum: compatibility with its miners, and share validation.
 
 use raftpool_chain::MinerWork;
 use raftpool_stratum::Encryption;
@@ -10,7 +10,8 @@ use crate::harness::tls::Protection::{Plain, Tls};
 use crate::harness::xatum::*;
 use crate::harness::*;
 
-/// Nonces count up from the job's, no other byte is touched, and it mines on after a hit.
+/// The reference miner increments the job's nonce, changes nothing else, and keeps mining after a
+/// share.
 #[tokio::test]
 async fn the_reference_miner_mines_over_tls() {
     let pool = Pool::one_port().await;
@@ -31,7 +32,7 @@ async fn the_reference_miner_mines_over_tls() {
     assert_eq!(pool.metric("arrivals_total", Some("tls")), 1.0);
 }
 
-/// It writes its hash backwards, and forgets the word before its shares.
+/// tnn-miner reverses its hash and omits the message type for shares.
 #[tokio::test]
 async fn tnn_miner_mines() {
     let pool = Pool::one_port().await;
@@ -41,7 +42,7 @@ async fn tnn_miner_mines() {
             r#"shake~{{"addr":"{MINER}+256","work":"tnn","agent":"tnn-miner 0.5","algos":["xel/1","xel/v3"]}}"#
         ))
         .await;
-    // The network must be harder than the difficulty, which it otherwise bounds.
+    // The network difficulty caps the share difficulty, so it must be higher.
     let job = client.next_job().await;
     assert_eq!((&*job.algorithm, job.difficulty), ("xel/v3", 256));
     let (work, mut hash) = job.solve(256, true, 0);
@@ -80,12 +81,12 @@ async fn a_claimed_hash_never_speaks_for_a_share() {
     let (good, good_hash) = job.solve(4, true, 0);
     let refused = Err("low difficulty share: the job requires difficulty 4".to_owned());
 
-    // It says itself that it is low, so it is not hashed.
+    // The claimed hash misses the difficulty, so the share is not hashed.
     let mut low_hash_both_ways = low_hash;
     low_hash_both_ways[31] |= 0xc0;
     assert_eq!(client.submit(&low, &low_hash_both_ways).await, refused);
     assert_eq!(pool.histogram("hash_seconds"), 0);
-    // Whatever it says, it is hashed.
+    // A claimed hash that meets the difficulty is not trusted.
     assert_eq!(client.submit(&low, &[0; 32]).await, refused);
     assert_eq!(client.submit(&low, &good_hash).await, refused);
     assert_eq!(client.submit(&good, &good_hash).await, Ok(()));
@@ -93,7 +94,7 @@ async fn a_claimed_hash_never_speaks_for_a_share() {
     assert_eq!(client.submit(&good, &good_hash).await, duplicate);
     assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1);
     assert_eq!(pool.metric("shares_total", Some("low_difficulty")), 3.0);
-    // A hash that is none is nothing but left out.
+    // A malformed hash is treated as absent.
     let (again, _) = job.solve(4, true, good.nonce + 1);
     let line = submission(&again, &[0; 32]).replace(&"00".repeat(32), "none");
     client.send(&line).await;
@@ -156,7 +157,7 @@ async fn the_handshake_comes_first_and_there_is_one_try() {
     ] {
         let mut client = pool.xatum_client(Tls).await;
         client.send(line).await;
-        // It goes on as if it had been let in.
+        // Continue as if the handshake had succeeded.
         client.send(&share).await;
         client.assert_closed_with(word).await;
     }
@@ -184,7 +185,7 @@ async fn stratum_and_xatum_share_a_port_with_and_without_tls() {
     let pool = Pool::one_port().await;
     let mut stratum = pool.miner(OTHER_MINER, "x").await;
     let mut encrypted = pool.xatum_miner("tls").await;
-    // As behind a proxy that ends TLS.
+    // As if behind a TLS-terminating proxy.
     let mut plain = pool.xatum_client(Plain).await;
     plain.send("").await;
     plain.shake(MINER, "plain").await;
@@ -195,7 +196,7 @@ async fn stratum_and_xatum_share_a_port_with_and_without_tls() {
         let (work, hash) = client.job.clone().unwrap().solve(1, true, 0);
         assert_eq!(client.submit(&work, &hash).await, Ok(()));
     }
-    // No connection changes its dialect.
+    // A connection cannot switch protocols.
     stratum.send("ping~{}").await;
     assert_eq!(refusal(&stratum.line().await).0, 20);
 }
@@ -213,7 +214,7 @@ async fn a_port_for_xatum_alone_is_short_with_who_says_nothing() {
     stratum.send(SUBSCRIBE).await;
     let (text, _) = stratum.last_words().await.unwrap();
     assert!(text.contains("share requires") || text.contains("handshake"), "{text}");
-    // Everywhere else there is time until the test gives up.
+    // On other ports, the hello timeout would outlast the test's deadline.
     let mut silent = pool.xatum_client(Tls).await;
     silent.assert_closed_with("timed out").await;
     let (work, hash) = miner.job.clone().unwrap().solve(1, true, 0);
@@ -230,7 +231,7 @@ async fn rubbish_costs_the_connection_and_nobody_else() {
     let mut honest = pool.xatum_miner("honest").await;
     let mut client = pool.xatum_miner("w").await;
     let deep = format!("submit~{}", "[".repeat(15_000));
-    // What is only unknown is no rubbish.
+    // Unknown message types do not count as malformed.
     for line in ["hashrate~{\"h\":1}", "", "pong~{}", "pong~", "print~7"] {
         client.send(line).await;
     }

@@ -1,5 +1,5 @@
-//! A chain that fits into a test: one ordered line of blocks, one paying account, its nonces, a
-//! mempool, executed transactions, and reorders above the stable height.
+//! A fake chain with a linear block order, one paying account and its nonces, a mempool, executed
+//! transactions, and reorgs above the stable height.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -7,13 +7,13 @@ use raftpool_chain::{Hash, SubmitTransactionAnswer};
 
 use super::fixtures::pool;
 
-/// Heights from the top that may still change.
+/// Number of heights below the tip that can still change.
 pub(crate) const STABILITY: u64 = 24;
 
-/// From here on the salts of transactions that the pool's wallet did not build.
+/// The lowest salt of transactions not built by the pool's wallet.
 pub(crate) const FOREIGN_SALT: u64 = 1_000_000_000;
 
-/// A transaction of the pool's account, or of somebody else who holds its key.
+/// A transaction from the pool's account, sent by the pool or by another holder of its key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Tx {
     pub(crate) nonce: u64,
@@ -66,42 +66,42 @@ pub(crate) struct FakeBlock {
     pub(crate) reward: u64,
     pub(crate) fees: u64,
     pub(crate) executed: Vec<Tx>,
-    /// Its height, where that is not its position: beside another block.
+    /// The height, if it differs from the position because the block has a sibling.
     pub(crate) height: Option<u64>,
     /// Whether it was mined before the pool was created.
     pub(crate) is_old: bool,
 }
 
-/// Position in `blocks` is topoheight, and height as well unless the block says otherwise.
+/// A block's index in `blocks` is its topoheight, and also its height unless the block overrides
+/// it.
 #[derive(Default, Clone)]
 pub(crate) struct FakeChain {
     pub(crate) blocks: Vec<FakeBlock>,
     pub(crate) mempool: BTreeMap<Hash, Tx>,
-    /// Blocks the daemon stores without ordering them, by hash, with their height.
+    /// The height and miner of blocks that the daemon stores but has not ordered.
     pub(crate) unordered: HashMap<Hash, (u64, String)>,
-    /// Salts of transactions that the daemon refuses for good.
+    /// Salts of transactions that the daemon rejects permanently.
     pub(crate) refused_salts: BTreeSet<u64>,
-    /// Blocks leave out transactions that pay less; the mempool keeps them.
+    /// Transactions with a lower fee stay in the mempool.
     pub(crate) fee_min: u64,
-    /// How many sendings are still answered with "try later".
+    /// Number of upcoming submissions that get a "try later" response.
     pub(crate) try_later: u32,
-    /// The daemon shows the chain only up to here.
+    /// The highest topoheight that the daemon reports.
     pub(crate) view_limit: Option<u64>,
-    /// What the daemon's peers have, while P2P is on.
+    /// The peers' best topoheight, if P2P is enabled.
     pub(crate) peers_top: Option<u64>,
     /// The daemon serves mainnet instead of the pool's network.
     pub(crate) is_mainnet: bool,
-    /// The daemon has no peers.
     pub(crate) is_alone: bool,
-    /// The daemon has no blocks below this position.
+    /// The lowest position that the daemon has not pruned.
     pub(crate) pruned: Option<u64>,
-    /// Another daemon of the configuration that cannot be asked now.
+    /// The name of another configured daemon that is unavailable.
     pub(crate) missing: Option<&'static str>,
     /// Whether the daemon has lost its index of executed transactions.
     pub(crate) has_no_index: bool,
-    /// Answers the next sending in place of the checks.
+    /// The response to the next submission, bypassing validation.
     pub(crate) forced_answer: Option<SubmitTransactionAnswer>,
-    /// Everything that was ever handed in.
+    /// All transactions ever submitted.
     pub(crate) submitted: Vec<Tx>,
     made: u64,
 }
@@ -113,14 +113,14 @@ impl FakeChain {
         chain
     }
 
-    /// Another branch: none of its blocks are those of [`FakeChain::new`].
+    /// Creates a branch that shares no blocks with [`FakeChain::new`].
     pub(crate) fn with_other_hashes() -> Self {
         let mut chain = Self { made: 1 << 32, ..Self::default() };
         chain.mine(STABILITY + 1);
         chain
     }
 
-    /// Top as the daemon shows it.
+    /// Returns the top topoheight as reported by the daemon.
     pub(crate) fn top(&self) -> u64 {
         let top = self.blocks.len() as u64 - 1;
         self.view_limit.map_or(top, |limit| limit.min(top))
@@ -136,13 +136,13 @@ impl FakeChain {
         }
     }
 
-    /// A block of the pool; returns its hash and height.
+    /// Mines a block for the pool, and returns its hash and height.
     pub(crate) fn mine_for_pool(&mut self, reward: u64) -> (Hash, u64) {
         let hash = self.push(pool().as_str().into(), reward);
         (hash, self.blocks.len() as u64 - 1)
     }
 
-    /// Adds a block that executes what the mempool has ready.
+    /// Appends a block that executes all eligible mempool transactions.
     fn push(&mut self, miner: String, reward: u64) -> Hash {
         let mut executed: Vec<Tx> = Vec::new();
         let all = self.blocks.len() as u64;
@@ -173,14 +173,14 @@ impl FakeChain {
         hash
     }
 
-    /// What the daemon has of a position.
+    /// Returns the block at `position`, if the daemon serves it.
     pub(crate) fn shown(&self, position: u64) -> Option<&FakeBlock> {
         let is_shown = position <= self.top() && self.pruned.is_none_or(|from| position >= from);
         let block = self.blocks.get(usize::try_from(position).ok()?);
         block.filter(|_| is_shown)
     }
 
-    /// Somebody else spends with the pool's key.
+    /// Executes a transaction by another holder of the pool's key.
     pub(crate) fn foreign_spend(&mut self) {
         let nonce = self.nonce_at(self.blocks.len() as u64);
         self.made += 1;
@@ -191,7 +191,7 @@ impl FakeChain {
         self.mine(1);
     }
 
-    /// Replaces the newest blocks; what they executed waits again, or is forgotten.
+    /// Replaces the newest blocks. Their transactions return to the mempool or are dropped.
     pub(crate) fn reorder(&mut self, depth: u64, keeps_transactions: bool) {
         let depth = depth.min(STABILITY - 1);
         for _ in 0..depth {
@@ -207,7 +207,7 @@ impl FakeChain {
         self.mempool = kept;
     }
 
-    /// The next nonce after the blocks below position `end`.
+    /// Returns the next nonce after the blocks below position `end`.
     fn nonce_at(&self, end: u64) -> u64 {
         self.blocks.iter().take(end as usize).map(|block| block.executed.len() as u64).sum()
     }
@@ -220,7 +220,7 @@ impl FakeChain {
         self.nonce_at(self.stable() + 1)
     }
 
-    /// Block hash and topoheight of an execution, as far as the daemon shows.
+    /// Returns the hash and topoheight of the block that executed `tx`, if the daemon reports it.
     pub(crate) fn execution(&self, tx: Hash) -> Option<(Hash, u64)> {
         let mut shown = self.blocks.iter().zip(0..=self.top());
         shown
@@ -233,7 +233,6 @@ impl FakeChain {
         self.blocks.iter().flat_map(|block| &block.executed)
     }
 
-    /// What the account has received and not spent.
     pub(crate) fn balance(&self) -> u64 {
         let pool = pool();
         let mine = self.blocks.iter().filter(|block| block.miner == pool.as_str());
@@ -241,7 +240,7 @@ impl FakeChain {
         income.saturating_sub(self.executed().map(Tx::outgoing).sum())
     }
 
-    /// The daemon's checks in their order (protocol facts, section 6.3).
+    /// Applies the daemon's checks in the same order (protocol facts, section 6.3).
     pub(crate) fn submit(&mut self, bytes: &[u8]) -> SubmitTransactionAnswer {
         use SubmitTransactionAnswer as A;
         let refusal = |kind: &str| (kind.to_owned(), "says the fake daemon".to_owned());

@@ -1,4 +1,4 @@
-//! What must hold before anything is reserved or signed, and whom a payout pays.
+//! Preconditions for reserving and signing a payout, and payee selection.
 
 use raftpool_chain::{BuiltTransaction, Hash, PeersNeeded};
 use raftpool_ledger::view::PayoutStatus;
@@ -17,7 +17,8 @@ fn owing() -> World {
     world
 }
 
-/// Nothing is reserved under a condition, and the reason is visible.
+/// Asserts that nothing is reserved and that the wait reason contains `expected`. Returns the
+/// active alarms.
 async fn holds_back(world: &World, what: &str) -> Vec<AlarmKind> {
     let mut driver = world.driver();
     for _ in 0..5 {
@@ -56,7 +57,7 @@ async fn a_pause_stops_reservations_and_signatures_and_sendings() {
     world.pause(false);
     driver.step().await;
     world.pause(true);
-    // What has left is still followed to its end.
+    // A transaction that was already sent is still tracked to confirmation.
     for _ in 0..30 {
         driver.step().await;
         world.mine(1);
@@ -127,7 +128,7 @@ async fn a_wallet_that_does_not_fit_is_not_used() {
 #[tokio::test]
 async fn a_wallet_that_does_not_cover_what_the_pool_owes_pays_nobody() {
     let world = owing();
-    // The small balance is not due, but it is owed all the same.
+    // The small balance is not due, but still counts as a liability.
     world.credit(&miner(2), THRESHOLD - 1);
     world.wallet.lock().missing = 1;
     assert_eq!(holds_back(&world, "the pool owes").await, [AlarmKind::Insolvent]);
@@ -147,7 +148,7 @@ async fn coins_of_blocks_that_are_not_settled_cover_nothing_that_the_pool_owes()
     for _ in 0..2 {
         let step = driver.step().await;
         assert!(step.to_string().contains("the pool owes"), "{step}");
-        // The books and the chain may differ about a block for a moment.
+        // The ledger and the chain may briefly disagree about a block.
         assert_eq!(driver.alarms(), []);
     }
     driver.step().await;
@@ -163,7 +164,7 @@ async fn a_pool_whose_wallet_holds_just_its_blocks_is_solvent() {
     let world = owing();
     let (hash, height) = world.chain.lock().mine_for_pool(5_000);
     world.record(hash, height, &miner(2));
-    // One that the chain has not ordered, and one that it never will, brought nothing.
+    // An unordered block and a block unknown to the chain have paid nothing.
     let (unordered, pool) = (Hash([5; 32]), pool().as_str().to_owned());
     let mut driver = world.driver();
     world.chain.lock().unordered.insert(unordered, (height, pool));
@@ -178,7 +179,7 @@ async fn a_pool_whose_wallet_holds_just_its_blocks_is_solvent() {
 #[tokio::test]
 async fn an_unstable_nonce_or_a_daemon_behind_its_peers_holds_back() {
     let world = owing();
-    // Enough for the foreign spend, so that what the pool owes stays covered.
+    // Fund the foreign spend, so that the pool stays solvent.
     world.chain.lock().mine_for_pool(10);
     world.chain.lock().foreign_spend();
     holds_back(&world, "1 at the chain tip, 0 at the stable topoheight").await;
@@ -275,7 +276,7 @@ async fn balances_for_which_the_fee_is_too_much_wait() {
         ..settings()
     });
     world.credit(&miner(1), 50_000);
-    // Its share of the budget would be more than a tenth.
+    // This miner's share of the fee budget would exceed a tenth of its balance.
     world.credit(&miner(2), 600);
     let mut driver = world.driver();
     driver.step().await;
@@ -350,7 +351,7 @@ async fn one_payee_the_wallet_refuses_does_not_keep_the_others_waiting() {
     assert_eq!(world.miner(&miner(4)).balance_atomic, AMOUNT);
 }
 
-/// Everything that the official wallet says about itself, and what it may say one day.
+/// The official wallet's error kinds that are unrelated to payees, and one unknown kind.
 const OF_THE_WALLET: [&str; 10] = [
     "PROOF",
     "CIPHERTEXT_DECODE",
@@ -420,7 +421,7 @@ async fn a_fee_that_has_risen_since_the_reservation_is_planned_anew_with_the_sam
     assert_eq!(driver.alarms(), []);
     let payout = &world.confirmed()[0];
     assert_eq!(payout.payees.len(), 2);
-    // A tenth above the new estimate of 1,120.
+    // 10% above the new estimate of 1,120.
     assert_eq!(payout.variants[0].fee_atomic, 1_232);
 }
 

@@ -1,4 +1,4 @@
-//! The fake chain behind the traits, with a wallet, and a say for the test at every call.
+//! Fake daemon and wallet on top of the fake chain, with fault injection at every call.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,29 +17,28 @@ use super::fixtures::{TestClock, one, pool};
 use super::isolation::{Fault, Method, strike};
 use super::world::kill;
 
-/// What befalls one call.
+/// The injected outcome of one call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fate {
-    /// It works.
     Works,
-    /// Not done, and the caller knows.
+    /// The call has no effect and returns an error.
     Fails,
-    /// Done, or at work, but the answer is lost.
+    /// The call takes effect, but the response is lost.
     AnswerLost,
-    /// Done, and the process that asked ends before it hears of it.
+    /// The call takes effect, but the caller crashes before receiving the response.
     DiesAfterwards,
 }
 
-/// Decides about each call by its name; may change the world while at it, or unwind.
+/// Chooses each call's outcome by method name. May also modify the fixture or unwind.
 pub(crate) type Fates = Arc<dyn Fn(&'static str) -> Fate + Send + Sync>;
 
-/// Looks at every transaction that is handed in, before the daemon does.
+/// Inspects every submitted transaction before the daemon processes it.
 pub(crate) type Inspector = Arc<dyn Fn(&[u8]) + Send + Sync>;
 
 #[derive(Clone)]
 pub(crate) struct FakeDaemon {
     pub(crate) chain: Arc<Mutex<FakeChain>>,
-    /// What a second daemon sees, which is asked for its opinion only.
+    /// The chain of a second daemon, which is only used for cross-checks.
     pub(crate) second: Option<Arc<Mutex<FakeChain>>>,
     pub(crate) fates: Fates,
     pub(crate) inspector: Inspector,
@@ -199,7 +198,7 @@ impl PayoutDaemon for FakeDaemon {
             return Vec::new();
         };
         let first = Self { second: None, ..self.clone() };
-        // Calls of the second daemon have fates of their own.
+        // Prefix the method names, so that tests can target the second daemon's calls.
         let fates = first.fates.clone();
         let second = Self {
             chain: second.clone(),
@@ -230,39 +229,39 @@ fn describe(block: &FakeBlock, topoheight: u64) -> ChainBlock {
     }
 }
 
-/// What a wallet keeps and does wrong.
+/// The fake wallet's state and injected faults.
 #[derive(Default)]
 pub(crate) struct WalletState {
     pub(crate) salt: u64,
-    /// Payees it refuses.
     pub(crate) refuses: BTreeSet<String>,
-    /// Payees on whom it fails.
+    /// Payees that trigger a fault.
     pub(super) faults: BTreeMap<String, (Method, Fault)>,
-    /// Refuses whatever it shall build, with this kind of error.
+    /// If set, every build fails with this error kind.
     pub(crate) refuses_all: Option<&'static str>,
-    /// What it can spend, if that is less than its balance; it refuses more as the official one does.
+    /// The spendable amount, if less than the balance. Spending more fails as in the official
+    /// wallet.
     pub(crate) funds: Option<u64>,
-    /// Overrides its address.
+    /// Overrides the wallet's address.
     pub(crate) address: Option<String>,
     pub(crate) is_offline: bool,
     pub(crate) behind: u64,
-    /// Hidden from the balance.
+    /// An amount subtracted from the reported balance.
     pub(crate) missing: u64,
-    /// The balance and nonce of a lost branch, which it reports until it rescans.
+    /// The balance and nonce of an abandoned branch, reported until a rescan.
     pub(crate) stale: Option<(u64, u64)>,
-    /// Its daemon is still on that branch, so a rescan does not help.
+    /// The wallet's daemon is still on that branch, so a rescan does not help.
     pub(crate) stays_stale: bool,
     pub(crate) rescans: u32,
-    /// Its history lacks the transactions below this topoheight.
+    /// The history lacks transactions below this topoheight.
     pub(crate) history_from: u64,
-    /// Builds since the cache was cleared: never two without it.
+    /// Number of builds since the cache was cleared. Must never exceed one.
     pub(crate) cached: u32,
-    /// Spoils what it built.
+    /// Corrupts each built transaction.
     pub(crate) spoil: Option<fn(&mut BuiltTransaction)>,
     pub(crate) builds: u32,
-    /// Takes every call and answers none.
+    /// Every call hangs.
     pub(crate) hangs: bool,
-    /// What the network asks for on top of the usual fee.
+    /// An amount added to the fee estimate.
     pub(crate) extra_fee: u64,
 }
 

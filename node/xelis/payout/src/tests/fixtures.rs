@@ -1,4 +1,4 @@
-//! Names and numbers the tests share.
+//! Shared test addresses, settings and utilities.
 
 use std::str::FromStr;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -10,12 +10,12 @@ use raftpool_ledger::command::{Scheme, Settings};
 
 use raftpool_payout::PayoutConfig;
 
-/// One of whatever parses from "1": a difficulty.
+/// Parses "1" as `T`. Used to create a difficulty.
 pub(crate) fn one<T: FromStr>() -> T {
     "1".parse().unwrap_or_else(|_| panic!("1 parses"))
 }
 
-/// A valid devnet address, always the same for a number.
+/// Derives a valid devnet address deterministically from `number`.
 pub(crate) fn address(number: u64) -> Address {
     let valid = |attempt: u64| {
         let mut hasher = blake3::Hasher::new();
@@ -33,7 +33,7 @@ pub(crate) fn miner(number: u64) -> String {
     address(number).as_str().to_owned()
 }
 
-/// The threshold in [`settings`].
+/// The payout threshold in [`settings`].
 pub(crate) const THRESHOLD: u64 = 100_000;
 
 pub(crate) fn settings() -> Settings {
@@ -53,7 +53,7 @@ pub(crate) fn settings() -> Settings {
     }
 }
 
-/// Counts every sighting and waits for nothing.
+/// Returns a configuration without delays, in which every observation counts.
 pub(crate) fn hasty() -> PayoutConfig {
     PayoutConfig {
         step_interval: Duration::from_millis(1),
@@ -66,7 +66,7 @@ pub(crate) fn hasty() -> PayoutConfig {
     }
 }
 
-/// Time that a test moves.
+/// A manually advanced clock.
 #[derive(Default)]
 pub(crate) struct TestClock(AtomicU64);
 
@@ -82,7 +82,7 @@ impl Clock for TestClock {
     }
 }
 
-/// A small generator (splitmix64), so that a seed alone repeats a test.
+/// A small seeded generator (splitmix64) for reproducible tests.
 pub(crate) struct Random(u64);
 
 impl Random {
@@ -102,7 +102,7 @@ impl Random {
         self.next() % bound
     }
 
-    /// True in `per_mille` of a thousand cases.
+    /// Returns true with a probability of `per_mille` / 1000.
     pub(crate) fn chance(&mut self, per_mille: u64) -> bool {
         self.below(1000) < per_mille
     }

@@ -1,4 +1,4 @@
-//! No payee delays another's payout, however the wallet fails on it (promise P9).
+//! A payee that makes the wallet fail, in any way, does not delay other payees (guarantee P9).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,18 +20,18 @@ use super::world::{Node, World};
 const AMOUNT: u64 = 500_000;
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// How a wallet fails on a payee.
+/// A wallet failure triggered by a payee.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fault {
-    /// An error of this kind.
+    /// The wallet returns an error of this kind.
     Rejects(&'static str),
     DropsConnection,
     Hangs,
-    /// It drops the connection, and is unusable until it is restarted.
+    /// The wallet drops the connection and is unusable until restarted.
     Crashes,
 }
 
-/// The wallet method that a fault strikes.
+/// The wallet method that a fault affects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Method {
     Estimate,
@@ -47,7 +47,7 @@ const FAULTS: [Fault; 5] = [
 ];
 const METHODS: [Method; 2] = [Method::Estimate, Method::Build];
 
-/// Fails as the wallet does for the first of these payees that has a fault.
+/// Fails with the fault of the first faulty payee in `transfers`, if any.
 pub(super) async fn strike(
     state: &Mutex<WalletState>,
     called: Method,
@@ -81,7 +81,7 @@ pub(super) async fn strike(
     })
 }
 
-/// A pool with the default timing that owes these miners, the first one most.
+/// Creates a pool with default timing that owes these miners, in descending amounts.
 fn owing(miners: &[String], payout_payees_max: u32) -> World {
     let mut world = World::with(Settings { payout_payees_max, ..settings() });
     world.config = PayoutConfig {
@@ -109,7 +109,7 @@ fn set_faults(world: &World, faults: &BTreeMap<String, (Method, Fault)>) {
     }
 }
 
-/// One step, after which crashed wallets are back and any pause between two attempts is over.
+/// Runs one step, then restarts crashed wallets and skips any retry delay.
 async fn step(world: &World, driver: &mut Node<PayoutDriver>) {
     if !driver.step().await.acted() {
         advance(world.config.retry_interval).await;
@@ -220,7 +220,7 @@ async fn whichever_payees_make_the_wallet_fail_all_others_are_paid_once() {
             }
         }
         set_faults(&world, &faults);
-        // A first leader loses what it has found out.
+        // The first leader's findings are lost at the term change.
         let mut driver = world.driver();
         for _ in 0..random.below(12) {
             step(&world, &mut driver).await;
@@ -271,7 +271,7 @@ async fn a_retried_payee_that_cannot_afford_its_own_payout_does_not_block_the_ot
     let mut world = owing(&miners(2), 255);
     world.config.payee_quarantine = Duration::ZERO;
     world.credit(&miner(3), THRESHOLD);
-    // A third of this fee is less than a tenth of the small balance, and the whole fee is more.
+    // A third of this fee is less than a tenth of the small balance, but the whole fee is more.
     world.wallet.lock().extra_fee = THRESHOLD / 10;
     let fault = (Method::Build, Fault::DropsConnection);
     set_faults(&world, &BTreeMap::from([(miner(3), fault)]));
@@ -291,7 +291,7 @@ fn integrated(plain: &Address, data: &[u8]) -> String {
     address.unwrap().as_str().to_owned()
 }
 
-/// An address with the 128-bit number 1.
+/// Returns an integrated address whose data is the 128-bit number 1.
 fn wide(number: u64) -> String {
     let data = [&[0, 6][..], &1_u128.to_be_bytes()].concat();
     integrated(&address(number), &data)

@@ -1,11 +1,11 @@
-//! The process ends before and after each thing it does; another one goes on.
+//! Kills the process before and after each action, and checks that its successor recovers.
 
 use super::fixtures::miner;
 use super::world::{Node, World, survive};
 use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{PayoutPoint, StepHook};
 
-/// Points that a payout without trouble meets.
+/// The crash points that a successful payout passes.
 const SMOOTH: [PayoutPoint; 10] = [
     PayoutPoint::BeforeReserve,
     PayoutPoint::AfterReserve,
@@ -19,8 +19,8 @@ const SMOOTH: [PayoutPoint; 10] = [
     PayoutPoint::AfterConfirm,
 ];
 
-/// Runs until the process is killed, mining a block whenever it waits; false when the payouts
-/// came to their end first.
+/// Runs until the process is killed, mining a block whenever it waits. Returns false if the payouts
+/// completed first.
 async fn run_to_death(world: &World, mut driver: Node<PayoutDriver>) -> bool {
     for _ in 0..200 {
         match survive(driver.step()).await {
@@ -62,7 +62,8 @@ async fn killed_at_any_two_points_a_payout_is_finished_once() {
         for second in SMOOTH {
             let world = owing(2);
             run_to_death(&world, world.driver_killed_at(first)).await;
-            // Some points are not met a second time; then this process simply finishes.
+            // Some points are not reached a second time, in which case this process finishes the
+            // payout.
             run_to_death(&world, world.driver_killed_at(second)).await;
             world.finish(&mut world.driver()).await;
             assert_eq!(world.confirmed().len(), 1, "killed at {first}, then at {second}");

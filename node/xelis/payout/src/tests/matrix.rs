@@ -1,10 +1,11 @@
-//! The crash matrix: the leader dies at every moment of settlement and payout, also inside the
-//! daemon's and the wallet's answers, and another node takes over in the next term; each moment is
-//! combined with everything that may befall the chain, the daemons and the wallet, before the death
-//! or after it. Every combination is judged by the chain: each payee is paid exactly once, the
-//! books verify, and no operator was needed.
+//! The crash matrix. The leader crashes at every point of settlement and payout, including during
+//! daemon and wallet calls, and another node takes over in the next term.
 //!
-//! All of them run, several hundred in a second or two.
+//! Each crash is combined with every chain, daemon and wallet fault, starting before or after the
+//! crash. Every combination is checked against the chain: each payee is paid exactly once, the
+//! ledger verifies, and no operator is needed.
+//!
+//! All of the several hundred combinations run in a second or two.
 
 use std::panic::{AssertUnwindSafe, resume_unwind};
 use std::sync::Arc;
@@ -26,17 +27,17 @@ use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{PayoutPoint, StepHook};
 
 const REWARD: u64 = 400_000;
-/// Looks a deposed leader still takes.
+/// Number of steps that a deposed leader keeps running.
 const DEPOSED_STEPS: u32 = 40;
 
-/// When the leader ends.
+/// The point at which the leader crashes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Death {
-    /// At a point of its own.
+    /// At one of the service's own crash points.
     At(PayoutPoint),
-    /// The daemon has taken the transaction, and the answer is on its way.
+    /// After the daemon accepted the transaction, before the response arrives.
     InsideSend,
-    /// The wallet has built the transaction, and the answer is on its way.
+    /// After the wallet built the transaction, before the response arrives.
     InsideBuild,
 }
 
@@ -57,23 +58,23 @@ const DEATHS: [Death; 14] = [
     Death::At(PayoutPoint::AfterConfirm),
 ];
 
-/// What else goes wrong, and comes right by itself.
+/// A transient fault that accompanies the crash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Trouble {
     None,
-    /// The wallet builds, and its answer is lost.
+    /// The wallet builds the transaction, but its response is lost.
     WalletTimesOut,
-    /// The mempool is lost after it took the transaction.
+    /// The mempool is lost after accepting the transaction.
     MempoolLost,
-    /// The daemon answers the next sendings with this error (protocol facts, section 6.3).
+    /// The daemon responds to the next submissions with this error (protocol facts, section 6.3).
     Answers(&'static str),
-    /// A reorder un-executes the transaction, which then waits again.
+    /// A reorg reverts the transaction, which returns to the mempool.
     ReorderKeeps,
-    /// A reorder un-executes the transaction, and nobody has it any more.
+    /// A reorg reverts the transaction, which is dropped.
     ReorderDrops,
-    /// The daemon is behind its peers, and shows an old chain.
+    /// The daemon lags behind its peers and reports an old chain.
     Unsynced,
-    /// The old leader does not die: it goes on with its old term.
+    /// The old leader does not crash, but keeps running in its old term.
     TwoLeaders,
 }
 
@@ -95,7 +96,6 @@ const TROUBLES: [Trouble; 15] = [
     Trouble::TwoLeaders,
 ];
 
-/// When the trouble begins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum When {
     FromTheBeginning,
@@ -114,7 +114,7 @@ fn combinations() -> Vec<Combination> {
     for death in DEATHS {
         for trouble in TROUBLES {
             for when in [When::FromTheBeginning, When::AfterTheDeath] {
-                // Who does not die is there from the beginning.
+                // Without a crash, the fault cannot start after it.
                 if trouble != Trouble::TwoLeaders || when == When::FromTheBeginning {
                     all.push(Combination { death, trouble, when });
                 }
@@ -124,22 +124,22 @@ fn combinations() -> Vec<Combination> {
     all
 }
 
-/// How often each trouble strikes.
+/// Number of times that each fault is injected.
 const STRIKES: u32 = 3;
 
-/// What befalls the calls.
+/// Injects one combination's crash and fault into daemon and wallet calls.
 struct Stage {
     combination: Combination,
     has_died: bool,
     strikes_left: u32,
-    /// The death inside a call is still to come.
+    /// Whether the crash has yet to happen.
     is_due: bool,
-    /// Whether somebody was told of an execution since the newest reorder.
+    /// Whether an execution was reported since the last reorg.
     is_seen: bool,
 }
 
 impl Stage {
-    /// Decides about one call; may change the chain while at it.
+    /// Chooses the outcome of one call. May modify the chain.
     fn fate(&mut self, method: &'static str, chain: &mut FakeChain) -> Fate {
         let inside = match self.combination.death {
             Death::InsideSend => "submit_transaction",
@@ -149,7 +149,7 @@ impl Stage {
         if method == inside && self.is_due {
             self.is_due = false;
             return match self.combination.trouble {
-                // It is not this one that ends: it is deposed in the middle of the call.
+                // Instead of crashing, the leader is deposed during the call.
                 Trouble::TwoLeaders => Fate::AnswerLost,
                 _ => Fate::DiesAfterwards,
             };
@@ -170,7 +170,7 @@ impl Stage {
         }
     }
 
-    /// The trouble, if it strikes at this call.
+    /// Injects the fault if it applies to this call.
     fn strike(&self, method: &'static str, chain: &mut FakeChain) -> Option<Fate> {
         let is_executed = chain.executed().next().is_some();
         match (self.combination.trouble, method) {
@@ -183,7 +183,7 @@ impl Stage {
                 chain.forced_answer = Some(answer(kind));
                 Some(Fate::Works)
             }
-            // Right after somebody was told: what is executed is not final.
+            // Reorg right after the execution was reported, because it is not final yet.
             (Trouble::ReorderKeeps, "info") if is_executed && self.is_seen => {
                 chain.reorder(4, true);
                 Some(Fate::Works)
@@ -201,7 +201,7 @@ impl Stage {
         }
     }
 
-    /// What comes right again by itself.
+    /// Resynchronizes the daemon once all faults have been injected.
     fn heal(&self, chain: &mut FakeChain) {
         if self.strikes_left == 0 {
             chain.peers_top = None;
@@ -238,7 +238,8 @@ impl Leader {
         }
     }
 
-    /// One look at blocks and one at payouts; whether anything was done. None: it has died.
+    /// Runs one settler step and one payout step. Returns whether either acted, or `None` on a
+    /// crash.
     async fn step(&mut self) -> Option<bool> {
         let blocks = survive(self.settler.control_loop.step()).await?;
         let payouts = survive(self.driver.step()).await?;
@@ -246,7 +247,7 @@ impl Leader {
     }
 }
 
-/// Two blocks that the pool has found and that are stable on the chain, and nothing settled.
+/// Creates a pool with two stable, unsettled blocks.
 fn found() -> (Arc<World>, Vec<Hash>) {
     let world = Arc::new(World::new());
     let mut hashes = Vec::new();
@@ -268,7 +269,8 @@ fn depose(world: &World, leader_id: u64) {
     });
 }
 
-/// Ends the first leader when it meets the point, or deposes it there while it goes on.
+/// Returns a hook that kills the first leader at the crash site, or deposes it there and lets it
+/// run on.
 fn hook(world: &Arc<World>, stage: &Arc<Mutex<Stage>>) -> StepHook {
     let (weak, stage) = (Arc::downgrade(world), stage.clone());
     Arc::new(move |met| {
@@ -288,7 +290,7 @@ fn hook(world: &Arc<World>, stage: &Arc<Mutex<Stage>>) -> StepHook {
     })
 }
 
-/// Runs one combination to its end; whether the leader ended where it should.
+/// Runs one combination to completion, and returns whether the crash site was reached.
 async fn run(combination: Combination) -> bool {
     let (world, hashes) = found();
     let stage = Arc::new(Mutex::new(Stage {
@@ -338,7 +340,8 @@ fn is_done(world: &World) -> bool {
     world.view(|view| view.blocks_maturing()).is_empty() && world.is_all_paid()
 }
 
-/// The new leader goes on until all is settled and paid; the old one still takes some looks.
+/// Runs the new leader until everything is settled and paid, interleaved with `deposed_steps` steps
+/// of the old leader.
 async fn finish(world: &World, new: &mut Leader, old: &mut Leader, mut left: u32) {
     for _ in 0..600 {
         if left > 0 {
@@ -387,11 +390,11 @@ async fn whenever_the_leader_dies_and_whatever_goes_wrong_everybody_is_paid_once
     }
     println!("{count} combinations, in {ended} of them the leader ended on its way");
     assert!(count > 400, "{count}");
-    // Where it did not, the trouble led around the point: that must be rare to prove anything.
+    // A fault can bypass the crash site. That must be rare for the test to be meaningful.
     assert!(ended * 20 >= count * 19, "{ended} of {count}");
 }
 
-/// Names the combination before the panic of a failed one goes on.
+/// Runs a combination, and prints it if it panics.
 async fn run_named(combination: Combination) -> bool {
     match AssertUnwindSafe(run(combination)).catch_unwind().await {
         Ok(ended) => ended,
@@ -408,7 +411,7 @@ async fn a_foreign_spend_at_any_moment_pays_nobody_twice_and_needs_an_operator_a
         let combination =
             Combination { death, trouble: Trouble::None, when: When::FromTheBeginning };
         let (world, _) = found();
-        // Enough for the foreign spend, so that what the pool owes stays covered.
+        // Fund the foreign spend, so that the pool stays solvent.
         world.chain.lock().mine_for_pool(10_000);
         world.mine_to_stability();
         let stage = Arc::new(Mutex::new(Stage {

@@ -1,4 +1,4 @@
-//! The cluster as one of several nodes sees it.
+//! One node's view of a multi-node cluster.
 
 use std::sync::Arc;
 
@@ -10,25 +10,25 @@ use raftpool_ledger::cluster::{
 use raftpool_ledger::command::Command;
 use raftpool_ledger::testing::MemoryCluster;
 
-/// One node's view: it may believe to lead after it was deposed.
+/// A cluster handle whose node may still consider itself the leader after being deposed.
 pub(crate) struct NodeCluster {
     ledger: Arc<MemoryCluster>,
     node_id: u64,
     believed: Mutex<Leadership>,
-    /// Whether reads confirm the leadership, as real ones do. Without it a deposed leader goes on
-    /// as if nothing had happened, and only the terms in its commands stop it.
+    /// Whether reads confirm leadership, as real ones do. If not, a deposed leader keeps running
+    /// and is stopped only by the term in its commands.
     is_confirmed: bool,
 }
 
 impl NodeCluster {
-    /// A node that knows who leads now.
+    /// Creates a node that knows the current leader.
     pub(crate) fn new(ledger: Arc<MemoryCluster>, node_id: u64, is_confirmed: bool) -> Arc<Self> {
         let cluster = Self { ledger, node_id, believed: Mutex::default(), is_confirmed };
         cluster.learn();
         Arc::new(cluster)
     }
 
-    /// It hears who leads.
+    /// Updates the node's view to the current leader.
     pub(crate) fn learn(&self) {
         let truth = self.ledger.leadership();
         *self.believed.lock() = Leadership { node_id: self.node_id, ..truth };

@@ -1,4 +1,4 @@
-//! Whom a reconciliation charges for a lost payout to integrated addresses (promise P3).
+//! How reconciliation attributes a lost payout to integrated addresses (guarantee P3).
 
 use std::sync::Arc;
 
@@ -13,17 +13,18 @@ use super::fixtures::{address, miner};
 use super::world::World;
 use crate::integrated::{attribute, may_have_paid};
 
-/// The deposit ID 4711 in 16 and in 64 bits.
+/// The deposit ID 4711, encoded in 16 and in 64 bits.
 const NARROW: &[u8] = &[0, 3, 0x12, 0x67];
 const WIDE: &[u8] = &[0, 5, 0, 0, 0, 0, 0, 0, 0x12, 0x67];
 
-/// An integrated address of miner 1.
+/// Returns an integrated address of miner 1.
 pub(super) fn integrated(data: &[u8]) -> String {
     let address = Address::with_data(*address(1).public_key(), data.to_vec(), Network::Devnet);
     address.unwrap().to_string()
 }
 
-/// The backup has balances of `known`, and lacks one payout to them and to `new`.
+/// Restores a backup that has the balances of `known`, but lacks a later payout to them and to
+/// `new`.
 async fn restored(known: &[String], new: &[String]) -> World {
     let mut world = World::new();
     world.credit(&miner(2), 1_000_000);
@@ -42,7 +43,8 @@ async fn restored(known: &[String], new: &[String]) -> World {
     world
 }
 
-/// Each statement names an address as the payee of what another one received.
+/// Runs a reconciliation with operator statements. Each pair claims that the first address was paid
+/// the amount that the second received.
 async fn find(world: &World, named: &[(&str, &str)]) -> Reconciliation {
     let hash = world.chain.lock().executed().last().unwrap().hash();
     let statement = |(address, recipient): &(&str, &str)| {
@@ -68,7 +70,7 @@ fn assert_charged_as_paid(world: &World, found: &Reconciliation, payees: usize) 
 async fn look_alikes_block_the_reconciliation_until_each_is_named() {
     let both = [integrated(NARROW), integrated(WIDE)];
     let [narrow, wide] = [&*both[0], &*both[1]];
-    // The second address may be in the backup or not.
+    // Each address may or may not be in the backup.
     for known in 0..=2 {
         let world = restored(&both[..known], &both[known..]).await;
         let found = find(&world, &[]).await;

@@ -1,4 +1,5 @@
-//! Payouts keep moving without an operator (promise P10), and an abandoned one is never paid twice (P3).
+//! Payouts make progress without an operator (guarantee P10), and an abandoned payout is never paid
+//! twice (P3).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +17,7 @@ use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::testing::surplus_atomic;
 use raftpool_payout::{AlarmKind, PayoutConfig, PayoutService};
 
-/// Takes the steps up to a transaction in the mempool.
+/// Steps the driver until a transaction is in the mempool.
 async fn send(world: &World, driver: &mut Node<PayoutDriver>) {
     for _ in 0..4 {
         driver.step().await;
@@ -25,7 +26,7 @@ async fn send(world: &World, driver: &mut Node<PayoutDriver>) {
     assert_eq!(pending, 1, "{:?}", driver.step().await);
 }
 
-/// As the runbook says: pause, abandon by force, resume.
+/// Follows the runbook: pause, force-abandon, resume.
 fn abandon(world: &World) {
     world.pause(true);
     let abandon = AbandonPayout {
@@ -37,7 +38,7 @@ fn abandon(world: &World) {
     world.pause(false);
 }
 
-/// Blocks and the wallet's estimate require so much for one payee.
+/// Sets the fee that blocks require, and that the wallet estimates, for one payee.
 fn require_fee(world: &World, fee_atomic: u64) {
     world.chain.lock().fee_min = fee_atomic;
     world.wallet.lock().extra_fee = fee_atomic - fee(1);
@@ -74,7 +75,7 @@ async fn during_an_upgrade_nothing_is_paid_until_the_execution_can_be_charged() 
     let mut driver = world.driver();
     send(&world, &mut driver).await;
     abandon(&world);
-    // Enough in the wallet to pay twice.
+    // Fund the wallet, so that it could pay twice.
     world.chain.lock().mine_for_pool(9_000_000);
     for _ in 0..100 {
         world.mine(1);
@@ -163,7 +164,7 @@ async fn a_fee_above_the_budget_or_a_dead_wallet_does_not_keep_the_stored_bytes_
     }
 }
 
-/// With the default timing, and a first peer that is as bad as the leader.
+/// Uses the default timing. The first peer's wallet has the same fault as the leader's.
 #[tokio::test(start_paused = true)]
 async fn a_peers_wallet_signs_within_30_s_whatever_is_wrong_with_the_leaders() {
     let faults: [fn(&mut WalletState); 6] = [

@@ -1,4 +1,4 @@
-//! The restore property with nonces and integrated addresses.
+//! Runs the shared restore property test with nonces and integrated addresses.
 
 #[path = "../../../../../tests/shared/restore.rs"]
 mod property;

@@ -1,4 +1,4 @@
-//! Every row of the decision table, with the driver at work.
+//! Runs the payout driver through every row of the decision table.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use raftpool_payout::PayoutStep;
 
 const AMOUNT: u64 = 500_000;
 
-/// A pool that owes one miner, with a payout reserved.
+/// Creates a pool with a reserved payout to one miner.
 async fn reserved() -> World {
     let world = World::new();
     world.credit(&miner(1), AMOUNT);
@@ -25,7 +25,7 @@ async fn reserved() -> World {
     world
 }
 
-/// The same with one variant stored, and not sent.
+/// Creates a pool with a payout that has one stored, unsent variant.
 async fn signed() -> World {
     let world = reserved().await;
     let step = world.driver().step().await;
@@ -47,7 +47,8 @@ async fn a_payout_goes_from_balance_to_paid_and_the_fee_is_booked() {
     world.credit(&miner(1), AMOUNT);
     world.finish(&mut world.driver()).await;
     let paid = world.miner(&miner(1));
-    // The estimate is 110, the budget twice that, and the fee a tenth more; the rest came back.
+    // The estimate is 110, the budget twice that, and the fee 10% above the estimate. The remainder
+    // is refunded.
     assert_eq!(paid.paid_atomic, AMOUNT - 220);
     assert_eq!((paid.network_fees_atomic, paid.balance_atomic), (121, 99));
     assert_eq!(world.confirmed().len(), 1);
@@ -113,7 +114,7 @@ async fn refused_for_good_gets_a_further_variant_with_the_same_nonce() {
     assert!(matches!(step, PayoutStep::Signed { .. }), "{step:?}");
     let payout = world.open().unwrap();
     assert_eq!(payout.variants.len(), 2);
-    // The first one would be taken again by now: still only one of them executes.
+    // Even if the first variant becomes acceptable again, only one variant executes.
     world.chain.lock().refused_salts.clear();
     world.finish(&mut driver).await;
     let nonces: Vec<u64> = world.chain.lock().submitted.iter().map(|tx| tx.nonce).collect();
@@ -227,7 +228,8 @@ async fn a_daemon_that_is_behind_or_forgetful_causes_neither_alarm_nor_action() 
     world.mine_to_stability();
     {
         let mut chain = world.chain.lock();
-        // It shows the nonce as used and not by whom, and its peers are far ahead.
+        // The daemon reports the nonce as used, but not the transaction, and its peers are far
+        // ahead.
         chain.has_no_index = true;
         chain.peers_top = Some(chain.top() + 50);
     }
@@ -399,13 +401,13 @@ async fn what_a_second_daemon_knows_counts_before_anything_is_concluded() {
     for _ in 0..3 {
         driver.step().await;
     }
-    // Refused by the first daemon, pending at the second: no further variant.
+    // Rejected by the first daemon but pending at the second, so no new variant is signed.
     let tx = world.chain.lock().submitted[0].clone();
     second.lock().mempool.insert(tx.hash(), tx.clone());
     waits_for(&driver.step().await, "is waiting for a block");
     assert_eq!(world.open().unwrap().variants.len(), 1);
 
-    // Executed for good, but the first daemon has lost its index: no foreign spend.
+    // The execution is stable but the first daemon has lost its index. This is not a foreign spend.
     for chain in [&world.chain, &second] {
         chain.lock().mempool.insert(tx.hash(), tx.clone());
         chain.lock().mine(STABILITY + 2);

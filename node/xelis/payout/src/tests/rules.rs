@@ -1,5 +1,5 @@
-//! The operator's rules: approvals, holds, thresholds of one's own, the day's limit, who bears the
-//! network fee, and giving a payout up.
+//! Operator rules: approvals, holds, per-miner thresholds, the daily limit, the network fee payer
+//! and abandoning a payout.
 
 use raftpool_chain::SubmitTransactionAnswer as Answer;
 use raftpool_ledger::command::command::Body;
@@ -44,7 +44,7 @@ fn abandon(world: &World, payout_id: u64) -> Outcome {
     give_up(world, payout_id, false)
 }
 
-/// As an operator does it by force, who cannot know that the nonce is gone.
+/// Abandons a payout whose nonce is not known to be used, as an operator can by force.
 fn abandon_by_force(world: &World, payout_id: u64) -> Outcome {
     give_up(world, payout_id, true)
 }
@@ -77,7 +77,7 @@ fn waits_for(step: &PayoutStep, what: &str) {
     }
 }
 
-/// Steps and mines until nothing happens for a while.
+/// Steps and mines until the driver has been idle for a while.
 async fn settle_down(world: &World, driver: &mut Node<PayoutDriver>) {
     let mut quiet = 0;
     while quiet < 60 {
@@ -103,7 +103,7 @@ async fn a_payout_above_the_limit_is_signed_only_when_an_operator_has_approved_i
     }
     assert_eq!(driver.alarms(), [AlarmKind::ApprovalWanted]);
     assert_eq!(world.wallet.lock().builds, 0);
-    // Whoever leads next waits as well.
+    // The next leader also waits for approval.
     world.next_term();
     let mut driver = world.driver();
     waits_for(&driver.step().await, "is awaiting operator approval");
@@ -169,7 +169,7 @@ async fn a_part_of_a_day_is_sent_only_when_it_reaches_the_miners_own_threshold_o
     world.clock.advance(DAY_MS);
     settle_down(&world, &mut driver).await;
     assert!(paid(2) > 0);
-    // What no day reaches is paid by whole days.
+    // A threshold above the daily limit is paid in instalments of a full daily limit.
     world.credit(&miner(3), 2 * limit);
     prefer(&world, 3, 2 * limit);
     settle_down(&world, &mut driver).await;
@@ -200,7 +200,7 @@ async fn the_pool_bears_the_fee_out_of_its_fees_or_nobody_is_paid() {
     let earned = AMOUNT - AMOUNT / 10;
     assert_eq!((paid.paid_atomic, paid.network_fees_atomic), (earned, 0));
     let accounts = world.view(|view| view.accounts());
-    // The estimate is 110, and the transaction cost a tenth more; the budget had been 220.
+    // The estimate is 110, the fee 10% more, and the budget was 220.
     assert_eq!(accounts.network_fees_pool_atomic, 121);
     assert_eq!(accounts.pool_fees_atomic(), u128::from(AMOUNT / 10) - 121);
     assert_eq!(accounts.fee_budget_atomic, 0);
@@ -266,10 +266,11 @@ async fn a_threshold_of_ones_own_is_waited_for() {
     assert!(world.miner(&miner(1)).paid_atomic > 0);
 }
 
-/// A signed payout whose nonce somebody else has used up, seen often enough.
+/// Creates a signed payout whose nonce a foreign transaction has used, as confirmed by enough
+/// observations.
 async fn stolen() -> (World, Node<PayoutDriver>) {
     let world = owing_under(settings());
-    // Enough for what is stolen, so that what the pool owes stays covered.
+    // Fund the foreign spend, so that the pool stays solvent.
     world.chain.lock().mine_for_pool(10_000);
     world.mine_to_stability();
     let mut driver = world.driver();
@@ -319,7 +320,7 @@ fn stops(step: &PayoutStep) {
     assert!(matches!(step, PayoutStep::Stopped { .. }), "{step:?}");
 }
 
-/// A payout whose bytes the chain refuses, given up by force; with the bytes.
+/// Force-abandons a payout whose transaction the chain rejects, and returns that transaction.
 async fn forced() -> (World, Tx) {
     let mut world = owing_under(settings());
     world.config.variants_max = 1;
@@ -333,7 +334,7 @@ async fn forced() -> (World, Tx) {
     world.pause(true);
     assert_eq!(abandon_by_force(&world, 1), Outcome::Done);
     assert_eq!(world.miner(&miner(1)).balance_atomic, AMOUNT);
-    // What was refused then would be taken now.
+    // The daemon would now accept the rejected transaction.
     world.chain.lock().refused_salts.clear();
     world.clock.advance(1_000);
     (world, Tx::decode(&bytes).unwrap())
@@ -351,7 +352,7 @@ async fn after_an_end_by_force_the_next_payout_takes_the_same_nonce_and_only_one
     let answer = world.chain.lock().submit(&old.encode());
     assert!(matches!(answer, Answer::NonceConflict { .. }), "{answer:?}");
     world.mine_to_stability();
-    // The books and the chain tell the same of what was paid.
+    // The ledger and the chain agree on the amounts paid.
     world.check_books();
     assert!(!driver.step().await.acted());
     assert_eq!(driver.alarms(), []);

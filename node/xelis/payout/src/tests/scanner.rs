@@ -1,4 +1,4 @@
-//! The scanner at work: what it publishes, where it begins, and whom it believes.
+//! Scanner tests: published samples, the starting position and cross-checks between daemons.
 
 use raftpool_chain::Hash;
 use raftpool_ledger::cluster::Leadership;
@@ -42,7 +42,7 @@ fn samples(world: &World) -> Vec<NetworkSample> {
     world.view(|view| view.network_samples())
 }
 
-/// A chain of which positions 0 to 35 are stable; the block at position n has n in fees.
+/// Creates a chain in which positions 0 to 34 are stable and the block at position n has n in fees.
 fn chain_with_fees() -> World {
     let world = World::new();
     world.mine(STABILITY + 10);
@@ -62,7 +62,7 @@ async fn whole_stretches_of_stable_blocks_are_published_in_order_and_nothing_is_
     assert_eq!(scanner.step().await, published(0, 45));
     assert_eq!(scanner.step().await, published(10, 145));
     assert_eq!(scanner.step().await, published(20, 245));
-    // Those that are not enough for a sample were looked at as well.
+    // Blocks that do not fill a sample yet are also scanned.
     assert_eq!(scanner.step().await, up_to_date(34));
     world.mine(5);
     assert_eq!(scanner.step().await, published(30, 345));
@@ -129,7 +129,7 @@ async fn a_hole_in_what_the_daemons_have_is_said_and_not_closed_too_soon() {
     for _ in 0..2 {
         assert!(matches!(scanner.step().await, ScanStep::Waiting(_)));
     }
-    // Whoever has it was only away.
+    // The daemon that has the blocks was only temporarily unavailable.
     world.chain.lock().pruned = None;
     assert_eq!(scanner.step().await, published(10, 145));
     world.chain.lock().pruned = Some(25);
@@ -154,7 +154,7 @@ async fn a_second_daemon_that_says_otherwise_keeps_a_sample_back() {
     second.lock().blocks[7].fees -= 1;
     assert_eq!(scanner.step().await, published(0, 45));
     assert_eq!(scanner.alarms(), []);
-    // One that does not answer has no say.
+    // A daemon that does not respond is ignored.
     second.lock().blocks[17].fees += 1;
     world.set_fates(|method| match method {
         "second ordered_blocks" => Fate::Fails,
@@ -268,7 +268,7 @@ async fn the_operator_is_told_how_the_reserve_stands() {
         assert_eq!(world.propose(Body::ChangeSettings(change)), Outcome::Done);
     };
     change(offers(true, true));
-    // A share that is a tenth of a block, and is paid as that if the reserve bears it.
+    // A share worth a tenth of a block, which is paid under PPS if the reserve covers it.
     let work = |sequence| {
         let share = Share {
             miner: miner(1),
@@ -296,7 +296,7 @@ async fn the_operator_is_told_how_the_reserve_stands() {
     assert_eq!(scanner.alarms(), [AlarmKind::ReserveExhausted]);
     assert!(detail(&scanner).contains("rejected"));
 
-    // Enough to go on with, and far less than the ruin in the settings calls for.
+    // Enough to continue, but far less than the configured ruin probability requires.
     world.propose(move_funds(Account::Deposits, Account::Reserve, 7_000));
     work(2);
     scanner.step().await;

@@ -1,7 +1,7 @@
-//! Random schedules: two nodes, faults at every call, crashes, changes of leadership, reorders,
-//! a base fee that moves, and an operator who acts at random.
-//! Whatever happens, the chain and the books tell the same story, and when the faults stop
-//! everything comes to its end.
+//! Randomized schedules on two nodes, with faults at every call, crashes, leader changes,
+//! reorganizations, a changing base fee and random operator actions.
+//!
+//! The chain and the ledger must always agree, and all work must complete once the faults stop.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, resume_unwind};
@@ -42,19 +42,19 @@ struct Pool {
     clusters: Vec<Arc<NodeCluster>>,
     drivers: Vec<Node<PayoutDriver>>,
     settlers: Vec<Node<BlockSettler>>,
-    /// Every block that was recorded.
+    /// Hashes of all recorded blocks.
     found: Vec<Hash>,
     killed: usize,
-    /// The operator's actions that took effect.
+    /// Number of operator actions that took effect.
     operated: usize,
     /// Payouts that the operator abandoned.
     abandoned: Vec<u64>,
-    /// The operator's debits since the first of those. They can take a returned balance that the
-    /// abandoned payout then pays after all, which leaves a debt.
+    /// Operator debits since the first abandoned payout. A debit can take a refunded balance that
+    /// the abandoned payout later pays anyway, which leaves a debt.
     debited: BTreeMap<String, u64>,
 }
 
-/// What a moment of the schedule does to the world; true when the process ends.
+/// Applies a random fault or chain event. Returns `true` if the process should be killed.
 fn disturb(world: &World, random: &mut Random) -> bool {
     match random.below(1000) {
         0..15 => world.mine(1 + random.below(3)),
@@ -180,8 +180,8 @@ impl Pool {
         self.random.lock().below(bound)
     }
 
-    /// The operator pauses, resumes, releases, abandons by force, holds or moves money, whatever the
-    /// state of the open payout.
+    /// Performs a random operator action (pause, resume, release, forced abandon, hold or move
+    /// funds), regardless of the state of the open payout.
     fn operate(&mut self) {
         self.world.ledger.heal();
         let payout_id = self.world.open().map_or(0, |open| open.id);
@@ -237,14 +237,14 @@ impl Pool {
         }
     }
 
-    /// One of the nodes does something, or the pool finds a block.
+    /// Runs one step on a random node, possibly after a new block or an operator action.
     async fn advance(&mut self) {
         self.world.clock.advance(50);
         if self.chance(60) {
             let reward = 80_000 + self.below(400_000);
             let (hash, height) = self.world.chain.lock().mine_for_pool(reward);
             let finder = miner(1 + self.below(MINERS));
-            // Recorded by whoever found it, whatever else goes wrong.
+            // Recording a found block always succeeds, regardless of injected faults.
             self.world.ledger.heal();
             self.world.record(hash, height, &finder);
             self.found.push(hash);
@@ -270,7 +270,7 @@ impl Pool {
         }
     }
 
-    /// The faults stop; one node leads from now on.
+    /// Clears all faults and makes node 1 the permanent leader.
     fn heal(&self) {
         self.world.set_fates(|_| Fate::Works);
         *self.random.lock() = Random::new(0);
@@ -323,7 +323,7 @@ impl Pool {
         panic!("not everything comes to its end: {last:?}, {:?}", driver.alarms());
     }
 
-    /// Every block ended as the chain says.
+    /// Asserts that the status of every block matches the chain.
     fn check_blocks(&self) {
         let chain = self.world.chain.lock();
         for hash in &self.found {
@@ -339,7 +339,7 @@ impl Pool {
     }
 }
 
-/// What schedules brought about, to see that they bring about enough.
+/// Event counts across all schedules, used to check that they exercise enough cases.
 #[derive(Debug, Default)]
 struct Tally {
     confirmed: usize,
@@ -350,7 +350,7 @@ struct Tally {
     terms: u64,
     orphaned: u64,
     operated: usize,
-    /// Abandoned, and executed after all.
+    /// Abandoned payouts that executed anyway.
     confirmed_late: usize,
 }
 
@@ -390,7 +390,7 @@ async fn random_schedules_pay_everything_once() {
         }
     }
     println!("{tally:?}");
-    // Schedules under which little happens would prove little.
+    // Guard against schedules that exercise too little.
     assert!(tally.confirmed > 500 && tally.further_variants > 50, "{tally:?}");
     assert!(tally.released > 20 && tally.orphaned > 100, "{tally:?}");
     assert!(tally.operated > 1_000 && tally.confirmed_late > 50, "{tally:?}");

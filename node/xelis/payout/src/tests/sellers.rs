@@ -15,7 +15,8 @@ use super::rules::AMOUNT;
 use super::simulation::simulated;
 use super::world::World;
 
-/// Miner 1 has a balance and a PayPal destination in effect, under terms in USD.
+/// Creates a fixture with a USD gateway in which miner 1 has a balance and an active PayPal
+/// destination.
 fn with_seller() -> World {
     let (world, seller) = (World::new(), miner(1));
     world.credit(&seller, AMOUNT);

@@ -1,4 +1,4 @@
-//! The service as the binary uses it: started, poked, asked and stopped.
+//! Tests `PayoutService` as the binary uses it: startup, wakeups, status queries and shutdown.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use super::world::World;
 use raftpool_payout::{BlockStep, PayoutStep};
 use raftpool_payout::{PayoutConfig, PayoutService, StartError};
 
-/// Waits for a condition, with a deadline far above what it takes.
+/// Polls until the condition is true, with a generous deadline.
 async fn until(what: &str, mut holds: impl FnMut() -> bool) {
     let deadline = tokio::time::Instant::now() + Duration::from_secs(20);
     while !holds() {
@@ -52,7 +52,7 @@ async fn a_found_block_becomes_a_paid_miner_and_the_status_and_metrics_tell() {
     assert_eq!(value("raftpool_payout_confirmed_total"), 1);
     assert_eq!(value("raftpool_payout_blocks_settled_total"), 1);
     assert_eq!(value("raftpool_payout_leading"), 1);
-    // The gauge follows at the start of the next step.
+    // The gauge is updated at the start of the next step.
     until("nothing is in flight", || value("raftpool_payout_in_flight_atomic") == 0).await;
     world.check_books();
     service.shutdown().await;

@@ -1,4 +1,4 @@
-//! Blocks on their way to being final, with the block settler at work.
+//! Tests how the block settler settles and orphans maturing blocks.
 
 use std::sync::Arc;
 
@@ -46,7 +46,7 @@ async fn a_block_is_settled_when_stable_and_not_one_block_earlier() {
     assert_eq!(world.miner(&miner(1)).balance_atomic, 4_021);
 }
 
-/// A block of more miners than one command hands out to, with a leader who dies on the way.
+/// The block has more miners than one command can credit, and the leader restarts between commands.
 #[tokio::test]
 async fn a_block_of_many_miners_is_handed_out_to_the_last_one_whoever_leads() {
     let world = World::new();
@@ -64,7 +64,7 @@ async fn a_block_of_many_miners_is_handed_out_to_the_last_one_whoever_leads() {
     assert!(matches!(settler.step().await, BlockStep::Settled { .. }));
     let mut steps = 0;
     loop {
-        // Another one goes on from the row each time.
+        // Each iteration uses a new settler, which resumes from the stored record.
         let mut settler = world.settler();
         match settler.step().await {
             BlockStep::Distributed { .. } => steps += 1,
@@ -77,7 +77,7 @@ async fn a_block_of_many_miners_is_handed_out_to_the_last_one_whoever_leads() {
     assert_eq!(steps, miners / 1_024);
     let first = world.miner("many0000").balance_atomic;
     let last = world.miner("many2999").balance_atomic;
-    // The first one has worked twice; each part is rounded down.
+    // The first miner has two shares; each credit is rounded down.
     assert!(last > 0 && first.abs_diff(2 * last) <= 1, "{first} and {last}");
 }
 
@@ -187,7 +187,7 @@ async fn one_block_that_cannot_be_asked_about_does_not_keep_the_others_waiting()
     found(&world, 6_000);
     world.mine_to_stability();
     let asked = Mutex::new(0);
-    // The first block of each look fails.
+    // The first block query of each step fails.
     world.set_fates(move |method| {
         let mut asked = asked.lock();
         match method {

@@ -1,4 +1,4 @@
-//! The simulation of the next payout.
+//! Tests the simulation of the next payout.
 
 use raftpool_ledger::command::Settings;
 

@@ -1,4 +1,4 @@
-//! A payout that does not move says why, within a minute.
+//! Tests that a stalled payout reports its cause within a minute.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use raftpool_payout::testing::PayoutDriver;
 const AMOUNT: u64 = 500_000;
 const MINUTE: Duration = Duration::from_secs(60);
 
-/// A pool that owes one miner, with the patience of a real one.
+/// Creates a pool that owes one miner and uses the production timeouts.
 fn owing() -> World {
     let mut world = World::new();
     world.credit(&miner(1), AMOUNT);
@@ -24,7 +24,8 @@ fn owing() -> World {
     world
 }
 
-/// Looks as often as a running node does; returns when the alarm came, and what it says.
+/// Steps the driver at its configured interval. Returns the detail of the stall alarm if it is
+/// raised within `time`.
 async fn alarm_within(driver: &mut Node<PayoutDriver>, time: Duration) -> Option<String> {
     let start = Instant::now();
     while start.elapsed() < time {
@@ -39,7 +40,7 @@ async fn alarm_within(driver: &mut Node<PayoutDriver>, time: Duration) -> Option
     None
 }
 
-/// Brings the payout as far as it is after some steps that change something.
+/// Returns a new driver after `steps` steps, each of which must make progress.
 async fn after_steps(world: &World, steps: usize) -> Node<PayoutDriver> {
     let mut driver = world.driver();
     for _ in 0..steps {
@@ -51,7 +52,7 @@ async fn after_steps(world: &World, steps: usize) -> Node<PayoutDriver> {
 
 #[tokio::test(start_paused = true)]
 async fn whatever_holds_a_payout_up_is_named_within_a_minute() {
-    // What the daemon cannot say, after how many steps, and a word of what is told.
+    // Steps before the failure, the failing method, and text expected in the alarm.
     let troubles = [
         (0, "stable_nonce", "stable nonce"),
         (0, "is_online", "is online"),
@@ -87,14 +88,14 @@ async fn a_transaction_that_blocks_leave_out_is_told_and_one_that_becomes_stable
         alarm.contains("check that the daemons have peers") && alarm.contains("restart the daemon"),
         "{alarm}"
     );
-    // Executed, it takes more than a minute to become stable, and moves on with every block.
+    // After execution, stability takes over a minute, but every block counts as progress.
     for _ in 0..20 {
         world.mine(1);
         driver.step().await;
         assert_eq!(driver.alarms(), []);
         advance(Duration::from_secs(6)).await;
     }
-    // A chain that stands still is something else.
+    // A halted chain does raise the alarm.
     let alarm = alarm_within(&mut driver, MINUTE).await.unwrap();
     assert!(alarm.contains("the stable topoheight is"), "{alarm}");
 }
@@ -136,7 +137,7 @@ async fn a_wallet_that_hangs_is_known_before_the_time_that_building_may_take() {
     assert!(start.elapsed() <= MINUTE, "{:?}", start.elapsed());
 }
 
-/// A payout that only the second daemon has in its mempool, as after a reorganization there.
+/// Sets up a payout that is only in the second daemon's mempool, as after a reorganization there.
 async fn pending_on_second_daemon() -> (World, Node<PayoutDriver>) {
     let mut world = owing();
     let second = world.add_second();

@@ -1,5 +1,5 @@
-//! States in which settlement waits because of a daemon. Each raises its alarm, and once the cause is
-//! gone the miner is paid exactly what the block brought (promise P10).
+//! States in which a daemon blocks settlement. Each raises its alarm, and once the cause is removed
+//! the miner is paid exactly the block reward (guarantee P10).
 
 use raftpool_chain::Hash;
 use raftpool_ledger::Outcome;
@@ -14,7 +14,8 @@ use raftpool_payout::testing::BlockSettler;
 
 const REWARD: u64 = 4_000_000;
 
-/// A pool with a block of the first miner that is long stable, and that block's height.
+/// Creates a pool in which miner 1 found a block that is well past stability. Also returns the
+/// block's height.
 fn with_stable_block() -> (World, usize) {
     let world = World::new();
     let (hash, height) = world.chain.lock().mine_for_pool(REWARD);

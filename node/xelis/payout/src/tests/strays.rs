@@ -1,4 +1,5 @@
-//! Blocks that pay the pool and are not in its books: found, reported, and never booked.
+//! Tests that blocks which pay the pool but are not in its ledger are detected and reported, but
+//! never credited.
 
 use raftpool_chain::Hash;
 use raftpool_ledger::Outcome;
@@ -14,7 +15,7 @@ use raftpool_payout::AlarmKind;
 use raftpool_payout::PayoutPoint;
 use raftpool_payout::ScanStep;
 
-/// A stable block of the pool in the stretch from 20 to 29; returns its hash and height.
+/// Mines a pool block and enough further blocks to make it stable. Returns its hash and height.
 fn paid(world: &World, reward: u64) -> (Hash, u64) {
     let found = world.chain.lock().mine_for_pool(reward);
     world.chain.lock().blocks[found.1 as usize].fees = 5;
@@ -60,7 +61,7 @@ async fn a_block_that_the_books_do_not_have_is_reported_once_and_never_booked() 
     assert_eq!(world.view(|view| view.accounts()).income_atomic, 0);
     assert_eq!(world.view(|view| view.totals()).blocks, 0);
 
-    // The alarm stands with whoever leads, until somebody has looked.
+    // Any leader raises the alarm until the block is acknowledged.
     let mut scanner = world.scanner();
     scanner.step().await;
     assert_eq!(scanner.alarms(), [AlarmKind::StrayBlocks]);
@@ -95,7 +96,7 @@ async fn a_block_that_the_books_lack_is_known_as_soon_as_it_is_stable() {
     world.mine(1);
     let mut scanner = world.scanner();
     assert_eq!(scanner.step().await, reported(hash, 4_000));
-    // As far as that, and no further: the next sample is not complete.
+    // The scan stops here, because the next sample is incomplete.
     let topoheight = Some(height);
     assert_eq!(scanner.step().await, ScanStep::UpToDate { topoheight });
     assert_eq!(scanner.step().await, ScanStep::UpToDate { topoheight });
@@ -125,7 +126,7 @@ async fn recorded_blocks_and_those_of_others_are_not_reported() {
     assert_eq!(counts(&world), StrayCounts::default());
 }
 
-/// A block of miner 1 that was given up, and that the daemon shows outside of the order.
+/// Records and orphans a block of miner 1 that the daemon reports as unordered.
 fn given_up(world: &World, keeps_weights: bool) -> (Hash, u64) {
     let hash = Hash([3; 32]);
     let height = world.chain.lock().top();
@@ -155,7 +156,8 @@ fn given_up(world: &World, keeps_weights: bool) -> (Hash, u64) {
     (hash, height)
 }
 
-/// All along it was in the order, behind what was scanned; the daemon had lost it.
+/// Puts the block back into the already scanned part of the order, as if the daemon had temporarily
+/// lost it.
 fn comes_back(world: &World, (hash, height): (Hash, u64)) {
     let mut chain = world.chain.lock();
     chain.unordered.clear();

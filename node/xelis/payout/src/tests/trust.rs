@@ -1,4 +1,5 @@
-//! The start of the pool's history, and a wallet whose balance is stale after a reorganization.
+//! Tests the start of the pool's wallet history, and wallets whose balance is stale after a
+//! reorganization.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -67,7 +68,7 @@ fn start_nonce(world: &World) -> Option<u64> {
     start.map(|start| start.nonce)
 }
 
-/// The wallet keeps its present figures while the newest blocks are replaced.
+/// Replaces the newest `depth` blocks while the wallets keep their current balance and nonce.
 fn reorganize(world: &World, depth: u64) {
     let mut chain = world.chain.lock();
     for wallet in world.peer_wallets.iter().chain([&world.wallet]) {
@@ -164,7 +165,7 @@ async fn the_reward_of_a_lost_block_is_no_deposit_and_one_rescan_corrects_it() {
     assert_eq!((world.wallet.lock().rescans, driver.alarms()), (1, vec![]));
 }
 
-/// Returns once a payout has executed and a reorganization has undone it.
+/// Executes a payout and undoes it with a reorganization.
 async fn undo_a_payout(world: &World) {
     world.credit(&miner(1), AMOUNT);
     let mut driver = world.driver();

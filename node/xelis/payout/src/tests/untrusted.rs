@@ -1,4 +1,5 @@
-//! The block settler before a chain that changes its mind, and daemons that lag, forget or lie.
+//! Tests the block settler against reorganizations and daemons that lag, prune or return wrong
+//! data.
 
 use raftpool_chain::Hash;
 use raftpool_ledger::Outcome;
@@ -55,7 +56,8 @@ async fn a_block_that_moves_and_changes_its_reward_is_settled_with_what_it_pays_
     let mut settler = world.settler();
     world.mine(5);
     assert_eq!(settler.step().await, ONE_MATURING);
-    // The order changes: the block comes two places later, pays less and wins a transaction.
+    // Reorganization: the block moves two positions later, has a lower reward and gains a
+    // transaction.
     {
         let mut chain = world.chain.lock();
         let mut block = chain.blocks.remove(height as usize);
@@ -63,7 +65,7 @@ async fn a_block_that_moves_and_changes_its_reward_is_settled_with_what_it_pays_
         chain.blocks.insert(height as usize + 2, block);
     }
     assert_eq!(settler.step().await, ONE_MATURING);
-    // As stable by height as before, but not at its new place.
+    // The block is stable by height, but not at its new topoheight.
     world.mine(STABILITY - 5);
     assert_eq!(settler.step().await, ONE_MATURING);
     world.mine(2);
@@ -93,13 +95,13 @@ async fn a_daemon_that_came_back_with_less_of_the_chain_settles_nothing_early() 
     let world = World::new();
     let (hash, height) = found(&world, 4_000);
     world.mine(STABILITY * 3);
-    // Restarted, and at an older top; its peers are silent.
+    // The daemon restarted at an older tip and has no information from its peers.
     world.chain.lock().view_limit = Some(height + STABILITY - 1);
     let mut settler = world.settler();
     for _ in 0..5 {
         assert_eq!(settler.step().await, ONE_MATURING);
     }
-    // Not even the block itself.
+    // The daemon does not even have the block itself.
     world.chain.lock().view_limit = Some(height - 1);
     for _ in 0..5 {
         assert_eq!(settler.step().await, ONE_MATURING);
@@ -165,7 +167,7 @@ async fn daemons_that_disagree_keep_a_block_waiting_until_they_do_not() {
         |chain, at| chain.blocks[at].fees += 1,
         |chain, at| chain.blocks[at].miner = miner(7),
         |chain, at| chain.blocks[at].reward = u64::MAX / 2,
-        // It is far past stability, and the second daemon has never heard of it.
+        // The block is far past stability, but unknown to the second daemon.
         |chain, at| chain.blocks[at].hash = Hash([9; 32]),
     ];
     for (number, lie) in lies.into_iter().enumerate() {
@@ -232,7 +234,7 @@ async fn a_payout_is_final_only_when_every_daemon_that_can_be_trusted_knows_it_a
         assert!(driver.step().await.acted());
     }
     world.mine_to_stability();
-    // The second one has as many blocks, and none of them executes it.
+    // The second daemon has as many blocks, but none of them executes the transaction.
     second.lock().mine(STABILITY + 1);
     for _ in 0..3 {
         let step = driver.step().await;
@@ -267,7 +269,7 @@ async fn a_daemon_that_cannot_know_an_execution_keeps_no_payout_waiting() {
         }
         world.mine_to_stability();
         spoil(&mut second.lock());
-        // The second case is one that does not answer.
+        // In the second case, the daemon does not respond.
         if number == 1 {
             world.set_fates(|method| match method {
                 "second info" => Fate::Fails,
@@ -292,7 +294,7 @@ async fn a_block_is_not_given_up_while_a_daemon_of_the_configuration_cannot_be_a
         let is_standing = settler.alarms() == [AlarmKind::DaemonMissing];
         assert_eq!(is_standing, look >= 2, "look {look}: {:?}", settler.alarms());
     }
-    // One that could be settled is, meanwhile.
+    // Other blocks are still settled in the meantime.
     let (hash, _) = found(&world, 4_000);
     world.mine(STABILITY);
     assert_eq!(settler.step().await, settled(hash, 4_000));
@@ -305,7 +307,8 @@ async fn a_block_is_not_given_up_while_a_daemon_of_the_configuration_cannot_be_a
 
 #[tokio::test]
 async fn fees_that_only_one_daemon_claims_are_not_booked_when_they_are_implausible() {
-    // Two calls of contracts that use all their gas bring more than 5 XEL, and ten no more than this.
+    // Two contract calls that use all their gas pay over 5 XEL in fees; ten pay at most this
+    // amount.
     let most = 5_000_000_000;
     for (fees, is_booked) in [(most, true), (most + 1, false)] {
         let mut world = World::new();
@@ -322,14 +325,14 @@ async fn fees_that_only_one_daemon_claims_are_not_booked_when_they_are_implausib
         assert_eq!(settler.alarms(), [AlarmKind::ImplausibleReward]);
         let told = settler.alarms.list()[0].detail.clone();
         assert!(told.contains("raftpool block confirm"), "{told}");
-        // A second daemon that says the same is enough.
+        // Confirmation by a second daemon is sufficient.
         world.add_second();
         let mut settler = world.settler();
         assert_eq!(settler.step().await, settled(hash, 900 + fees));
     }
 }
 
-/// What an operator is told of a block, and the block settled with it.
+/// Settles the block with the payment details that are shown to the operator.
 #[tokio::test]
 async fn an_operator_can_confirm_fees_that_only_one_daemon_claims() {
     let world = World::new();

@@ -1,4 +1,4 @@
-//! The wallet is checked from the start, on every node.
+//! Tests that every node checks its wallet from startup.
 
 use raftpool_chain::{Network, WalletClient};
 use raftpool_ledger::Cluster;
@@ -12,7 +12,7 @@ use raftpool_payout::AlarmKind;
 use raftpool_payout::PayoutParts;
 use raftpool_payout::PayoutService;
 
-/// An endpoint that knows nobody.
+/// Starts an endpoint that responds to every request with 401, and returns its URL.
 async fn refusing_wallet() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());

@@ -1,4 +1,4 @@
-//! One pool in one test: ledger, chain, wallet, clock, and the control loops on top.
+//! Test harness for one pool: ledger, chain, wallet, clock and control loops.
 
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, resume_unwind};
@@ -34,21 +34,21 @@ pub(crate) struct World {
     pub(crate) ledger: Arc<MemoryCluster>,
     pub(crate) clock: Arc<TestClock>,
     pub(crate) chain: Arc<Mutex<FakeChain>>,
-    /// What a second daemon sees, if there is one.
+    /// The chain as seen by a second daemon, if there is one.
     pub(crate) second: Option<Arc<Mutex<FakeChain>>>,
     pub(crate) wallet: Arc<Mutex<WalletState>>,
     /// The wallets of other nodes.
     pub(crate) peer_wallets: Vec<Arc<Mutex<WalletState>>>,
-    /// Whether the node has a wallet at all.
+    /// Whether this node has a wallet.
     pub(crate) has_wallet: bool,
     pub(crate) config: PayoutConfig,
     pub(crate) peers_needed: PeersNeeded,
     fates: Arc<Mutex<Fates>>,
-    /// Bytes that reached a daemon without being committed: must stay empty.
+    /// Transactions that reached a daemon without being committed to the ledger. Must stay empty.
     pub(crate) uncommitted: Arc<Mutex<Vec<Tx>>>,
 }
 
-/// A driver with its alarms in sight.
+/// A control loop and its alarms.
 pub(crate) struct Node<T> {
     pub(crate) control_loop: T,
     pub(crate) alarms: Arc<Alarms>,
@@ -66,15 +66,15 @@ impl<T: ControlLoop> Node<T> {
     }
 }
 
-/// What a killed process leaves in place of a panic message.
+/// Panic payload that marks a simulated process kill.
 struct Killed;
 
-/// Ends the process, as far as a test is concerned.
+/// Simulates a process kill by unwinding.
 pub(crate) fn kill() -> ! {
     resume_unwind(Box::new(Killed))
 }
 
-/// Runs a step; `None` when the process was killed in it.
+/// Runs a step. Returns `None` if the process was killed during it.
 pub(crate) async fn survive<T>(step: impl Future<Output = T>) -> Option<T> {
     match AssertUnwindSafe(step).catch_unwind().await {
         Ok(answer) => Some(answer),
@@ -101,7 +101,7 @@ impl World {
         assert_eq!(self.propose(finalize_version(term)), Outcome::Done);
     }
 
-    /// A pool in the middle of an upgrade.
+    /// Creates a pool whose command version is not yet finalized, as during an upgrade.
     pub(crate) fn not_finalized(settings: Settings) -> Self {
         let world = Self {
             ledger: Arc::new(MemoryCluster::new()),
@@ -125,7 +125,7 @@ impl World {
         world
     }
 
-    /// Decides from now on what befalls each call.
+    /// Sets the function that decides the outcome of each subsequent call by method name.
     pub(crate) fn set_fates(&self, fates: impl Fn(&'static str) -> Fate + Send + Sync + 'static) {
         *self.fates.lock() = Arc::new(fates);
     }
@@ -208,7 +208,7 @@ impl World {
         Node { control_loop: PayoutDriver::new(ctx, alarms.clone()), alarms }
     }
 
-    /// A driver whose process ends at the first meeting with a point.
+    /// Creates a driver that is killed when it first reaches `point`.
     pub(crate) fn driver_killed_at(&self, point: PayoutPoint) -> Node<PayoutDriver> {
         let hook: StepHook = Arc::new(move |met| {
             if met == point {
@@ -246,7 +246,7 @@ impl World {
         Node { control_loop: Scanner::new(ctx, alarms.clone()), alarms }
     }
 
-    /// A second daemon that sees what the first one sees, for now.
+    /// Adds a second daemon that starts with a copy of the first daemon's chain.
     pub(crate) fn add_second(&mut self) -> Arc<Mutex<FakeChain>> {
         let second = Arc::new(Mutex::new(self.chain.lock().clone()));
         self.second = Some(second.clone());
@@ -257,12 +257,12 @@ impl World {
         self.chain.lock().mine(blocks);
     }
 
-    /// Lets what is executed now become stable.
+    /// Mines enough blocks to make everything executed so far stable.
     pub(crate) fn mine_to_stability(&self) {
         self.mine(STABILITY + 1);
     }
 
-    /// Books a found block that pays one miner all it brings.
+    /// Records a solo block found by `miner`.
     pub(crate) fn record(&self, hash: Hash, height: u64, miner: &str) {
         let share = Share {
             miner: miner.into(),
@@ -304,7 +304,7 @@ impl World {
         }));
     }
 
-    /// The same node leads, in the next term.
+    /// Starts a new term with the same leader.
     pub(crate) fn next_term(&self) {
         let old = self.ledger.leadership();
         self.ledger.set_leadership(Leadership { term: old.term + 1, ..old });
@@ -340,19 +340,19 @@ impl World {
         self.view(|view| view.block(&hash.0)).expect("the block is recorded")
     }
 
-    /// What the chain has transferred to an address for good or not.
+    /// Returns the total that the chain has transferred to `address`, whether stable or not.
     pub(crate) fn executed_to(&self, address: &str) -> u64 {
         let chain = self.chain.lock();
         let transfers = chain.executed().flat_map(|tx| &tx.transfers);
         transfers.filter(|(to, _)| to == address).map(|(_, amount)| amount).sum()
     }
 
-    /// The oracle: the chain and the books tell the same story of every payee and every payout.
+    /// Asserts that the chain and the ledger agree on every payee and every payout.
     pub(crate) fn check_books(&self) {
         self.check_books_with_debts(|_| 0);
     }
 
-    /// Like [`Self::check_books`], where an address may owe the pool up to `debt_max`.
+    /// Like [`Self::check_ledger`], but allows each address a debt of up to `debt_max`.
     pub(crate) fn check_books_with_debts(&self, debt_max: impl Fn(&str) -> u64) {
         assert_eq!(*self.uncommitted.lock(), [], "bytes were sent that were not committed");
         for miner in self.view(|view| view.miners(None, usize::MAX)) {
@@ -387,7 +387,7 @@ impl World {
         self.open().is_none() && payable.is_empty()
     }
 
-    /// Goes on, a block at a time, until every payable balance is paid.
+    /// Steps the driver and mines blocks until every payable balance is paid.
     pub(crate) async fn finish(&self, driver: &mut Node<PayoutDriver>) {
         let mut last = None;
         for _ in 0..400 {

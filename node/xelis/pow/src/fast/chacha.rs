@@ -1,17 +1,19 @@
-//! The ChaCha8 key stream, sixteen blocks at a time where the processor has AVX-512.
+//! ChaCha8 key stream, computed sixteen blocks at a time on processors with AVX-512.
 //!
-//! Filling the scratchpad is about a tenth of a hash. The published crate is as good as it gets
-//! below AVX-512, so it does all other processors.
+//! Filling the scratchpad takes about a tenth of the hashing time. Without AVX-512 the upstream
+//! crate is already optimal, so all other processors use it.
 
 use chacha20::cipher::StreamCipher as _;
 use chacha20::{ChaCha8, KeyIvInit as _};
 
 use crate::PowError;
 
-/// Overwrites `out` with the key stream, from block 0.
+/// Overwrites `out` with the key stream, starting at block 0.
 ///
 /// # Errors
-/// [`PowError::NoHash`] if `out` were longer than a key stream, which no scratchpad of XELIS is.
+///
+/// Returns [`PowError::NoHash`] if `out` is longer than the key stream, which is never the case for
+/// a XELIS scratchpad.
 pub(crate) fn keystream(key: &[u8; 32], nonce: &[u8; 12], out: &mut [u8]) -> Result<(), PowError> {
     #[cfg(target_arch = "x86_64")]
     if wide::is_available() {
@@ -21,10 +23,7 @@ pub(crate) fn keystream(key: &[u8; 32], nonce: &[u8; 12], out: &mut [u8]) -> Res
     keystream_portable(key, nonce, out)
 }
 
-/// As [`keystream`], always by the published crate.
-///
-/// # Errors
-/// As [`keystream`].
+/// Like [`keystream`], but always uses the upstream crate.
 pub(crate) fn keystream_portable(
     key: &[u8; 32],
     nonce: &[u8; 12],
@@ -45,7 +44,7 @@ mod wide {
     const DOUBLE_ROUNDS: usize = 4;
     const BLOCK_BYTES: usize = 64;
     const BLOCKS: usize = 16;
-    /// The words every ChaCha state starts with: "expand 32-byte k".
+    /// The ChaCha constants: "expand 32-byte k".
     const CONSTANTS: [u32; 4] = [0x6170_7865, 0x3320_646e, 0x7962_2d32, 0x6b20_6574];
 
     pub(super) fn is_available() -> bool {
@@ -54,7 +53,7 @@ mod wide {
 
     pub(super) fn keystream(key: &[u8; 32], nonce: &[u8; 12], out: &mut [u8]) {
         assert!(is_available(), "called only where AVX-512 is available");
-        // SAFETY: the processor has the instruction set, as was checked in the line above.
+        // SAFETY: the assertion above checked that the processor supports AVX-512F.
         #[allow(unsafe_code, reason = "calls code compiled for a checked instruction set")]
         unsafe {
             keystream_avx512(key, nonce, out);
@@ -87,7 +86,7 @@ mod wide {
         }
     }
 
-    /// Each vector holds one word of sixteen blocks.
+    /// Computes sixteen blocks. Each vector holds the same word of all sixteen.
     #[target_feature(enable = "avx512f")]
     fn sixteen_blocks(state: &[__m512i; 16], out: &mut [u8; BLOCKS * BLOCK_BYTES]) {
         let mut mixed = *state;
@@ -112,7 +111,7 @@ mod wide {
         ];
         #[allow(clippy::needless_range_loop, reason = "it indexes four rows at once")]
         for i in 0..4 {
-            // Not by `map`, which is compiled without AVX-512 and so cannot be inlined.
+            // Avoids `map`, which is compiled without AVX-512 and therefore cannot be inlined.
             let groups = [rows[0][i], rows[1][i], rows[2][i], rows[3][i]];
             for (lane, block) in lanes_to_blocks(groups).into_iter().enumerate() {
                 let start = (4 * lane + i) * BLOCK_BYTES;
@@ -138,7 +137,8 @@ mod wide {
         state[b] = _mm512_rol_epi32::<7>(_mm512_xor_si512(state[b], state[c]));
     }
 
-    /// Turns four vectors of one word each into four vectors of four words for each lane.
+    /// Transposes four vectors of one word each into four vectors with four consecutive words per
+    /// lane.
     #[target_feature(enable = "avx512f")]
     fn four_words(mixed: &[__m512i; 16], first: usize) -> [__m512i; 4] {
         let low_01 = _mm512_unpacklo_epi32(mixed[first], mixed[first + 1]);

@@ -1,27 +1,30 @@
-//! Division and square root of wide numbers, in the two ways processors are quick at.
+//! Fast wide division and square root, with two division strategies.
 //!
-//! Old processors need 40 to 90 cycles for a 128-bit division instruction and are better off with
-//! floating-point estimates ([`Estimated`]); newer ones need under 20 ([`Instructed`]). An estimate
-//! never decides alone: the remainder is computed exactly from it and checked, and the rare case
-//! that fails the check, or for which the check would not be sound, goes to the plain operators.
+//! Older processors need 40 to 90 cycles for a 128-bit division instruction and are faster with
+//! floating-point estimates ([`Estimated`]); newer ones need under 20 ([`Hardware`]). Every
+//! estimate is verified by computing the exact remainder. The rare cases that fail this check, or
+//! for which it would be unsound, fall back to the plain operators.
 
 use crate::arithmetic::{isqrt_v3, join};
 
 /// First number whose version 3 root is not the integer square root: (2^32 - 1)^2.
 const ODD_ROOTS_START: u64 = 0xffff_fffe_0000_0001;
 
-/// Divisors from here on make the check of an estimated digit ambiguous. An estimate is off by one
-/// only when the exact quotient is next to a whole number; the wrong remainder then lies within
-/// 2^45 + 2^32 of zero or of the divisor. It wraps into the range of right remainders only if the
-/// divisor is that close to 2^64; the bound below leaves ample room.
+/// Smallest divisor for which the check of an estimated digit is treated as ambiguous.
+///
+/// An estimate is off by one only when the exact quotient is close to an integer; the wrong
+/// remainder then lies within 2^45 + 2^32 of zero or of the divisor. It wraps into the range of
+/// valid remainders only if the divisor is that close to 2^64, and this bound leaves an ample
+/// margin.
 const AMBIGUOUS_DIVISORS_START: u64 = 0xffff_0000_0000_0000;
 
-/// How to divide. All methods are exact for every input with a divisor above zero.
+/// A division strategy. Unless noted otherwise, methods are exact for every nonzero divisor.
 pub(crate) trait Division {
     /// `(high * 2^64 + low) % divisor`.
     fn remainder(high: u64, low: u64, divisor: u64) -> u64;
 
-    /// As [`Division::remainder`], quicker when `low` is known last and small.
+    /// Like [`Division::remainder`], but faster when `low` is small and is the last operand
+    /// available.
     #[inline(always)]
     fn remainder_low_small(high: u64, low: u64, divisor: u64) -> u64 {
         if divisor <= low {
@@ -38,7 +41,7 @@ pub(crate) trait Division {
     /// `number % divisor`.
     fn remainder_narrow(number: u64, divisor: u64) -> u64;
 
-    /// Estimate of `number / divisor`, at most one off while the quotient is below 2^50.
+    /// Estimates `number / divisor`. Off by at most one while the quotient is below 2^50.
     fn quotient_narrow(number: u64, divisor: u64) -> u64;
 
     /// `dividend % divisor`.
@@ -60,12 +63,13 @@ pub(crate) trait Division {
     }
 }
 
-/// Quotient and remainder of two wide numbers by an estimate from their high words, if the
-/// estimate is right.
+/// Divides two wide numbers using an estimate from their high words. Returns the quotient and
+/// remainder, or `None` if the estimate is wrong or cannot be verified.
 #[inline(always)]
 fn divide_pair<D: Division + ?Sized>(dividend: u128, divisor: u128) -> Option<(u64, u128)> {
     let divisor_high = (divisor >> 64) as u64;
-    // Below, the quotient may exceed 2^32; above, a negative remainder could pass for a right one.
+    // Below this range the quotient may exceed 2^32; above it, a negative remainder could look
+    // valid.
     if !((1 << 32)..AMBIGUOUS_DIVISORS_START).contains(&divisor_high) {
         return None;
     }
@@ -86,7 +90,7 @@ fn quotient_plain(dividend: u128, divisor: u128) -> u64 {
     (dividend / divisor) as u64
 }
 
-/// Divides by the processor's division instructions.
+/// Divides with the processor's division instructions.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Instructed;
 
@@ -112,16 +116,16 @@ impl Division for Instructed {
     }
 }
 
-/// Quotient and remainder of `high * 2^64 + low` for a `high` below the divisor.
+/// Returns the quotient and remainder of `high * 2^64 + low`. Requires `high < divisor`.
 #[cfg(target_arch = "x86_64")]
 #[inline(always)]
 fn divide_instructed(high: u64, low: u64, divisor: u64) -> (u64, u64) {
     debug_assert!(high < divisor, "the quotient has 64 bits");
     let quotient;
     let remainder;
-    // SAFETY: the instruction touches only the two registers named, and traps only when the divisor
-    // is zero or the quotient exceeds 64 bits. Both callers reduce `high` by the divisor with an
-    // operator that checks for zero, so `high < divisor` and neither can be.
+    // SAFETY: the instruction modifies only the two named registers, and traps only if the divisor
+    // is zero or the quotient exceeds 64 bits. Both callers reduce `high` modulo the divisor with
+    // an operator that checks for zero, so `high < divisor` and neither case can occur.
     #[allow(unsafe_code, reason = "no operator reaches the 128-bit division instruction")]
     unsafe {
         std::arch::asm!(
@@ -143,7 +147,7 @@ fn divide_instructed(high: u64, low: u64, divisor: u64) -> (u64, u64) {
     ((dividend / divisor) as u64, (dividend % divisor) as u64)
 }
 
-/// Divides by floating-point estimates, 32 bits of the quotient at a time.
+/// Divides with floating-point estimates, 32 quotient bits at a time.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Estimated;
 
@@ -181,10 +185,11 @@ impl Division for Estimated {
     }
 }
 
-/// Low word of the quotient, and remainder, if all three estimated digits are right.
+/// Returns the low word of the quotient and the remainder, if all three estimated digits are
+/// correct.
 #[inline(always)]
 fn divide_estimated(high: u64, low: u64, divisor: u64) -> Option<(u64, u64)> {
-    // Small divisors are rare in random works, and their first digit would not fit the estimate.
+    // Small divisors are rare in random input, and their first digit would not fit the estimate.
     if !((1 << 40)..AMBIGUOUS_DIVISORS_START).contains(&divisor) {
         return None;
     }
@@ -192,17 +197,17 @@ fn divide_estimated(high: u64, low: u64, divisor: u64) -> Option<(u64, u64)> {
     let (_, first) = estimate_digit(high, high as f64 * inverse, divisor);
     let (upper, second) = next_digit(first, low >> 32, divisor, inverse);
     let (lower, third) = next_digit(second, low & 0xffff_ffff, divisor, inverse);
-    // One condition at the end: a wrong early remainder spoils everything after it.
+    // Check once at the end. A wrong intermediate remainder invalidates all later digits.
     let exact = first < divisor && second < divisor && third < divisor;
     exact.then_some(((upper << 32).wrapping_add(lower), third))
 }
 
-/// The next 32 bits of the quotient: `(carried * 2^32 + digits) / divisor`.
+/// Estimates the next 32 bits of the quotient: `(carried * 2^32 + digits) / divisor`.
 #[inline(always)]
 fn next_digit(carried: u64, digits: u64, divisor: u64, inverse: f64) -> (u64, u64) {
     let estimate = carried as f64 * (4_294_967_296.0 * inverse);
-    // The estimate leaves out the incoming digits, which add less than 2^-8 to the quotient. Where
-    // that crosses a whole number, the check of the remainder fails.
+    // The estimate ignores the incoming digits, which add less than 2^-8 to the quotient. If that
+    // crosses an integer, the remainder check fails.
     estimate_digit((carried << 32).wrapping_add(digits), estimate, divisor)
 }
 
@@ -212,15 +217,15 @@ fn estimate_digit(dividend: u64, estimate: f64, divisor: u64) -> (u64, u64) {
     (quotient, dividend.wrapping_sub(quotient.wrapping_mul(divisor)))
 }
 
-/// Version 3's square root, quick for all but the last numbers.
+/// Computes the version 3 square root, with a fast path for all but the largest numbers.
 #[inline(always)]
 pub(crate) fn isqrt_v3_fast(number: u64) -> u64 {
     /// 2^52 - 1/2. Adding it moves the root, rounded down, into the low bits of the sum.
     const SHIFT: f64 = 4_503_599_627_370_495.5;
     const LOW_BITS: u64 = (1 << 52) - 1;
     let root = ((number as f64).sqrt() + SHIFT).to_bits() & LOW_BITS;
-    // The rare wrong roots (squares that are rounded the other way, and zero) fail here, so that
-    // nobody has to wait for this check.
+    // The rare wrong roots (squares rounded the other way, and zero) take a cold branch, which
+    // keeps this check off the critical path.
     let is_root = number.wrapping_sub(root.wrapping_mul(root)) <= 2 * root;
     if is_root && number < ODD_ROOTS_START { root } else { isqrt_v3_rare(number) }
 }

@@ -1,4 +1,4 @@
-//! The compiled copies of stage 3, and the choice among them.
+//! The compiled variants of stage 3 (kernels) and the selection of the fastest.
 
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
@@ -9,11 +9,10 @@ use super::{PadV2, PadV3, v2, v3};
 use crate::scratchpad::Keystream;
 use crate::{PowError, portable};
 
-/// Runs of each copy when the quickest is sought; the best of them counts, since whatever disturbs
-/// a run makes it slower.
+/// Trial runs per kernel. The best time counts, because noise only makes a run slower.
 const TRIAL_RUNS: usize = 4;
 
-/// One copy of the hashing code.
+/// One compiled variant of the hashing code.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Kernel {
     pub(crate) name: &'static str,
@@ -23,7 +22,7 @@ pub(crate) struct Kernel {
 }
 
 impl Kernel {
-    /// The code that follows the definition.
+    /// The implementation that follows the specification.
     pub(crate) const PORTABLE: Kernel = Kernel {
         name: "portable",
         keystream: keystream_portable,
@@ -45,13 +44,14 @@ impl Kernel {
         stage3_v3: v3::stage3::<Estimated>,
     };
 
-    /// The quickest copy on this processor, measured when first asked for (about 30 ms).
+    /// Returns the fastest kernel on this processor. The first call measures it, which takes about
+    /// 30 ms.
     pub(crate) fn quickest() -> Kernel {
         static QUICKEST: OnceLock<Kernel> = OnceLock::new();
         *QUICKEST.get_or_init(measure_quickest)
     }
 
-    /// The fast copies this processor can run.
+    /// Returns the optimized kernels that this processor supports.
     pub(crate) fn available() -> Vec<Kernel> {
         let mut kernels = vec![Kernel::INSTRUCTED, Kernel::ESTIMATED];
         #[cfg(target_arch = "x86_64")]
@@ -74,7 +74,7 @@ fn measure_quickest() -> Kernel {
                 continue;
             };
             let start = Instant::now();
-            // The words above lead to no division by zero, and the time would be the same.
+            // This input causes no division by zero, and an error would not change the timing.
             let _ = (kernel.stage3_v3)(pad);
             *best = start.elapsed().min(*best);
         }
@@ -85,15 +85,15 @@ fn measure_quickest() -> Kernel {
 
 #[cfg(target_arch = "x86_64")]
 mod x86 {
-    //! Copies for instruction sets that not every x86-64 processor has.
+    //! Kernels for optional x86-64 instruction sets.
 
     use super::super::division::{Division, Estimated, Instructed};
     use super::super::{PadV2, PadV3, v2, v3};
     use super::{Kernel, keystream};
     use crate::PowError;
 
-    /// Declares a module of copies compiled for some instruction sets; its functions check
-    /// themselves that the processor has them, and run the plain copy if not.
+    /// Declares a module of kernels compiled for the given CPU features. Its functions check for
+    /// the features at runtime and fall back to the baseline kernel.
     macro_rules! copies {
         ($module:ident, $features:literal, [$($feature:tt),+]) => {
             pub(super) mod $module {
@@ -107,8 +107,8 @@ mod x86 {
                     if !is_available() {
                         return v2::stage3::<D>(pad);
                     }
-                    // SAFETY: the processor has every instruction set the copy is compiled for,
-                    // as was checked in the line above.
+                    // SAFETY: the check above confirmed that the processor supports every feature
+                    // that this kernel is compiled for.
                     #[allow(unsafe_code, reason = "calls a copy for checked instruction sets")]
                     unsafe {
                         compiled_v2::<D>(pad)

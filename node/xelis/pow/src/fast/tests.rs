@@ -1,5 +1,5 @@
-//! The fast code against the plain operators and the portable code, mostly at the edges that
-//! random works do not reach.
+//! Compares the optimized code with the plain operators and the portable implementation, mostly on
+//! edge cases that random input does not reach.
 
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
@@ -16,7 +16,7 @@ fn seeded(seed: u64) -> StdRng {
     StdRng::seed_from_u64(seed)
 }
 
-/// A word that often lies at an edge of something: powers of two, squares, wrapping roots.
+/// Returns a word biased toward edge cases: powers of two, squares and wrapping roots.
 fn edgy(random: &mut StdRng) -> u64 {
     let near = random.random_range(0..5u64).wrapping_sub(2);
     match random.random_range(0..10) {
@@ -48,7 +48,8 @@ fn check_division<D: Division>(random: &mut StdRng) {
         assert_eq!(narrow, low % divisor, "{context}");
         let low_small = D::remainder_low_small(high, low, divisor);
         assert_eq!(low_small, remainder, "{context}");
-        // A multiple of the divisor and its neighbours, where an estimate errs first.
+        // A multiple of the divisor and its neighbours, where estimates are most likely to be
+        // wrong.
         let multiple = wide.wrapping_mul(u128::from(high)).wrapping_add(u128::from(low % 3));
         let dividend = multiple.wrapping_sub(1);
         assert_eq!(
@@ -140,8 +141,8 @@ fn branches_match_the_definition() {
     check_branches::<Estimated>(random);
 }
 
-/// Scratchpads full of numbers whose roots wrap, and of other edges. Steps over them meet in one
-/// run what random works meet once in 100,000 hashes.
+/// Fills scratchpads with numbers whose roots wrap and other edge values, so that one run hits
+/// cases that occur once in 100,000 random hashes.
 #[test]
 fn stage_3_agrees_on_scratchpads_of_edges() {
     let random = &mut seeded(5);

@@ -1,4 +1,4 @@
-//! Stage 3 of version 2, the quick way.
+//! Optimized stage 3 of version 2.
 
 use super::division::Division;
 use crate::arithmetic::{V2_HALF_WORDS, aes_round_v2};
@@ -7,7 +7,6 @@ use crate::scratchpad::{Word, get, set};
 
 const WORDS: usize = 2 * V2_HALF_WORDS;
 
-/// Stage 3 of version 2 over a scratchpad of two halves.
 #[inline(always)]
 pub(super) fn stage3<D: Division>(pad: &mut [Word; WORDS]) {
     let half = V2_HALF_WORDS as u64;
@@ -40,7 +39,7 @@ pub(super) fn stage3<D: Division>(pad: &mut [Word; WORDS]) {
     }
 }
 
-/// The sixteen branches.
+/// Evaluates one of the sixteen branches of the inner loop.
 #[inline(always)]
 pub(super) fn branch<D: Division>(branch: u64, operands: &Operands) -> u64 {
     let Operands { a, b, c, i, j, .. } = *operands;

@@ -1,8 +1,8 @@
-//! Stage 3 of version 3, the quick way.
+//! Optimized stage 3 of version 3.
 //!
-//! The loop is one long chain: each step needs two loads whose addresses depend on the step
-//! before. Everything that does not hang on the second load is therefore computed without waiting
-//! for it, and what does is kept short.
+//! The loop is one long dependency chain: each step needs two loads whose addresses depend on the
+//! previous step. Everything independent of the second load is therefore computed without waiting
+//! for it, and the dependent part is kept short.
 
 use super::division::{Division, isqrt_v3_fast};
 use crate::PowError;
@@ -15,10 +15,7 @@ use crate::scratchpad::{Word, get, set};
 
 const WORDS: usize = 2 * V3_HALF_WORDS;
 
-/// Stage 3 of version 3 over a scratchpad of two halves.
-///
-/// # Errors
-/// [`PowError::NoHash`] when the work leads to a division by zero.
+/// Runs stage 3. Returns [`PowError::NoHash`] if the work causes a division by zero.
 #[inline(always)]
 pub(super) fn stage3<D: Division>(pad: &mut [Word; WORDS]) -> Result<(), PowError> {
     let mut addr_a = get(pad, WORDS - 1);
@@ -31,7 +28,7 @@ pub(super) fn stage3<D: Division>(pad: &mut [Word; WORDS]) -> Result<(), PowErro
         let mut result = !(low ^ high);
         for j in 0..V3_HALF_WORDS as u64 {
             let a = get(pad, index_v3(result));
-            // The same as mapping `a ^ rotated`, with one step less between the two loads.
+            // Equivalent to mapping `a ^ rotated`, with one operation fewer between the two loads.
             let rotated = fold_v3(!result.rotate_right(position as u32));
             let b = get(pad, V3_HALF_WORDS + index_of_folded_v3(a ^ rotated ^ (a >> 33)));
             let c = get(pad, position);
@@ -58,7 +55,7 @@ pub(super) fn stage3<D: Division>(pad: &mut [Word; WORDS]) -> Result<(), PowErro
     Ok(())
 }
 
-/// The sixteen branches.
+/// Evaluates one of the sixteen branches of the inner loop.
 #[inline(always)]
 pub(super) fn branch<D: Division>(branch: u64, operands: &Operands) -> u64 {
     let Operands { a, b, c, result, i, j, .. } = *operands;

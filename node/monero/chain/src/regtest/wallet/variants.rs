@@ -1,4 +1,5 @@
-//! Wallets that cannot sign, and a wallet that sends by itself as another pool's does.
+//! Wallet variants for tests: view-only, restricted, and one that relays its own transactions like
+//! another pool's wallet.
 
 use std::path::Path;
 
@@ -24,7 +25,7 @@ impl RegtestWallet {
         Self::new(process, client).await
     }
 
-    /// Restarts it on the same port with `--restricted-rpc`.
+    /// Restarts the wallet on the same port with `--restricted-rpc`.
     pub async fn restrict(&mut self) -> Result<(), RegtestError> {
         self.client.store().await?;
         let arguments = &mut self.process.arguments;
@@ -36,7 +37,7 @@ impl RegtestWallet {
         Ok(())
     }
 
-    /// Builds and relays a transaction, whose destinations the wallet then remembers.
+    /// Builds and relays a transaction. The wallet records its destinations.
     pub async fn send(&self, payees: &[(&Address, u64)]) -> Result<Hash, RegtestError> {
         let destinations = payees
             .iter()

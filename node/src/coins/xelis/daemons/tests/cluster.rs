@@ -1,4 +1,4 @@
-//! Reads: from this node's daemons, else from another node's, and what is no answer.
+//! Tests of reads: local daemons first, failover to other nodes, and "not found" results.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ async fn a_node_without_daemons_works_from_another_nodes_templates_until_its_own
     assert_eq!(daemons.template(&pool()).await.unwrap(), template(201));
     assert!(!daemons.reads_locally());
 
-    // The next one is asked when that one cannot help, and then stays the first.
+    // The next node takes over when this one fails, and then stays preferred.
     world.switch(2, false).await;
     assert_eq!(daemons.template(&pool()).await.unwrap(), template(301));
     world.switch(2, true).await;
@@ -107,7 +107,7 @@ async fn when_nobody_answers_the_error_is_that_of_the_own_daemons() {
     assert!(error.to_string().contains("it is off"), "{error}");
 }
 
-/// Two nodes without daemons would otherwise ask each other in circles.
+/// Two nodes without daemons would otherwise forward requests in a loop.
 #[tokio::test(start_paused = true)]
 async fn a_node_that_is_asked_asks_nobody_else() {
     let world = World::start(3);
@@ -185,7 +185,7 @@ async fn a_node_alone_is_its_own_daemons_and_nothing_else() {
     world.daemons[&1].set(|state| state.knows = false);
     assert_eq!(daemons.block(HASH).await.unwrap(), None);
 
-    // No deadline but the daemon client's own.
+    // Only the daemon client's own timeout applies.
     world.daemons[&1].hold(Some("template"));
     let long = Duration::from_secs(60);
     let waited = tokio::time::timeout(long, daemons.template(&pool())).await;

@@ -1,4 +1,5 @@
-//! Whatever a daemon says survives the way through another node; whatever else comes is refused.
+//! Tests that daemon responses round-trip through the wire format, and that invalid messages are
+//! rejected.
 
 use prost::Message;
 use raftpool_chain::{
@@ -12,7 +13,7 @@ use super::fakes::{block, execution, info, lost, ordered_blocks, pool, template,
 use crate::coins::xelis::daemons::codec;
 use crate::coins::xelis::daemons::kind::Kind;
 
-/// Over the wire and back.
+/// Encodes and decodes a response.
 fn sent(answer: Answer) -> Answer {
     let response = DaemonResponse { answer: Some(answer) };
     let bytes = response.encode_to_vec();
@@ -116,7 +117,7 @@ fn errors_keep_their_text_and_whether_they_are_open() {
     }
 }
 
-/// In particular, an empty message of a later version is not "not found".
+/// In particular, an empty message from a later version must not be read as "not found".
 #[test]
 fn what_is_missing_or_does_not_fit_is_a_problem_and_never_a_default() {
     let asked = Hash([5; 32]);

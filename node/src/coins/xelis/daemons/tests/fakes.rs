@@ -1,4 +1,4 @@
-//! A daemon behind the trait, and a say for the test at every call.
+//! A fake daemon whose calls can be controlled by tests, and sample chain data.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use raftpool_chain::{
 use raftpool_pow::{Algorithm, Difficulty};
 use tokio::sync::watch;
 
-/// The key is the generator of the group, hence valid.
+/// The group's generator, which is a valid public key.
 const POOL_KEY: &str = "e2f2ae0a6abc4e71a884a961c500515f58e30b6aa582dd8db6a65945e08d2d76";
 
 pub(super) fn pool() -> Address {
@@ -102,27 +102,25 @@ pub(super) fn lost(method: &'static str) -> ChainError {
     ChainError::TimedOut { endpoint: "daemon fake".into(), method, timeout_ms: 1 }
 }
 
-/// How a daemon is.
 #[derive(Clone)]
 pub(super) struct State {
     pub(super) height: u64,
-    /// Every call fails, clearly.
+    /// Every call fails with an unambiguous error.
     pub(super) is_off: bool,
-    /// Whether it knows blocks and transactions.
+    /// Whether lookups of blocks and transactions find them.
     pub(super) knows: bool,
-    /// The answer to blocks; None: it is lost.
+    /// The response to block submissions, or `None` to simulate a lost response.
     pub(super) block_answer: Option<SubmitBlockAnswer>,
-    /// The answer to transactions; None: it is lost.
+    /// The response to transaction submissions, or `None` to simulate a lost response.
     pub(super) transaction_answer: Option<SubmitTransactionAnswer>,
 }
 
-/// How often each method was called.
+/// Call counts by method.
 type Counts = BTreeMap<&'static str, usize>;
 
-/// A daemon that does what the test says.
 pub(super) struct FakeDaemon {
     pub(super) state: Mutex<State>,
-    /// The method that waits, if any.
+    /// The method whose calls are blocked, if any.
     held: watch::Sender<Option<&'static str>>,
     begun: Mutex<Counts>,
     finished: Mutex<Counts>,
@@ -148,17 +146,17 @@ impl FakeDaemon {
         change(&mut self.state.lock());
     }
 
-    /// Calls of this method wait until another one, or none, is held.
+    /// Blocks calls to `method` until the hold is changed or removed.
     pub(super) fn hold(&self, method: Option<&'static str>) {
         self.held.send_replace(method);
     }
 
-    /// How often the method was called.
+    /// Returns the number of calls to `method` that started.
     pub(super) fn begun(&self, method: &str) -> usize {
         self.begun.lock().get(method).copied().unwrap_or(0)
     }
 
-    /// How often it was carried out.
+    /// Returns the number of calls to `method` that were executed.
     pub(super) fn finished(&self, method: &str) -> usize {
         self.finished.lock().get(method).copied().unwrap_or(0)
     }

@@ -1,4 +1,4 @@
-//! What a node does for others: everything its own daemons can do, within bounds.
+//! Tests of serving daemon calls to other nodes, including validation and limits.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use super::world::{Link, World, eventually, soon};
 use crate::coins::xelis::daemons::peer::PeerDaemon;
 use crate::coins::xelis::daemons::standing::Standing;
 
-/// Node 2's daemons as node 1 sees them.
+/// Returns node 1's client for node 2's daemons.
 fn peer(world: &Arc<World>) -> (PeerDaemon, Arc<Standing>) {
     let standing = Arc::<Standing>::default();
     let network = raftpool_chain::Network::Devnet;
@@ -215,7 +215,6 @@ async fn a_daemon_that_hangs_keeps_no_place_beyond_the_deadline() {
     }
 }
 
-/// A caller that gives up must not leave its place taken.
 #[tokio::test(start_paused = true)]
 async fn a_request_whose_caller_gave_up_leaves_its_place() {
     let world = World::start(2);

@@ -1,4 +1,4 @@
-//! Blocks and transactions: to all nodes at once, and one answer made of theirs.
+//! Tests of broadcasting blocks and transactions to all nodes and combining their responses.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -98,7 +98,7 @@ async fn a_transaction_whose_fate_is_open_on_a_trusted_node_is_not_refused() {
     world.link(2, Link::AnswerLost);
     let error = daemons.submit_transaction(&[1]).await.expect_err("open");
     assert!(error.is_ambiguous(), "{error}");
-    // It is not trusted any more, so the others' answer counts.
+    // Node 2 is no longer trusted, so the other nodes' response is used.
     let answer = daemons.submit_transaction(&[1]).await.unwrap();
     assert_eq!(answer, refused_transaction());
     assert_eq!(world.daemons[&2].finished("submit_transaction"), 2);
@@ -121,7 +121,7 @@ async fn nodes_whose_daemons_cannot_be_trusted_do_not_hide_what_the_others_say()
         let daemon = &world.daemons[&id];
         daemon.set(|state| state.transaction_answer = Some(refused_transaction()));
     }
-    // Node 3 answers nothing but submissions.
+    // Node 3 responds only to submissions.
     world.daemons[&3].hold(Some("info"));
     eventually("node 3 is not heard any more", || daemons.opinions().len() == 2).await;
     let answer = daemons.submit_transaction(&[1]).await.unwrap();

@@ -1,5 +1,5 @@
-//! Nodes with one daemon each, and the links between them. Time is paused in all of these tests,
-//! so waiting costs nothing.
+//! Test fixture: nodes with one daemon each, and the links between them. All of these tests pause
+//! time, so waiting is free.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,19 +22,19 @@ use crate::coins::xelis::daemons::{ClusterDaemons, DaemonServer};
 
 const DEADLINE: Duration = Duration::from_secs(120);
 
-/// What befalls a question to a node.
+/// The behaviour of the link to a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Link {
     Works,
-    /// Not even sent.
+    /// The request is not sent.
     Down,
-    /// Refused unseen.
+    /// The request is rejected without being executed.
     Refuses,
-    /// Carried out, and the answer is lost at once.
+    /// The request is executed, and the response is lost immediately.
     AnswerLost,
-    /// Swallowed: nothing comes back before the deadline.
+    /// No response arrives before the timeout.
     Silent,
-    /// Something else comes back.
+    /// These bytes are returned instead of a response.
     Babbles(Bytes),
 }
 
@@ -42,21 +42,21 @@ pub(super) struct World {
     pub(super) daemons: BTreeMap<u64, Arc<FakeDaemon>>,
     sets: BTreeMap<u64, Arc<DaemonSet>>,
     pub(super) servers: BTreeMap<u64, DaemonServer>,
-    /// Who belongs to the cluster.
+    /// The IDs of the cluster's members.
     pub(super) members: Mutex<Vec<u64>>,
     links: Mutex<BTreeMap<u64, Link>>,
-    /// Who asked whom for what.
+    /// The sender, target and method of each request.
     asked: Mutex<Vec<(u64, u64, &'static str)>>,
 }
 
-/// The other nodes as one of them sees them.
+/// One node's transport to the other nodes.
 struct Peers {
     me: u64,
     world: Arc<World>,
 }
 
 impl World {
-    /// Nodes 1 to `nodes`; the height of each one's chain is 100 times its id.
+    /// Starts nodes 1 to `nodes`. Each node's chain height is 100 times its ID.
     pub(super) fn start(nodes: u64) -> Arc<Self> {
         let ids = 1..=nodes;
         let daemons: BTreeMap<u64, Arc<FakeDaemon>> =
@@ -87,12 +87,12 @@ impl World {
         Arc::new(Peers { me, world })
     }
 
-    /// What the parts of a node get as their daemons.
+    /// Returns the combined daemon that the components of node `me` would use.
     pub(super) fn cluster_daemons(self: &Arc<Self>, me: u64) -> Arc<ClusterDaemons> {
         ClusterDaemons::start(self.sets[&me].clone(), self.peers(me), Network::Devnet)
     }
 
-    /// Switches a node's daemon off or on, and waits until the node knows.
+    /// Switches a node's daemon on or off, and waits until the node has detected it.
     pub(super) async fn switch(&self, node_id: u64, is_on: bool) {
         self.daemons[&node_id].set(|state| state.is_off = !is_on);
         let set = &self.sets[&node_id];
@@ -103,7 +103,7 @@ impl World {
         self.links.lock().insert(to, link);
     }
 
-    /// Who was asked by this node for that, in order.
+    /// Returns the nodes to which `from` sent `method` requests, in order.
     pub(super) fn asked_by(&self, from: u64, method: &str) -> Vec<u64> {
         let asked = self.asked.lock();
         let matching = asked.iter().filter(|(who, _, what)| *who == from && *what == method);
@@ -160,7 +160,7 @@ impl AskPeers for Peers {
     }
 }
 
-/// Bounds a future, so that a test fails instead of hanging.
+/// Awaits a future with a timeout, so that a test fails instead of hanging.
 pub(super) async fn soon<T>(what: &str, future: impl Future<Output = T>) -> T {
     time::timeout(DEADLINE, future).await.unwrap_or_else(|_| panic!("took too long: {what}"))
 }

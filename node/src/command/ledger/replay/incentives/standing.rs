@@ -1,4 +1,4 @@
-//! The hashrate and loyal days of a credit, computed again from the daily work.
+//! Recomputes a credit's hashrate and active days from the daily work.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,8 @@ impl DailyWork {
         days.insert(row.day, row.work.0);
     }
 
-    /// What is wrong with a credit's standing. Exports before format 3 name no work.
+    /// Describes the discrepancy in a credit's hashrate or active days, if any. Exports before
+    /// format 3 contain no work and are not checked.
     pub(super) fn problem(&self, credit: &CreditRow) -> Option<String> {
         if credit.work_of.is_empty() {
             return None;

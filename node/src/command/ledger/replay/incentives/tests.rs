@@ -1,4 +1,4 @@
-//! Exports of real books with incentives, whole and spoilt.
+//! Replays intact and corrupted exports of a real ledger with incentives.
 
 use std::ops::ControlFlow;
 
@@ -27,7 +27,8 @@ struct Books {
 }
 
 impl Books {
-    /// More miners than a step takes have worked; `m1` is referred, and `idle` is paid for it.
+    /// Creates a ledger with more active miners than one step can credit. `m1` is referred, and
+    /// `idle` receives the commission.
     fn new() -> Self {
         let (cluster, day, rounds) = (MemoryCluster::new(), SATURDAY, 0);
         let mut books = Self { cluster, day, rounds };
@@ -89,7 +90,7 @@ impl Books {
         self.apply(settle_block(hash, 1_000_000_007, number));
     }
 
-    /// Whether a step was due.
+    /// Proposes one crediting step, and returns whether it was due.
     fn step(&self) -> bool {
         let is_due = LedgerView::new(&self.cluster.state()).is_credit_due(start_ms(self.day));
         self.apply(Body::CreditMiners(CreditMiners {}));
@@ -124,7 +125,8 @@ fn problems(rows: &[Value]) -> String {
 fn an_export_replays_after_every_step_of_runs_that_are_late_slow_or_overtaken_by_new_rules() {
     let mut books = Books::new();
     let mut was_amid_a_bonus = false;
-    // Days until a run begins, days that it stands still after its first step, and the rules then.
+    // For each run: the days until it starts, the days that it stalls after its first step, and the
+    // rebate of the rules that are then set.
     let runs =
         [(1, 0, Some(9_000)), (3, 0, Some(100)), (1, 2, Some(100)), (1, 0, None), (1, 0, None)];
     for (late, slow, rebate_bps) in runs {

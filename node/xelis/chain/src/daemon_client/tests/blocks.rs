@@ -1,4 +1,4 @@
-//! Blocks as a daemon tells them: ordered or not, unknown, and a range in the chain's order.
+//! Tests of block queries: ordered, unordered and unknown blocks, and ranges.
 
 use serde_json::{Value, json};
 
@@ -50,7 +50,8 @@ async fn only_the_unknown_block_is_none() -> anyhow::Result<()> {
         let unknown = Exchange { response: answer, ..unknown.clone() };
         let (_endpoint, client) = replay(&[&unknown, &info, &top]).await;
         assert_eq!(client.block(Hash([0; 32])).await?, None);
-        // It does not find its own top either: the way of asking is refused, not the block.
+        // The top block is not found either, so the daemon rejects the request format rather than
+        // the block.
         let (_endpoint, client) = replay(&[&unknown, &info, &unknown]).await;
         assert!(client.block(Hash([0; 32])).await.is_err());
     }

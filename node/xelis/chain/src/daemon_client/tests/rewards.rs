@@ -1,4 +1,4 @@
-//! The reward that a template carries, which its daemon says elsewhere, late or not at all.
+//! Tests of a template's reward, which comes from a separate request that may be slow or fail.
 
 use std::time::Duration;
 

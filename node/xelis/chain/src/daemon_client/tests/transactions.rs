@@ -1,5 +1,5 @@
-//! What became of a transaction: the same answer from every release of the daemon, and from one
-//! whose refusals have no kind and other words.
+//! Tests that a transaction's status is the same with every daemon release, and with a daemon whose
+//! errors have no kind and different messages.
 
 use serde_json::{Value, json};
 
@@ -8,14 +8,14 @@ use crate::daemon::{Execution, SubmitTransactionAnswer};
 use crate::testing::{Exchange, FakeEndpoint, POOL, Reply, exchange, exchanges_in, recorded_calls};
 use crate::{ChainError, DaemonClient, Hash, PayoutDaemon};
 
-/// An exchange with the daemon of the releases after 1.23.
+/// Returns an exchange that was recorded with a daemon release after 1.23.
 fn after_1_23(method: &str, note: &str) -> Exchange {
     exchanges_in(include_str!("../../../testdata/daemon-after-1.23.jsonl"))
         .find(|exchange| exchange.method() == method && exchange.note == note)
         .unwrap_or_else(|| panic!("{method} ({note})"))
 }
 
-/// The same refusal from a daemon that explains itself differently.
+/// Replaces the kind and message of an error response with uninformative ones.
 pub(super) fn in_other_words(answer: &Value) -> Value {
     let mut answer = answer.clone();
     if answer["error"].is_object() {
@@ -25,7 +25,7 @@ pub(super) fn in_other_words(answer: &Value) -> Value {
     answer
 }
 
-/// A daemon's answers about one transaction, by method.
+/// A daemon's responses about one transaction, by method.
 #[derive(Clone)]
 struct Answers {
     executor: Value,
@@ -35,7 +35,7 @@ struct Answers {
 }
 
 impl Answers {
-    /// Those of 1.23, recorded when the notes were true.
+    /// Returns the responses of version 1.23 that were recorded with these notes.
     fn recorded(executor: &str, transaction: &str, pending: &str) -> (Hash, Self) {
         let transaction = exchange("daemon", "get_transaction", transaction);
         let known = transaction.response.get("result");
@@ -86,8 +86,8 @@ const UNKNOWN: &str = "unknown transaction";
 const EXECUTED: &str = "executed, not stable";
 const REWOUND: &str = "after the rewind";
 
-/// Recorded states: executor, transaction and mempool as they were; whether it was executed, and
-/// whether it was pending.
+/// Recorded states: the notes of the executor, transaction and mempool exchanges, whether the
+/// transaction was executed, and whether it was pending.
 const STATES: [(&str, &str, &str, bool, bool); 5] = [
     (UNKNOWN, UNKNOWN, NOTHING, false, false),
     (UNKNOWN, "built but never sent", NOTHING, false, false),
@@ -144,7 +144,7 @@ async fn the_releases_after_1_23_are_understood() -> anyhow::Result<()> {
         let (_endpoint, client) = replay(&[&sent]).await;
         let bytes = hex::decode(sent.param("data"))?;
         assert_eq!(client.submit_transaction(&bytes).await?, expected);
-        // The hash by which its fate is asked for.
+        // This hash is used to query the transaction's status.
         assert_eq!(Hash::of(&bytes), tx);
     }
     Ok(())
@@ -167,13 +167,13 @@ async fn an_execution_is_found_also_when_only_the_transaction_tells_of_it() -> a
     };
     assert_eq!(client.execution(tx).await?, Some(expected));
 
-    // The block fell out of the order in between.
+    // The block was removed from the order between the requests.
     for field in ["topoheight", "miner_reward", "total_fees"] {
         block.response["result"][field] = Value::Null;
     }
     let (_endpoint, client) = replay(&[&refused, &known, &block]).await;
     assert_eq!(client.execution(tx).await?, None);
-    // About another transaction than the one asked for.
+    // The response is for a different transaction than the requested one.
     let (_endpoint, client) = replay(&[&refused, &known]).await;
     assert!(client.execution(Hash([1; 32])).await.is_err());
     Ok(())
@@ -235,7 +235,7 @@ async fn every_recorded_transaction_submission_gets_its_meaning() -> anyhow::Res
 
 #[tokio::test]
 async fn what_a_refusal_does_not_say_is_read_from_the_chain() -> anyhow::Result<()> {
-    // A whole transaction of the pool, so that its hash and its account are real.
+    // A complete transaction of the pool, so that its hash and account are real.
     let sent = after_1_23("submit_transaction", "sent");
     let bytes = hex::decode(sent.param("data"))?;
     let known = after_1_23("get_transactions", "pending, not executed").response;

@@ -1,10 +1,10 @@
-//! The report as people read it.
+//! Human-readable formatting of the report.
 
 use std::fmt::{self, Display, Formatter};
 
 use super::{LoadReport, Quantiles};
 
-/// Reasons shown, the most frequent first.
+/// Maximum number of reasons shown, most frequent first.
 const REASONS_MAX: usize = 12;
 
 impl Display for LoadReport {

@@ -1,4 +1,4 @@
-//! Attackers, and honest miners beside them.
+//! Simulated attackers and honest miners.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -16,44 +16,43 @@ use tokio_tungstenite::tungstenite::Message;
 use super::tls::handshake;
 use super::{MINER, OTHER_MINER, Wire, share_line};
 
-/// Shares an attacker sends without waiting for answers.
+/// Number of shares that an attacker sends without waiting for responses.
 const WINDOW: u64 = 64;
-/// Pause of an attacker that is not let in: even an attack has to live on something.
+/// Delay before an attacker retries a failed connection, so that it does not spin.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// What is done to the server.
+/// A kind of attack on the server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Attack {
-    /// Shares that do not meet their difficulty, as many as the socket takes; a new worker's name
-    /// after each ban.
+    /// Low-difficulty shares, as fast as the socket allows, with a new worker name after each ban.
     InvalidShares,
-    /// Good shares for a job that becomes older and older, and that nobody is paid for then.
+    /// Valid shares for the first job, which becomes stale.
     StaleShares,
-    /// One good share, again and again.
+    /// The same valid share, repeatedly.
     DuplicateShares,
-    /// Works over getwork that do not meet their difficulty.
+    /// Low-difficulty shares over getwork.
     GetworkShares,
-    /// Half a request, and nothing more.
+    /// A partial request that is never completed.
     SlowLoris,
-    /// A line of a mebibyte.
+    /// A line of 1 MiB.
     LongLines,
-    /// Brackets in brackets.
+    /// Deeply nested JSON arrays.
     DeepJson,
-    /// Connections that are closed at once.
+    /// Connections that are closed immediately.
     ConnectStorm,
-    /// A TLS greeting followed by nonsense.
+    /// A TLS record header followed by garbage.
     TlsGarbage,
 }
 
-/// Attackers at work; they stop when this is dropped.
+/// Running attackers, which stop when this is dropped.
 pub struct Attackers {
     _tasks: JoinSet<()>,
     attempts: Arc<AtomicU64>,
 }
 
 impl Attackers {
-    /// Attacks from so many addresses, with so many connections each. Must be called within a
-    /// runtime.
+    /// Starts attacking from `addresses` IP addresses with `connections` connections each. Must be
+    /// called within a runtime.
     pub fn start(server: SocketAddr, attack: Attack, addresses: u8, connections: usize) -> Self {
         let mut tasks = JoinSet::new();
         let attempts = Arc::new(AtomicU64::new(0));
@@ -61,7 +60,7 @@ impl Attackers {
             for connection in 0..connections {
                 let attempts = attempts.clone();
                 tasks.spawn(async move {
-                    // Every address in a network of its own.
+                    // Each address is in a separate network.
                     let source = Ipv4Addr::new(127, 1, address, 1);
                     for round in 0_u64.. {
                         attempts.fetch_add(1, Ordering::Relaxed);
@@ -76,13 +75,13 @@ impl Attackers {
         Self { _tasks: tasks, attempts }
     }
 
-    /// Connections that were tried.
+    /// Returns the number of connection attempts.
     pub fn attempts(&self) -> u64 {
         self.attempts.load(Ordering::Relaxed)
     }
 }
 
-/// One connection of an attacker, to its end; `None` when it did not come to anything.
+/// Runs one attacker connection to completion. Returns `None` if it failed.
 async fn once(server: SocketAddr, source: Ipv4Addr, attack: Attack, name: &str) -> Option<()> {
     let mut stream = connect(server, source).await?;
     match attack {
@@ -116,7 +115,7 @@ pub async fn connect(server: SocketAddr, source: Ipv4Addr) -> Option<TcpStream> 
     Some(stream)
 }
 
-/// Sends bad shares as one who hopes to be paid for them.
+/// Floods the server with bad stratum shares.
 async fn flood(stream: TcpStream, attack: Attack, worker: &str) -> Option<()> {
     let mut wire: BufReader<Box<dyn Wire>> = BufReader::new(Box::new(stream));
     let difficulty = match attack {
@@ -150,7 +149,7 @@ async fn flood(stream: TcpStream, attack: Attack, worker: &str) -> Option<()> {
     }
 }
 
-/// The same over getwork, where the miner writes the nonce into the work.
+/// Floods the server with bad getwork shares.
 async fn flood_getwork(stream: TcpStream, worker: &str) -> Option<()> {
     let url = format!("ws://pool.example/getwork/{MINER}+1000000000/{worker}");
     let (mut socket, _) = tokio_tungstenite::client_async(url, stream).await.ok()?;
@@ -185,13 +184,13 @@ async fn log_in(
     wire.write_all(hello.as_bytes()).await.ok()
 }
 
-/// The job's name when a line announces one.
+/// Returns the job ID if `line` is a job notification.
 fn job_of(line: &str) -> Option<String> {
     let start = line.find("\"mining.notify\",\"params\":[\"")? + 27;
     Some(line.get(start..start + 16)?.to_owned())
 }
 
-/// The next job, and the line before it.
+/// Returns the next job's ID and the line before it.
 async fn next_job(wire: &mut BufReader<Box<dyn Wire>>) -> Option<(String, String)> {
     let (mut line, mut last) = (String::new(), String::new());
     loop {
@@ -206,7 +205,7 @@ async fn next_job(wire: &mut BufReader<Box<dyn Wire>>) -> Option<(String, String
     }
 }
 
-/// A miner whose every share is good.
+/// A miner that sends only valid shares.
 pub struct Honest {
     wire: BufReader<Box<dyn Wire>>,
     line: Vec<u8>,
@@ -215,20 +214,20 @@ pub struct Honest {
 }
 
 impl Honest {
-    /// Connects from an address of its own and has a first share accepted, so that the ledger
-    /// knows it.
+    /// Connects from a unique IP address and submits one share, so that the ledger knows the
+    /// worker.
     pub async fn connect(server: SocketAddr, number: u8) -> Self {
         let miner = Self::try_connect(server, number).await;
         miner.expect("a miner is let in while there is no attack")
     }
 
-    /// The same; `None` when the node sends it elsewhere.
+    /// Like `connect`, but returns `None` if the node rejects the miner.
     pub async fn try_connect(server: SocketAddr, number: u8) -> Option<Self> {
         Self::come(server, number, &format!("honest-{number}"), None).await
     }
 
-    /// Connects from its own address as `worker`, over TLS when it is told what to trust, and has a
-    /// first share accepted; `None` when the node sends it elsewhere.
+    /// Connects from a unique IP address as `worker` and submits one share. Uses TLS if `trusted`
+    /// is set. Returns `None` if the node rejects the miner.
     pub async fn come(
         server: SocketAddr,
         number: u8,
@@ -250,9 +249,10 @@ impl Honest {
         Some(honest)
     }
 
-    /// Sends a share of the newest job; how long its answer took, or why it was not accepted.
+    /// Submits a share for the newest job. Returns the response latency, or the reason for the
+    /// failure.
     pub async fn share(&mut self) -> Result<Duration, String> {
-        // What came while the miner was idle: nobody works on a job after a newer one has arrived.
+        // Process pending lines first, because a real miner always works on the newest job.
         while let Some(line) = self.next_line().now_or_never() {
             self.note_job(&line?);
         }
@@ -275,7 +275,7 @@ impl Honest {
         }
     }
 
-    /// Reads until the job of this template arrives.
+    /// Reads until the job for `template` arrives.
     pub async fn wait_for_job(&mut self, template: &Template) -> Result<(), String> {
         let work_hash = template.work_hash.to_string();
         loop {
@@ -287,7 +287,7 @@ impl Honest {
         }
     }
 
-    /// The next line; part of one is kept when this is dropped before its end.
+    /// Reads the next line. Cancel-safe: a partial line is kept for the next call.
     async fn next_line(&mut self) -> Result<String, String> {
         let read = self.wire.read_until(b'\n', &mut self.line).await;
         if read.map_err(|error| error.to_string())? == 0 {

@@ -1,4 +1,4 @@
-//! A miner that is a script.
+//! A scripted stratum miner.
 
 use std::net::SocketAddr;
 
@@ -14,11 +14,11 @@ use tokio::net::TcpStream;
 use super::{DEADLINE, in_time};
 
 pub const PING: &str = r#"{"id":1,"method":"mining.ping"}"#;
-/// A subscription that says nothing about its miner.
+/// A subscribe request without parameters.
 pub const SUBSCRIBE: &str = r#"{"id":1,"method":"mining.subscribe"}"#;
 const HELLO: &str = r#"{"id":1,"method":"mining.subscribe","params":["test/1.0",["xel/v3"]]}"#;
 
-/// A job as a miner reads it.
+/// A job as parsed by a miner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClientJob {
     pub id: String,
@@ -28,7 +28,7 @@ pub struct ClientJob {
     pub difficulty: u64,
 }
 
-/// What a script talks over: a socket, or TLS.
+/// A client's transport: TCP or TLS.
 pub trait Wire: AsyncRead + AsyncWrite + Unpin + Send {}
 
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Wire for T {}
@@ -41,10 +41,10 @@ pub struct Client {
     pub miner_key: [u8; 32],
     pub difficulty: u64,
     pub job: Option<ClientJob>,
-    /// What shares are for that name no job: a later one may be harder.
+    /// The job that `share` submits to. Later jobs may have a higher difficulty.
     first_job: Option<String>,
     next_id: u64,
-    /// Scripts are short: one that still reads then waits for something that never comes.
+    /// Scripts are short, so one that is still reading at this time is stuck.
     deadline: tokio::time::Instant,
 }
 
@@ -79,7 +79,7 @@ impl Client {
         self.writer.write_all(bytes).await.unwrap();
     }
 
-    /// The next line as it was written, without its end; `None` when the connection is closed.
+    /// Returns the next line without its terminator, or `None` if the connection is closed.
     pub async fn raw_line(&mut self) -> Option<String> {
         let mut line = String::new();
         assert!(tokio::time::Instant::now() < self.deadline, "the script takes too long");
@@ -99,7 +99,7 @@ impl Client {
         serde_json::from_str(&line).unwrap()
     }
 
-    /// Reads until the server closes, and returns the last line.
+    /// Reads until the server closes the connection, and returns the last line.
     pub async fn last_words(&mut self) -> Option<String> {
         let mut last = None;
         while let Some(line) = self.raw_line().await {
@@ -108,13 +108,14 @@ impl Client {
         last
     }
 
-    /// Reads until the server closes, which says these words last.
+    /// Reads until the server closes the connection, and asserts that the last line contains
+    /// `text`.
     pub async fn assert_closed_with(&mut self, words: &str) {
         let last = self.last_words().await.expect(words);
         assert!(last.contains(words), "no \"{words}\" in {last}");
     }
 
-    /// Reads until an answer with this id comes, noting jobs on the way.
+    /// Reads until the response with this ID arrives, handling notifications along the way.
     pub async fn answer(&mut self, id: u64) -> Value {
         loop {
             let line = self.line().await;
@@ -125,7 +126,7 @@ impl Client {
         }
     }
 
-    /// Sends an authorize request and waits for its answer.
+    /// Sends an authorize request and waits for the response.
     pub async fn authorize(&mut self, user: &str, password: &str) -> Value {
         self.next_id += 1;
         let id = self.next_id;
@@ -148,13 +149,13 @@ impl Client {
         assert_eq!(self.line().await, json!({"id":2,"result":true}));
     }
 
-    /// Asks to be let in, and does not wait for the answer.
+    /// Sends subscribe and authorize requests without waiting for the responses.
     pub async fn ask_in(&mut self, user: &str, password: &str) {
         let authorization = authorization(2, user, password);
         self.send(&format!("{HELLO}\n{authorization}")).await;
     }
 
-    /// Whether a job comes before the connection ends.
+    /// Returns whether a job arrives before the connection closes.
     pub async fn next_job_or_end(&mut self) -> bool {
         while let Some(line) = self.raw_line().await {
             if self.note(&serde_json::from_str(&line).unwrap()) {
@@ -164,13 +165,12 @@ impl Client {
         false
     }
 
-    /// Waits for the next job.
     pub async fn next_job(&mut self) -> ClientJob {
         assert!(self.next_job_or_end().await, "the connection was closed");
         self.job.clone().unwrap()
     }
 
-    /// Takes up a difficulty or a job; returns whether it was a job.
+    /// Applies a difficulty or job notification, and returns whether it was a job.
     pub fn note(&mut self, line: &Value) -> bool {
         let params = &line["params"];
         match line["method"].as_str() {
@@ -202,12 +202,13 @@ impl Client {
         }
     }
 
-    /// The first nonce from `from` on whose difficulty is, or is not, at least `difficulty`.
+    /// Returns the first nonce, starting at `from`, that meets `difficulty`, or misses it if
+    /// `meets` is false.
     pub fn find_nonce(&self, job: &ClientJob, difficulty: u64, meets: bool, from: u64) -> u64 {
         solve(self.work(job, from), difficulty, meets).0.nonce
     }
 
-    /// Sends a share and returns the id of its request.
+    /// Sends a share and returns its request ID.
     pub async fn send_share(&mut self, job: &str, nonce: u64) -> u64 {
         self.next_id += 1;
         let id = self.next_id;
@@ -215,13 +216,13 @@ impl Client {
         id
     }
 
-    /// Sends a share and waits for its answer.
+    /// Sends a share and waits for the response.
     pub async fn submit(&mut self, job: &str, nonce: u64) -> Value {
         let id = self.send_share(job, nonce).await;
         self.answer(id).await
     }
 
-    /// The same for its first job.
+    /// Submits a share for the connection's first job.
     pub async fn share(&mut self, nonce: u64) -> Value {
         let job = self.first_job.clone().unwrap();
         self.submit(&job, nonce).await
@@ -232,18 +233,19 @@ pub fn authorization(id: u64, user: &str, password: &str) -> String {
     format!(r#"{{"id":{id},"method":"mining.authorize","params":["{user}","{password}"]}}"#)
 }
 
-/// A share, with the end of its line.
+/// Encodes a share, including the line terminator.
 pub fn share_line(id: u64, job: &str, nonce: u64) -> String {
     let params = format!(r#"["w","{job}","{nonce:016x}"]"#);
     format!("{{\"id\":{id},\"method\":\"mining.submit\",\"params\":{params}}}\n")
 }
 
-/// Shares to be sent at once, with their nonces as ids.
+/// Encodes a batch of shares, using their nonces as request IDs.
 pub fn share_lines(job: &str, nonces: std::ops::Range<u64>) -> String {
     nonces.map(|nonce| share_line(nonce, job, nonce)).collect()
 }
 
-/// The first work from this one's nonce on that meets (or misses) a difficulty, and its hash.
+/// Increments the nonce until `work` meets `difficulty`, or misses it if `meets` is false. Returns
+/// the work and its hash.
 pub fn solve(mut work: MinerWork, difficulty: u64, meets: bool) -> (MinerWork, [u8; 32]) {
     let target = Difficulty::from_u64(difficulty).unwrap().target();
     let mut hasher = Hasher::new();
@@ -256,7 +258,7 @@ pub fn solve(mut work: MinerWork, difficulty: u64, meets: bool) -> (MinerWork, [
     }
 }
 
-/// All that comes until a stream is closed.
+/// Returns all data received until the stream closes.
 pub async fn said(stream: &mut (impl AsyncRead + Unpin)) -> String {
     let mut words = Vec::new();
     let _ = in_time(stream.read_to_end(&mut words)).await;
@@ -277,7 +279,7 @@ pub fn assert_refused(answer: &Value, code: i64, words: &str) {
     assert!(said_code == code && message.contains(words), "{answer}");
 }
 
-/// Code and message of a refusal.
+/// Returns the code and message of an error response.
 pub fn refusal(answer: &Value) -> (i64, String) {
     assert!(answer["result"].is_null(), "{answer}");
     let error = &answer["error"];

@@ -1,4 +1,4 @@
-//! A miner over the getwork WebSocket, as strict as the strictest.
+//! A scripted getwork miner that validates messages like the strictest real miner.
 
 use std::net::SocketAddr;
 
@@ -14,7 +14,7 @@ use tokio_tungstenite::tungstenite::{self, Message};
 
 use super::{DEADLINE, Pool, Wire, solve};
 
-/// A job as the official miner reads it.
+/// A job as parsed by the official miner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetworkJob {
     pub work: MinerWork,
@@ -25,8 +25,8 @@ pub struct GetworkJob {
 }
 
 impl GetworkJob {
-    /// The first work from a nonce on that meets (or misses) a difficulty, in the thread's part
-    /// of the extra nonce.
+    /// Returns the first work, starting at nonce `from`, that meets `difficulty`, or misses it if
+    /// `meets` is false. Writes `thread` into the extra nonce.
     pub fn solve(&self, thread: u16, difficulty: u64, meets: bool, from: u64) -> MinerWork {
         let mut work = self.work;
         work.extra_nonce[30..].copy_from_slice(&thread.to_be_bytes());
@@ -35,13 +35,12 @@ impl GetworkJob {
     }
 }
 
-/// What the server may say.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Said {
     Job(GetworkJob),
     Accepted,
     Rejected(String),
-    /// Closed, with the reason of the close frame.
+    /// The connection closed, with the reason from the close frame.
     Closed(String),
 }
 
@@ -54,12 +53,12 @@ pub struct GetworkClient {
 }
 
 impl GetworkClient {
-    /// Connects, or says with which status and text it was refused.
+    /// Connects, or returns the HTTP status and body of the rejection.
     pub async fn connect(http: SocketAddr, path: &str) -> Result<Self, (u16, String)> {
         Self::over(TcpStream::connect(http).await.unwrap(), path).await
     }
 
-    /// The same over a stream that leads to the server.
+    /// Like `connect`, but over an established stream.
     pub async fn over(wire: impl Wire + 'static, path: &str) -> Result<Self, (u16, String)> {
         let url = format!("ws://pool.example{path}");
         let wire: Box<dyn Wire> = Box::new(wire);
@@ -79,7 +78,7 @@ impl GetworkClient {
         }
     }
 
-    /// What comes next; anything the official miner does not know fails the test.
+    /// Returns the next message. Panics on anything that the official miner does not support.
     pub async fn said(&mut self) -> Said {
         loop {
             let message = tokio::time::timeout_at(self.deadline, self.socket.next()).await;
@@ -126,7 +125,6 @@ impl GetworkClient {
         Said::Job(job)
     }
 
-    /// Waits for the next job.
     pub async fn next_job(&mut self) -> GetworkJob {
         loop {
             match self.said().await {
@@ -147,13 +145,13 @@ impl GetworkClient {
         self.send(message.to_string()).await;
     }
 
-    /// Sends a share and waits for its answer and for the job that must follow it.
+    /// Sends a share, then waits for the response and the job that must follow it.
     pub async fn submit(&mut self, work: &MinerWork) -> Result<(), String> {
         self.send_work(work).await;
         self.answer().await
     }
 
-    /// The next answer; a job must follow it.
+    /// Returns the next share response, and asserts that a job follows it.
     pub async fn answer(&mut self) -> Result<(), String> {
         let answer = loop {
             match self.said().await {
@@ -168,7 +166,7 @@ impl GetworkClient {
         answer
     }
 
-    /// Reads to the end and returns the reason the server gave.
+    /// Reads until the connection closes, and returns the server's reason.
     pub async fn last_words(&mut self) -> String {
         loop {
             if let Said::Closed(reason) = self.said().await {
@@ -178,14 +176,15 @@ impl GetworkClient {
     }
 }
 
-/// Whoever asks for this path gets no WebSocket, but this status and these words.
+/// Asserts that an upgrade request for `path` fails with `status` and a body that contains
+/// `expected`.
 pub async fn assert_turned_away(http: SocketAddr, path: &str, status: u16, words: &str) {
     let (said, text) = GetworkClient::connect(http, path).await.err().unwrap();
     assert_eq!(said, status, "{path}: {text}");
     assert!(text.contains(words), "{path}: {text}");
 }
 
-/// Serves routes as the API does.
+/// Serves `router` the way the API server does.
 pub async fn serve(router: Router) -> SocketAddr {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
@@ -200,13 +199,13 @@ impl Pool {
         serve(self.getwork_routes()).await
     }
 
-    /// What the API serves for miners.
+    /// Returns the getwork routes as mounted by the API.
     pub fn getwork_routes(&self) -> Router {
         let door = GetworkDoor::of(&self.server).unwrap();
         getwork_router(move || Some(door.clone()))
     }
 
-    /// A getwork miner that has its first job.
+    /// Connects a getwork miner and waits for its first job.
     pub async fn getwork_miner(&self, user: &str, worker: &str) -> GetworkClient {
         let http = self.serve_http().await;
         let path = format!("/getwork/{user}/{worker}");

@@ -1,4 +1,4 @@
-//! A pool of one server, its ledger in memory, its daemon a list of blocks.
+//! A test pool with one server, an in-memory ledger and a fake daemon that collects blocks.
 
 pub mod attack;
 mod client;
@@ -33,15 +33,15 @@ use raftpool_stratum::{NodeIdentity, StratumConfig, StratumParts, StratumServer}
 use raftpool_xelis_mining::XelisParts;
 use tokio::sync::watch;
 
-/// The test networks' spelling of a key everybody may know.
+/// The testnet address of a publicly known key.
 pub const MINER: &str = "xet:sfvczzkh9ma8pm6y0r0krxvrmycvnftevxepshc2x747wjzhd48sq66yh5r";
 pub const OTHER_MINER: &str = "xet:6eadzwf5xdacts6fs4y3csmnsmy4mcxewqt3xyygwfx0hm0tm32sqxdy9zk";
 pub const POOL: &str = "xet:pg6nn3q3fqqaw0h7p689ul4a0tz9z76kkj6ys2umexs08flsrvmsqg4eea0";
 
-/// Long enough for a loaded machine, short enough to fail a test.
+/// The timeout for waits, generous enough for a loaded machine.
 pub const DEADLINE: Duration = Duration::from_secs(20);
 
-/// What may befall a proposal that is then made again.
+/// The proposal faults that cause a retry.
 pub const FAULTS: [Fault; 3] = [Fault::NotAccepted, Fault::UnknownApplied, Fault::UnknownLost];
 
 /// Waits for a condition.
@@ -58,13 +58,13 @@ pub async fn until_within(timeout: Duration, what: &str, mut condition: impl FnM
     }
 }
 
-/// Waits for something that must not take for ever.
+/// Awaits `future`, and panics after `DEADLINE`.
 pub async fn in_time<T>(future: impl Future<Output = T>) -> T {
     let waited = tokio::time::timeout(DEADLINE, future).await;
     waited.expect("it ends in time")
 }
 
-/// The user name of one of `MINER`'s workers.
+/// Returns the user name of one of `MINER`'s workers.
 pub fn worker(name: &str) -> String {
     format!("{MINER}.{name}")
 }
@@ -83,7 +83,7 @@ impl Clock for TestClock {
     }
 }
 
-/// The ledger in memory behind a gate: closed, proposals wait.
+/// An in-memory ledger with a gate. Proposals wait while the gate is closed.
 pub struct GatedCluster {
     pub memory: MemoryCluster,
     gate: watch::Sender<bool>,
@@ -91,7 +91,7 @@ pub struct GatedCluster {
 }
 
 impl GatedCluster {
-    /// Without settings, as before an operator has set up the pool.
+    /// Creates a cluster that an operator has not set up yet.
     pub fn unset() -> Arc<Self> {
         let memory = MemoryCluster::new();
         Arc::new(Self { memory, gate: watch::Sender::new(true), arrived: AtomicU64::new(0) })
@@ -103,7 +103,7 @@ impl GatedCluster {
         cluster
     }
 
-    /// Sets the settings anew, with a change to what tests usually have.
+    /// Replaces the settings with the test defaults, modified by `change`.
     pub fn change_settings(&self, change: impl FnOnce(&mut Settings)) {
         let mut settings = Settings {
             network: "devnet".into(),
@@ -125,7 +125,7 @@ impl GatedCluster {
         self.command(1, Body::ChangeSettings(change));
     }
 
-    /// An operator's command, which does not wait at the gate.
+    /// Applies an operator command, bypassing the gate.
     pub fn command(&self, now_ms: u64, body: Body) -> Outcome {
         let committed = self.memory.propose_now(compose("operator", now_ms, body));
         committed.unwrap().outcome
@@ -135,7 +135,7 @@ impl GatedCluster {
         self.gate.send_replace(false);
     }
 
-    /// Closes the gate, sends a share, and waits until its proposal stands there.
+    /// Closes the gate, runs `send`, and waits until its share's proposal reaches the gate.
     pub async fn hold_up<T>(&self, send: impl Future<Output = T>) -> T {
         self.close();
         let arrived = || self.arrived.load(Ordering::Relaxed);
@@ -173,16 +173,16 @@ impl Cluster for GatedCluster {
     }
 }
 
-/// A daemon that only takes blocks.
+/// A fake daemon that collects submitted blocks.
 #[derive(Default)]
 pub struct BlockSink {
     pub blocks: parking_lot::Mutex<Vec<BlockHeader>>,
     pub failures: AtomicU64,
-    /// Kinds of the refusals that come before it takes a block.
+    /// The error kinds returned for the next submissions.
     pub refusals: parking_lot::Mutex<std::collections::VecDeque<&'static str>>,
-    /// Where the chain is stable; 0: it does not say.
+    /// The stable height. If 0, `info` fails.
     pub stable_height: AtomicU64,
-    /// When every tip was made; 0: it does not say.
+    /// The timestamp of every tip. If 0, `block` fails.
     pub tips_ms: AtomicU64,
 }
 
@@ -259,10 +259,10 @@ impl MiningDaemon for BlockSink {
     }
 }
 
-/// What every template says that its block would pay.
+/// The miner reward of every template.
 pub const EXPECTED_REWARD_ATOMIC: u64 = 43_869_008;
 
-/// A template nobody will solve by accident.
+/// Creates a template that is too hard to solve by accident.
 pub fn template(height: u64) -> Template {
     template_of(height, u64::MAX)
 }
@@ -289,7 +289,7 @@ pub fn template_of(height: u64, network_difficulty: u64) -> Template {
     }
 }
 
-/// A running server and everything around it.
+/// A running server and its dependencies.
 pub struct Pool {
     pub server: StratumServer,
     pub cluster: Arc<GatedCluster>,
@@ -297,7 +297,7 @@ pub struct Pool {
     pub templates: watch::Sender<Option<Arc<Template>>>,
     pub registry: prometheus::Registry,
     pub clock: Arc<TestClock>,
-    /// Its certificate, if it was started by `with_tls`.
+    /// The certificate files, if started by `with_tls`.
     files: Option<tls::Files>,
 }
 
@@ -306,7 +306,7 @@ pub fn config() -> StratumConfig {
         starting_difficulty: 1,
         minimum_difficulty: 1,
         batch_linger_ms: 1,
-        // The shares of a script come faster than any real miner's; nothing shall move by itself.
+        // Scripts submit far faster than real miners, so suppress retargeting and job refreshes.
         target_share_interval_ms: 3_600_000,
         job_refresh_ms: 3_600_000,
         ..StratumConfig::new(vec![([127, 0, 0, 1], 0).into()])
@@ -314,7 +314,7 @@ pub fn config() -> StratumConfig {
 }
 
 impl Pool {
-    /// A pool with a template at height 100 and difficulty 1.
+    /// Starts a pool with a template at height 100 and share difficulty 1.
     pub async fn start() -> Self {
         Self::with(config()).await
     }
@@ -323,7 +323,7 @@ impl Pool {
         Self::over(config, GatedCluster::new(), 1).await
     }
 
-    /// A pool with a change to the usual configuration.
+    /// Starts a pool with the test configuration, modified by `change`.
     pub async fn configured(change: impl FnOnce(&mut StratumConfig)) -> Self {
         let mut config = config();
         change(&mut config);
@@ -374,7 +374,7 @@ impl Pool {
         Client::connect(self.address()).await
     }
 
-    /// A miner that has its first job.
+    /// Connects a miner and waits for its first job.
     pub async fn miner(&self, user: &str, password: &str) -> Client {
         self.connect().await.logged_in(user, password).await
     }
@@ -398,13 +398,13 @@ impl Pool {
         self.read(|view| view.totals())
     }
 
-    /// How often something was measured.
+    /// Returns a histogram's sample count.
     pub fn histogram(&self, name: &str) -> u64 {
         let count = |one: &Metric| one.get_histogram().get_sample_count();
         metrics(&self.registry, name).iter().map(count).sum()
     }
 
-    /// Value of a metric with a label, or summed over its labels.
+    /// Returns a metric's value for `label`, or the sum over all labels.
     pub fn metric(&self, name: &str, label: Option<&str>) -> f64 {
         let mut metrics = metrics(&self.registry, name);
         if let Some(label) = label {
@@ -414,13 +414,13 @@ impl Pool {
         metrics.iter().map(value).sum()
     }
 
-    /// Shares that are queued for a verifier or already hashed. Unlike the length of the queue, this
-    /// does not fall again while a test waits for it.
+    /// Returns the number of shares that are queued for verification or already hashed. Unlike the
+    /// queue length, this does not fall while a test waits for it.
     pub fn queued_or_hashed(&self) -> f64 {
         self.metric("verification_queue", None) + self.histogram("hash_seconds") as f64
     }
 
-    /// Connections that have ended for a reason.
+    /// Returns the number of connections closed for `reason`.
     pub fn disconnects(&self, reason: &str) -> f64 {
         self.metric("disconnects_total", Some(reason))
     }
@@ -430,18 +430,18 @@ impl Pool {
         until(&what, || self.disconnects(reason) == count).await;
     }
 
-    /// Connections that were not taken for a reason.
+    /// Returns the number of connections rejected for `reason`.
     pub fn not_taken(&self, reason: &str) -> f64 {
         self.metric("connections_refused_total", Some(reason))
     }
 
-    /// Bans of a kind that this node has made.
+    /// Returns the number of bans of `kind` issued by this node.
     pub fn bans(&self, kind: &str) -> f64 {
         self.metric("bans_total", Some(kind))
     }
 }
 
-/// A metric for each of its labels.
+/// Returns all series of a metric.
 pub fn metrics(registry: &prometheus::Registry, name: &str) -> Vec<Metric> {
     let (families, name) = (registry.gather(), format!("raftpool_stratum_{name}"));
     let family = families.iter().find(|family| family.name() == name);

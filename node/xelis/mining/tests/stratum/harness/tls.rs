@@ -1,4 +1,4 @@
-//! Certificates for one test, and miners that use TLS.
+//! Per-test certificates and TLS clients.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use super::{Pool, Wire, config};
 
 pub const NAME: &str = "pool.example";
 
-/// A certificate in files, and what a miner must trust to accept it.
+/// Certificate and key files, and the root that a client must trust.
 pub struct Files {
     pub directory: tempfile::TempDir,
     pub trusted: CertificateDer<'static>,
@@ -82,7 +82,6 @@ pub async fn handshake(
     TlsConnector::from(Arc::new(config)).connect(name, stream).await
 }
 
-/// How a miner reaches a pool.
 #[derive(Debug, Clone, Copy)]
 pub enum Protection {
     Plain,
@@ -90,12 +89,12 @@ pub enum Protection {
 }
 
 impl Pool {
-    /// A pool with one port for plain text and TLS.
+    /// Starts a pool that serves plaintext and TLS on one port.
     pub async fn one_port() -> Self {
         Self::with_tls(Encryption::Both, |_| {}).await
     }
 
-    /// A pool with a certificate of its own.
+    /// Starts a pool with a new certificate.
     pub async fn with_tls(encryption: Encryption, change: impl FnOnce(&mut StratumConfig)) -> Self {
         let files = Files::new();
         let mut config = over_tls(encryption, &files);
@@ -105,7 +104,7 @@ impl Pool {
         pool
     }
 
-    /// What its miners must trust.
+    /// Returns the certificate that clients must trust.
     pub fn trusted(&self) -> &CertificateDer<'static> {
         &self.files.as_ref().unwrap().trusted
     }

@@ -1,4 +1,5 @@
-//! A Xatum miner, as strict as the strictest: what it does not know fails the test.
+//! A scripted Xatum miner that validates messages like the strictest real miner. Unknown messages
+//! fail the test.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -9,7 +10,7 @@ use serde_json::Value;
 use super::tls::Protection;
 use super::{Client, MINER, Pool, solve};
 
-/// A job as the reference miner reads it.
+/// A job as parsed by the reference miner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct XatumJob {
     pub work: MinerWork,
@@ -18,7 +19,8 @@ pub struct XatumJob {
 }
 
 impl XatumJob {
-    /// The first work from a nonce on that meets (or misses) a difficulty, and its hash.
+    /// Returns the first work, starting at `nonce`, that meets `difficulty`, or misses it if
+    /// `meets` is false, and its hash.
     pub fn solve(&self, difficulty: u64, meets: bool, nonce: u64) -> (MinerWork, [u8; 32]) {
         solve(MinerWork { nonce, ..self.work }, difficulty, meets)
     }
@@ -34,7 +36,6 @@ pub fn submission(work: &MinerWork, hash: &[u8; 32]) -> String {
     format!(r#"submit~{{"data":"{data}","hash":"{hash}"}}"#)
 }
 
-/// What the server may say.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Said {
     Job(XatumJob),
@@ -60,7 +61,7 @@ impl XatumClient {
         self.client.send_bytes(bytes).await;
     }
 
-    /// As the reference miner writes it.
+    /// Sends the reference miner's handshake.
     pub async fn shake(&mut self, address: &str, worker: &str) {
         let line = format!(
             r#"shake~{{"addr":"{address}","work":"{worker}","agent":"XelMiner ALPHA","algos":["xel/2"]}}"#
@@ -113,7 +114,7 @@ impl XatumClient {
         }
     }
 
-    /// Sends a share and waits for its answer.
+    /// Sends a share and waits for the response.
     pub async fn submit(&mut self, work: &MinerWork, hash: &[u8; 32]) -> Result<(), String> {
         self.send(&submission(work, hash)).await;
         self.answer().await
@@ -130,13 +131,14 @@ impl XatumClient {
         }
     }
 
-    /// Reads to the end, before which these words are printed as an error.
+    /// Reads until the connection closes, and asserts that the last printed message is an error
+    /// that contains `expected`.
     pub async fn assert_closed_with(&mut self, words: &str) {
         let (text, level) = self.last_words().await.expect(words);
         assert!(text.contains(words) && level == 3, "{words}: {text}");
     }
 
-    /// Reads to the end and returns what was printed last.
+    /// Reads until the connection closes, and returns the last printed message and its level.
     pub async fn last_words(&mut self) -> Option<(String, u64)> {
         let mut last = None;
         loop {
@@ -155,7 +157,7 @@ impl Pool {
         XatumClient { client, job: None }
     }
 
-    /// A Xatum miner over TLS that has its first job.
+    /// Connects a Xatum miner over TLS and waits for its first job.
     pub async fn xatum_miner(&self, worker: &str) -> XatumClient {
         let mut client = self.xatum_client(Protection::Tls).await;
         client.shake(MINER, worker).await;
