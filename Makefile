@@ -1,5 +1,5 @@
-# Raftpool's commands. Each target installs what it needs or says which command would.
-# Build results live outside the clone, so that a fresh clone on the same machine builds fast.
+# Each target installs its dependencies or prints the command that does.
+# Build output is kept outside the clone, so that a fresh clone on the same machine builds quickly.
 
 export RAFTPOOL_CACHE ?= $(HOME)/.cache/raftpool
 export CARGO_TARGET_DIR ?= $(RAFTPOOL_CACHE)/target
@@ -15,14 +15,14 @@ help: ## list the targets
 
 setup: ## check the toolchain, install missing dependencies and provide RocksDB
 	@ops/setup/setup.sh
-	@$(cargo) fetch --locked --quiet # of every platform: the architecture test looks at the whole graph offline
+	@$(cargo) fetch --locked --quiet # for all platforms: the architecture test reads the whole graph offline
 
 dashboard: setup ## build the dashboard that every node serves
 	@ops/setup/dashboard.sh
 
-# All of the workspace is selected everywhere: cargo then settles the features of every library once,
-# and the program, the tests and the benchmarks share what is built. What the tests run is a program of
-# their own, with switches that the shipped one lacks; cargo builds it along with them.
+# Every target selects the whole workspace, so cargo resolves features once and the binary, tests
+# and benchmarks share one build. The tests run a separate binary with test-only switches, which
+# cargo builds along with them.
 build: setup dashboard ## build the debug binary
 	$(cargo) build --locked --workspace --bin raftpool
 
@@ -129,7 +129,8 @@ bench-parts: release ## run the component benchmarks (optimised build)
 soak: setup dashboard ## run the crash tests for many more rounds: make soak ROUNDS=200
 	RAFTPOOL_TEST_ROUNDS=$(or $(ROUNDS),200) $(cargo) test --locked --workspace --test system -- crash:: --nocapture
 
-# DIALECT=1.23, after-1.23 or other-words: the words of the simulated daemon and wallet; all in turn without it.
+# DIALECT=1.23, after-1.23 or other-words selects the simulated daemon's and wallet's messages; the
+# default is all of them in turn.
 chaos: setup dashboard ## run clusters under random faults: make chaos SEEDS=100 DIALECT=other-words
 	RAFTPOOL_TEST_DIALECT=$(DIALECT) RAFTPOOL_TEST_SEEDS=$(or $(SEEDS),100) $(cargo) test --locked --workspace --test system -- mixed_at_random --nocapture --test-threads=1
 

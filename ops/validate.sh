@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Checks what is in ops/ and docker/ as far as it can be without starting it: offline, in seconds.
-# `make test-tools` installs its tools. A check that cannot run here is named at the end, and fails in CI.
+# Statically checks ops/ and docker/, offline and within seconds.
+# `make test-tools` installs the tools. A check that cannot run is listed at the end, and fails in
+# CI.
 #   RAFTPOOL=/path/to/raftpool ops/validate.sh [CHECK...]
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -24,7 +25,7 @@ scripts() {
   passed "shellcheck: ${#files[@]} scripts"
 }
 
-# The programs that units start are not installed here: /bin/true stands in for them.
+# The units' binaries are not installed here, so /bin/true replaces them.
 units() {
   need systemd-analyze
   local unit exposure
@@ -39,7 +40,7 @@ units() {
   done
 }
 
-# Every secret of the installed example is a credential of its own that the unit can load.
+# Every secret in the installed example must be a separate credential that the unit loads.
 credentials() {
   local found wanted
   found=$(awk -F'"' '/^#?\[/ { section = $0 } /^#?[a-z_]+_file = / && !/ca_file/ { print section, $2 }' "$1" | tr -d '#')
@@ -54,7 +55,7 @@ credentials() {
   done <<<"$found"
 }
 
-# A second run must change nothing, and what it installs must be what is in the repository.
+# A second run must change nothing, and the installed files must match the repository.
 installation() {
   local root=$temporary/root first second
   [ -x "$raftpool" ] || fail "there is no program $raftpool; name one with RAFTPOOL"
@@ -75,8 +76,8 @@ installation() {
   passed "install.sh installs once, keeps what was edited, and its configuration is valid"
 }
 
-# Runs a script as root in a copy of this machine that is gone afterwards; $1 is the script, the others are
-# files that it finds in /. Ends with 77 where there can be no such copy.
+# Runs the script $1 as root in a disposable copy of this machine; the other arguments are files to
+# place in /. Exits with 77 if no such copy can be created.
 in_copy_of_machine() {
   mkdir "$temporary/copy"
   # shellcheck disable=SC2016
@@ -99,7 +100,7 @@ in_copy_of_machine() {
   }
 }
 
-# What an operator does with a package: install it, edit, upgrade, remove, install again, purge.
+# The package's life cycle: install, edit, upgrade, remove, reinstall, purge.
 package() {
   need dpkg-shlibdeps
   local file state=0
@@ -140,13 +141,13 @@ package() {
 balancers() {
   local config=$temporary/haproxy.cfg
   need haproxy
-  # Not every machine that validates may open as many files as a balancer.
+  # The validating machine may have a lower open file limit than a load balancer.
   sed 's/^    maxconn .*/    maxconn 100/' ops/haproxy/haproxy.cfg >"$config"
   haproxy -c -q -f "$config"
   passed "HAProxy"
   need keepalived
-  # Its test ends by a signal whether all is well or not, and takes its process group along; what it
-  # complains of is in the file.
+  # keepalived's test always ends with a signal that also kills its process group, so its errors are
+  # read from the file.
   {
     setsid --wait keepalived --config-test="$temporary/complaints" \
       --use-file "$PWD/ops/keepalived/keepalived.conf" </dev/null >/dev/null || true

@@ -19,13 +19,13 @@ commit=$(grep -E '^[0-9a-f]{40}$' tests/previous-release)
 previous=$built/speed-$commit
 declare -A sources=([new]=$PWD [old]=$previous/sources) targets=([new]=$built [old]=$previous/target)
 
-# $1 is old or new, the rest is for cargo.
+# $1 is "old" or "new"; the remaining arguments go to cargo.
 cargo_of() (
   cd "${sources[$1]}"
   RAFTPOOL_BENCH_ROUNDS=1 CARGO_TARGET_DIR=${targets[$1]} cargo "${@:2}" --locked --workspace
 )
 
-# The old program is measured by the present benchmarks. Of what is built, it gets only what is not ours.
+# The previous release runs the current benchmarks, and reuses only third-party build artifacts.
 lay_out_previous() {
   if [ ! -d "$previous" ]; then
     mkdir -p "$previous.part"/{sources,target}
@@ -40,7 +40,7 @@ lay_out_previous() {
   done
 }
 
-# Lines of "what|rate" from what the benchmarks print.
+# Extracts "name|rate" lines from the benchmarks' output.
 rates() {
   awk -F': ' '
     / commands\/s \(/ { print $1 "|" $2 + 0 }

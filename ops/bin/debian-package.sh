@@ -34,7 +34,7 @@ temporary=$(mktemp -d)
 trap 'rm -rf "$temporary"' EXIT
 tree=$temporary/tree
 share=$tree/usr/share
-# Files get the time of the commit, so that the same sources and program give the same package.
+# Files get the commit's timestamp, so that the package is reproducible.
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH
 
@@ -42,7 +42,7 @@ architecture=$(dpkg --print-architecture)
 version=$("$program" --version | cut -d' ' -f2)-$revision
 maintainer="${DEBFULLNAME:-$(git config user.name || echo Raftpool)} <${DEBEMAIL:-$(git config user.email || echo "root@$(hostname)")}>"
 
-# What a host gets without a package, at the places of one.
+# The same files as a manual installation, at the paths that a package uses.
 lay_out() {
   ops/setup/install.sh --binary "$program" --destdir "$temporary/host" >/dev/null
   install -D "$temporary/host/usr/local/bin/raftpool" "$tree/usr/bin/raftpool"
@@ -67,7 +67,7 @@ documents() {
     gzip --no-name --best >"$doc/changelog.Debian.gz"
 }
 
-# Which packages have the shared libraries that the program needs.
+# Prints the packages that provide the binary's shared libraries.
 libraries() {
   mkdir -p "$temporary/debian"
   printf 'Source: raftpool\n\nPackage: raftpool\nArchitecture: any\n' >"$temporary/debian/control"

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
-# Read by the scripts of this folder: what a packaged program comes with besides itself.
+# Sourced by the packaging scripts: installs the documentation that ships with the binary.
 
-# put_pages PROGRAM SHARE ZSH: manual pages, completions and documents below SHARE, such as TREE/usr/share;
-# ZSH is the folder in it where the shell of that name looks.
+# put_pages PROGRAM SHARE ZSH: installs manual pages, completions and documents under SHARE, such as
+# TREE/usr/share. ZSH is its subdirectory for zsh completions.
 put_pages() {
   local program=$1 share=$2 zsh=$3
   mkdir -p "$share/man/man1" "$share/bash-completion/completions" "$share/$zsh" \
@@ -11,7 +11,7 @@ put_pages() {
   "$program" completions bash >"$share/bash-completion/completions/raftpool"
   "$program" completions zsh >"$share/$zsh/_raftpool"
   "$program" completions fish >"$share/fish/vendor_completions.d/raftpool.fish"
-  # Where they are in the repository, so that their links lead somewhere.
+  # Keeps the repository's layout, so that relative links work.
   git archive HEAD LICENSE ./*.md docs ops docker dashboard/openapi.json dashboard/pictures |
     tar --extract --no-same-permissions --directory "$share/doc/raftpool"
 }

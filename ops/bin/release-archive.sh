@@ -27,8 +27,8 @@ temporary=$(mktemp -d)
 trap 'rm -rf "$temporary"; git clean --quiet --force -- "node/*.cdx.json" "cluster/*.cdx.json" "*.cdx.json"' EXIT
 tree=$temporary/$name
 
-# Laid out as on a host, so that it can be unpacked over one: without a configuration and secrets, which
-# are the host's own.
+# Uses the host's layout, so that the archive can be unpacked over an installation. It has no
+# configuration or secrets, which belong to the host.
 ops/setup/install.sh --binary "$program" --destdir "$tree" >/dev/null
 rm -r "$tree/etc/raftpool"
 put_pages "$program" "$tree/usr/local/share" zsh/site-functions
@@ -36,10 +36,10 @@ licenses=raftpool-$version-third-party-licenses.txt
 ops/bin/third-party-licenses.sh >"$target/$licenses"
 install -m 0644 "$target/$licenses" "$tree/usr/local/share/doc/raftpool/third-party-licenses.txt"
 
-# The same bytes for the same content: the time is that of the commit, and nobody owns the files.
+# Reproducible: files get the commit's timestamp and a fixed owner.
 tar --create --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$(git log -1 --format=%ct)" \
   --directory "$temporary" "$name" | gzip --no-name --best >"$target/$name.tar.gz"
-# The tool does not tell what is in the program from what only builds or tests it: all is listed.
+# The tool cannot separate runtime from build and test dependencies, so all are listed.
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct) cargo cyclonedx --quiet --format json --describe binaries \
   --manifest-path node/bin/Cargo.toml
 mv node/bin/raftpool_bin.cdx.json "$target/$name.cdx.json"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Puts a new program on every node of a running cluster, one node at a time: followers first, the leader
-# last. Stops at the first thing that is not as it should be, and says what; run it again to go on.
+# Installs a new binary on every node of a running cluster, one at a time: followers first, the
+# leader last. Stops at the first problem and reports it; run it again to resume.
 set -euo pipefail
 
 usage() {
@@ -49,19 +49,19 @@ parse() {
   command -v jq >/dev/null || fail "cannot find jq on this machine: install the jq package"
 }
 
-# Runs a command on the host of a node. Standard input is the caller's business.
+# Runs a command on a node's host. The caller must redirect standard input.
 on() {
   local node=$1
   shift
   "${remote[@]}" "${host_of[$node]}" "$*"
 }
 
-# What a node says of the cluster, as JSON. Its exit code is the cluster's health, so it is not looked at.
+# Prints a node's cluster status as JSON. The exit code reflects cluster health, so it is ignored.
 status_of() {
   on "$1" "'$program' cluster status '$config' --output json" </dev/null 2>/dev/null || true
 }
 
-# What speaks against going on, by the word of one node; nothing when all is well.
+# Prints the problems that one node reports; nothing if the cluster is healthy.
 problems_of() {
   jq --raw-output '
     (if .health != "healthy" then "the cluster is \(.health)" else empty end),
@@ -71,7 +71,7 @@ problems_of() {
     echo "no response"
 }
 
-# Waits until this node itself says that every node is well and up to date.
+# Waits until this node reports that every node is healthy and up to date.
 wait_well() {
   local node=$1 deadline=$((SECONDS + timeout_seconds)) problems status
   while :; do
@@ -110,7 +110,7 @@ upgrade() {
   may_stop "$node"
   say "node $node: copying the binary"
   on "$node" "cat >'$program.new' && chmod 0755 '$program.new'" <"$binary" || fail "node $node: cannot copy the binary"
-  # The new program has to like the old configuration before the node is touched.
+  # The new binary must accept the existing configuration before the node is touched.
   on "$node" "'$program.new' --version && '$program.new' config check '$config'" </dev/null >/dev/null ||
     fail "node $node: the new binary does not run on this host, or rejects $config"
   if [ "$must_drain" = yes ]; then
@@ -138,7 +138,7 @@ say "node $leader is the leader and will be upgraded last"
 for node in "${nodes[@]}"; do
   [ "$node" = "$leader" ] || upgrade "$node"
 done
-# By now another node may lead, which has the new program already.
+# The leader may have changed to a node that is already upgraded.
 upgrade "$leader"
 say "all voters have the new binary (SHA-256 $digest)"
 say "next: upgrade any learners, then run 'raftpool cluster finalize' when you no longer need to roll back"

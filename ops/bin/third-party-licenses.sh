@@ -38,7 +38,7 @@ printf 'Raftpool contains the following third-party software.\n'
 while IFS='|' read -r name licence; do
   sources=("${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/"${name/ v/-}")
   texts=("${sources[0]}"/{LICEN,COPYING,COPYRIGHT,NOTICE}*)
-  # The bundled libraries have their own; each is used under the licence that is not the GPL.
+  # The bundled libraries have their own licences; each is used under its non-GPL option.
   texts+=("${sources[0]}"/{rocksdb,zstd,liblz4/lib,RandomX}/LICENSE*)
   package "$name" "$licence" "${texts[@]}"
 done <<<"$crates"

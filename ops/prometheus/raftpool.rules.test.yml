@@ -1,5 +1,5 @@
-# Each alert of raftpool.rules.yml fires in its situation; in the last one, of a pool that is well,
-# none does. Run by `promtool test rules`.
+# Each alert of raftpool.rules.yml fires in its scenario, and none fires in the last one, a healthy
+# pool. Run with `promtool test rules`.
 rule_files: [raftpool.rules.yml]
 evaluation_interval: 1m
 tests:
@@ -40,8 +40,8 @@ tests:
             exp_annotations:
               summary: 'the cluster has lost quorum: too few voters are running'
               runbook: ops/runbooks/InsufficientMembers.md
-  # Everything is gone: a pool of three nodes whose last scrapes were good, one of a single node, and one
-  # whose dead nodes are not even listed any more.
+  # Total outages: a three-node pool whose last scrapes succeeded, a single-node pool, and a pool
+  # whose dead nodes are no longer scrape targets.
   - interval: 1m
     name: three nodes die at once
     input_series:
@@ -87,7 +87,7 @@ tests:
     alert_rule_test:
       - *dead
       - *leaderless
-  # Two of three run, but one of them takes part in nothing.
+  # Two of three nodes run, but one of them is not participating.
   - interval: 1m
     name: a node that shows why it has stopped does not count
     input_series:

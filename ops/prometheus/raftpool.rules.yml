@@ -1,10 +1,10 @@
-# Alerts of a Raftpool cluster. Scrape every node's health listener as job "raftpool".
-# Each has a page under ops/runbooks/, and a test in raftpool.rules.test.yml.
-# severity: page wakes somebody up, ticket waits for the morning.
-# A sum or a count of nothing is nothing, which no comparison finds: where nothing would be the worst
-# news of all, `or vector(…)` says what it counts as.
-# The series of every coin but the default one have a `coin` label. Rules keep it, so that no alert adds
-# the values of two coins and no coin hides the failure of another.
+# Alerts for a Raftpool cluster. Scrape every node's health listener as job "raftpool".
+# Each alert has a runbook in ops/runbooks/ and a test in raftpool.rules.test.yml.
+# Severity "page" needs an immediate response; "ticket" can wait for working hours.
+# A sum or count over no series is empty and matches no comparison, so rules for which missing
+# series mean an outage supply a default with `or vector(…)`.
+# The series of every coin but the default one have a `coin` label. Rules keep it, so that no alert
+# adds the values of two coins and no coin hides the failure of another.
 groups:
   - name: raftpool-cluster
     rules:
@@ -393,7 +393,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is missing an accounts encryption key'
           runbook: ops/runbooks/AccountsKeyMismatch.md
-      # Only the ways whose servers are the pool's: a webhook that fails is its owner's business.
+      # Only channels that use the pool's servers; a failing webhook is its owner's responsibility.
       - alert: NoticesStuck
         expr: 'max(raftpool_notices_oldest_due_seconds) > 900 or (sum by (way) (increase(raftpool_notices_total{way=~"mail|sms|telegram",result=~"retry|failed|unknown"}[1h])) > 2.5 unless sum by (way) (increase(raftpool_notices_total{result="sent"}[1h])) > 0) or max(raftpool_health_findings{alert="NoticesStuck"}) > 0'
         for: 10m

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the test runner and the linters. Does nothing when all are there.
+# Installs the test runner and the linters, if they are missing.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/packages.sh

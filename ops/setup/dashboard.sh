@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# Makes this machine able to build the dashboard, and with --browser to test it in Chromium; then
-# installs the packages that the lock names, generates the API's types and builds the site.
-# Does nothing when nothing has changed.
+# Installs the dashboard's build tools (and Chromium with --browser) and its locked packages,
+# generates the API types and builds the site. Does nothing if nothing has changed.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/packages.sh

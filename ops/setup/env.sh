@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034
-# The environment in which `make` runs cargo; read it from the root of the repository.
+# The environment in which `make` runs cargo; source it from the repository root.
 # RAFTPOOL_ROCKSDB=source selects the static library that is built from source, as releases do.
 
 export RAFTPOOL_CACHE="${RAFTPOOL_CACHE:-$HOME/.cache/raftpool}"

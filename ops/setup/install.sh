@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Installs a node on a host with systemd: the program, its user, a configuration to edit and the
-# service. Safe to run again, which is also how a new program is put into place; what was
-# edited below /etc/raftpool is never touched, and nothing is started or restarted.
+# Installs a node on a host with systemd: the binary, its user, a sample configuration and the
+# service. Run it again to install a new binary; it never overwrites edits under /etc/raftpool, and
+# never starts or restarts anything.
 set -euo pipefail
 here=$(cd "$(dirname "$0")/.." && pwd)
 
@@ -31,17 +31,17 @@ if [ -z "$destdir" ]; then
   command -v systemctl >/dev/null || fail "cannot find systemd on this host; see docker/ to run in a container"
 fi
 
-# Only what differs is written, so that a second run says what it changed: nothing.
+# Writes a file only if it differs, so that a second run reports no changes.
 put() {
   local mode=$1 from=$2 to=$destdir$3
   if [ -e "$to" ] && cmp -s "$from" "$to"; then return; fi
   install -D -m "$mode" "$from" "$to.new"
-  # Renamed into place: a program that runs cannot be overwritten.
+  # Renamed into place, because a running binary cannot be overwritten.
   mv -f "$to.new" "$to"
   say "wrote $3"
 }
 
-# Only when it is missing: it is edited afterwards.
+# Writes a file only if it is missing, because the operator edits it.
 put_once() {
   [ -e "$destdir$3" ] || put "$@"
 }
@@ -54,8 +54,8 @@ make_user() {
   say "created the user raftpool"
 }
 
-# Certificates and TLS keys may be renewed while the node runs, so it reads them itself. What changes
-# only with a restart is handed to it by systemd, and stays root's.
+# The node reads certificates and TLS keys itself, because they may be renewed while it runs.
+# Secrets that change only at a restart are owned by root and passed in by systemd.
 make_folders() {
   install -d -m 0755 "$destdir/etc/raftpool"
   install -d -m 0750 "$destdir/etc/raftpool/certificates"
@@ -63,8 +63,8 @@ make_folders() {
   [ -n "$destdir" ] || chown root:raftpool /etc/raftpool/certificates
 }
 
-# What a command of [backup] lets itself in with may stand in the configuration, so only root and the node
-# read it, also one that an older version of this script made.
+# A [backup] command in the configuration may contain credentials, so only root and the node may
+# read the file, including one that an older version of this script created.
 protect_configuration() {
   local file=$destdir/etc/raftpool/raftpool.toml is_open
   is_open=$((8#$(stat -c %a "$file") & 7))
@@ -76,8 +76,8 @@ protect_configuration() {
   say "restricted /etc/raftpool/raftpool.toml to root and the group raftpool"
 }
 
-# The example with the paths of the service. Each section keeps the name of its own secret, so that no
-# two services are given the same credential.
+# The example configuration with the service's paths. Each section keeps its own secret's name, so
+# that no two services get the same credential.
 sample_configuration() {
   "$binary" config example |
     sed -E -e 's|^data_directory = .*|data_directory = "/var/lib/raftpool/data"|' \
@@ -97,7 +97,7 @@ for unit in "$here"/systemd/*; do
 done
 put_once 0640 "$temporary/raftpool.toml" /etc/raftpool/raftpool.toml
 protect_configuration
-# systemd wants the file to be there, also for a node without a wallet.
+# systemd requires the file, even on a node without a wallet.
 put_once 0600 "$temporary/wallet-password" /etc/raftpool/secrets/wallet-password
 
 [ -n "$destdir" ] || systemctl daemon-reload

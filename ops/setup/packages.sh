@@ -1,17 +1,17 @@
 # shellcheck shell=bash
-# Read by the other scripts of this folder: how they speak, and how they install what is missing.
+# Sourced by the setup scripts: logging and package installation helpers.
 
 say() { printf 'setup: %s\n' "$*"; }
 fail() { printf 'setup: %s\n' "$*" >&2; exit 1; }
-# For what only some tests need; CI must run them all.
+# Skips an optional test dependency, except in CI, which must run every test.
 skip() { if [ -z "${CI:-}" ]; then say "not tested: $*"; else fail "CI must test $*"; fi; }
 
 tools=${RAFTPOOL_CACHE:-$HOME/.cache/raftpool}/tools
 PATH=$PATH:$tools/bin
 
-# Installs a program that Debian lacks into $tools/bin, unless it is on the path: from conda-forge where
-# there is micromamba, and a cargo plugin otherwise from its sources. Fails when neither is possible.
-# The third argument is the name of the package, where it differs from that of the program.
+# Installs a program that Debian lacks into $tools/bin, unless it is on the path: from conda-forge
+# if micromamba is available, or else from source for a cargo plugin. Fails if neither is possible.
+# The third argument is the package name, if it differs from the program's.
 install_tool() {
   local name=$1 version=$2 package=${3:-$1}
   ! command -v "$name" >/dev/null || return 0
@@ -29,7 +29,7 @@ install_tool() {
   fi
 }
 
-# Installs Debian packages when we may; otherwise says how.
+# Installs Debian packages if permitted; otherwise prints the command.
 install_packages() {
   if command -v apt-get >/dev/null && [ "$(id -u)" = 0 ]; then
     say "installing $*"

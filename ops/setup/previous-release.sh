@@ -17,8 +17,8 @@ fetch_commit() {
   git fetch --quiet --depth 1 origin "$1" 2>/dev/null
 }
 
-# Cargo reuses the dependencies that have not changed since. They are copied, because cargo does not tell
-# two clones apart that share a directory.
+# Cargo reuses the unchanged dependencies. They are copied, because cargo cannot distinguish two
+# clones that share a target directory.
 create_work_directory() {
   local part
   mkdir -p "$cache"
@@ -33,7 +33,7 @@ create_work_directory() {
   done
 }
 
-# Dependencies are reused only under the same profiles, on which the binary's behaviour does not depend.
+# Dependencies are reused only under the same profiles, which do not affect the binary's behaviour.
 use_present_profiles() {
   local old=$work/sources/Cargo.toml
   {
@@ -47,7 +47,7 @@ use_present_profiles() {
 build() {
   rm -rf "$work/sources"
   mkdir "$work/sources"
-  # With new modification times, or cargo would take the release before for this one.
+  # Sets new modification times, or cargo would reuse the build of the preceding release.
   git archive "$1" | tar --extract --touch --file=- --directory="$work/sources"
   use_present_profiles
   (

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# Makes this machine able to build and test Raftpool: checks the tools, installs what it may,
-# names the exact command for what it may not, and installs or builds RocksDB once.
-# Safe to run again; does nothing when all is there.
+# Prepares this machine to build and test Raftpool: checks the tools, installs missing ones or
+# prints the command to do so, and installs or builds RocksDB once. Safe to run again.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/packages.sh
@@ -30,8 +29,9 @@ check_native_tools() {
   [ ${#missing[@]} = 0 ] || install_packages "${missing[@]}"
 }
 
-# Lays a copy of librocksdb-sys into $1 whose sources are combined into few files. Nearly all of the time
-# goes into headers that each of its 340 files reads anew; RocksDB itself is tested in this form ("unity").
+# Copies librocksdb-sys to $1 and combines its sources into a few files (a unity build, which
+# RocksDB itself tests). Nearly all build time otherwise goes into parsing the headers for each of
+# 340 files.
 combine_rocksdb() {
   local original files=16
   original=$(cargo metadata --locked --format-version 1 |
@@ -40,7 +40,7 @@ combine_rocksdb() {
   mkdir -p "$1"
   cp -r "$(dirname "$original")/." "$1"
   chmod -R u+w "$1"
-  # The versions of what it needs are those of this project.
+  # Uses this project's dependency versions.
   cp Cargo.lock "$1/Cargo.lock"
   printf '\n[workspace]\n' >>"$1/Cargo.toml"
   (

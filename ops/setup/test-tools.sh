@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs what only the tests need. Safe to run again; does nothing when all is there.
+# Installs the test dependencies, if they are missing.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/packages.sh
@@ -7,22 +7,22 @@ cd "$(dirname "$0")/../.."
 missing=()
 # Tests the alert rules.
 command -v promtool >/dev/null || missing+=(prometheus)
-# Balances nodes as the recipe in ops/ says.
+# Runs the load balancer configuration in ops/.
 [ -x /usr/sbin/haproxy ] || command -v haproxy >/dev/null || missing+=(haproxy)
-# Reads what nodes say in the upgrade script.
+# Used by the upgrade script.
 command -v jq >/dev/null || missing+=(jq)
-# Asks name servers as operators do.
+# Queries the name servers.
 command -v dig >/dev/null || missing+=(bind9-dnsutils)
-# What the page for newcomers asks its reader to run.
+# Used by the commands in the introductory documentation.
 command -v openssl >/dev/null || missing+=(openssl)
 command -v curl >/dev/null || missing+=(curl)
-# Gives nodes certificates, as Let's Encrypt does.
+# An ACME server for certificate tests.
 command -v pebble >/dev/null || missing+=(pebble)
-# Takes, refuses and drops the pool's mail.
+# An SMTP server that accepts, rejects and drops the pool's email.
 /usr/bin/python3 -c 'import aiosmtpd' 2>/dev/null || missing+=(python3-aiosmtpd)
 # The real Monero daemon and wallet, on a private chain.
 command -v monerod >/dev/null && command -v monero-wallet-rpc >/dev/null || missing+=(monero)
-# Makes hosts of their own for the drill.
+# Creates network namespaces that act as the drill's hosts.
 [ -x /usr/sbin/ip ] || missing+=(iproute2)
 # Run the Compose file and the Kubernetes manifest as processes.
 command -v bwrap >/dev/null || missing+=(bubblewrap)
@@ -45,7 +45,7 @@ install_tool duckdb 1.5.1 duckdb-cli || skip "the archive's queries: install duc
 docker compose version >/dev/null 2>&1 || install_tool docker-compose 5.5.1 ||
   skip "the Compose file: install Docker Compose, or micromamba"
 
-# The system's own: that of a version manager may go away with the next change of its settings.
+# Uses the system's Python, because a version manager's may disappear when its settings change.
 python() {
   local own
   for own in /usr/bin/python3 "$(command -v python3)"; do
@@ -57,8 +57,8 @@ python() {
   return 1
 }
 
-# Each Python tool has an environment of its own, once for each list of pins: the tests look for that name.
-# The last file says that all is there: an installation that was broken off begins anew.
+# Each Python tool has its own environment per list of pins; the tests look it up by that name. A
+# marker file is written last, so that an interrupted installation starts over.
 install_python_tool() {
   local name=$1 pins=tests/$1-requirements.txt environment
   environment=${RAFTPOOL_CACHE:-$HOME/.cache/raftpool}/$name-$(sha256sum "$pins" | cut -c1-16)

@@ -1,4 +1,4 @@
-// Records what Chromium's virtual authenticator answers: node record-passkeys.mjs > passkeys.json
+// Records responses of Chromium's virtual authenticator: node record-passkeys.mjs > passkeys.json
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { launch } from "../../../dashboard/e2e/browser.mjs";
