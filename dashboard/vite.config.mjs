@@ -6,7 +6,7 @@ import { defineConfig } from "vitest/config";
 import { operations } from "./src/features/reference/document.ts";
 import languages from "./src/lib/languages.json" with { type: "json" };
 
-// While developing, everything a node serves itself comes from a real one:
+// In development, API requests are proxied to a real node:
 // RAFTPOOL_API=http://127.0.0.1:8000 npm run dev
 const node = process.env.RAFTPOOL_API ?? "http://127.0.0.1:8000";
 
@@ -19,7 +19,7 @@ const computedOperations = {
       : null,
 };
 
-/** With a language as the mode, each file of English messages stands for its translation. */
+/** With a language as the mode, resolves each file of English messages to its translation. */
 function translation() {
   let language;
   return {
@@ -55,9 +55,9 @@ export default defineConfig({
   },
   build: {
     target: "es2022",
-    // Inlined files would be data: addresses, which the content security policy refuses.
+    // Inlined files would be data: URLs, which the content security policy blocks.
     assetsInlineLimit: 0,
-    // The polyfill is an inline script, which the content security policy refuses as well.
+    // The polyfill is an inline script, which the content security policy also blocks.
     modulePreload: { polyfill: false },
     reportCompressedSize: false,
   },
@@ -66,13 +66,13 @@ export default defineConfig({
     // These only end a hung test, and exceed the deadline of a wait in src/testing/setup.ts.
     testTimeout: 180_000,
     hookTimeout: 180_000,
-    // Starting afresh for every file takes longer than all tests; files clean up after themselves.
+    // Isolating every file takes longer than all the tests; files clean up after themselves.
     isolate: false,
     pool: "threads",
     maxWorkers: 2,
-    // Files in the same order everywhere: remembered times would order them anew on each machine.
+    // Keeps the file order the same everywhere; cached durations would reorder it per machine.
     cache: false,
-    // Only what touches a page needs one, and making one takes seconds.
+    // Only component tests need a DOM, which takes seconds to create.
     projects: [
       {
         extends: true,

@@ -1,5 +1,5 @@
-// Accounts from registering to deletion, under one name that leads to all nodes. Each test has an
-// account of its own; the last login test kills a node.
+// Accounts from registration to deletion, behind one host name for all nodes. Each test has its own
+// account; the last login test kills a node.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -29,17 +29,17 @@ const NEW_PASSWORD = "walnut ferry candle ninety";
 
 export function loginTests(world) {
   const story = (name, steps) => test(name, () => visit(world, steps));
-  story("a passkey alone logs in, and gives a fresh proof", passkey);
+  story("a passkey alone logs in and passes step-up authentication", passkey);
   story("a changed password ends the session on another node", changePassword);
   story("a session outlives its node, and the second factor opens a new one", outlive);
 }
 
 export function accountTests(world) {
   const story = (name, steps, options) => test(name, () => visit(world, steps, options));
-  story("a miner registers, follows an address, groups workers and chooses notices", begin);
+  story("a miner registers, follows an address, groups workers and chooses notifications", begin);
   story("links and tokens read the account until they are revoked", share);
-  story("a wallet makes an address owned, and replaces the password but no second factor", own);
-  story("on a phone: a mail replaces the password; the account is exported and deleted", leave, {
+  story("a wallet proves ownership and resets the password, but not 2FA", own);
+  story("on a phone: an email resets the password; the account is exported and deleted", leave, {
     view: "phone",
   });
 }
@@ -75,7 +75,7 @@ async function begin(page, world) {
   await button(page, "Track").click();
   await page.getByRole("cell", { name: "Tracked" }).waitFor();
   await look(page, "account_overview");
-  // On a slow machine the proof of registering grows old meanwhile.
+  // On a slow machine, the authentication from registering expires in the meantime.
   await page.addLocatorHandler(field(dialog(page), "Password"), async (asked) => {
     await asked.fill(PASSWORD);
     await asked.press("Enter");
@@ -122,7 +122,7 @@ async function makeKey(page, label, name) {
   return secret;
 }
 
-/** Takes something out of a list. */
+/** Removes a list item and confirms the dialog. */
 async function confirm(page, act, name) {
   await button(page, `${act} ${name}`).click();
   await button(dialog(page), act).click();
@@ -153,7 +153,7 @@ async function passkey(page, world) {
   await logOut(page);
   await button(page, "Use a passkey").click();
 
-  // A proof holds for five minutes, so this refusal is the test's; all that follows is the node's.
+  // Authentication lasts five minutes, so this rejection is mocked; everything after it is real.
   const refusal = { status: 403, json: { code: "step_up_required" } };
   await page.route("**/account/passkeys/*", (route) => route.fulfill(refusal), { times: 1 });
   await button(page, "Remove Laptop").click();
@@ -255,7 +255,7 @@ async function leave(page, world) {
   await page.getByRole("alert").waitFor();
 }
 
-/** Changes the account with the page's session, where the form for it is not what is tested. */
+/** Changes the account through the API with the page's session, when the form is not under test. */
 function change(page, method, path, body) {
   const options = {
     method,
@@ -306,7 +306,7 @@ async function outlive(page, world) {
   await world.pool.withoutNode(1, () =>
     until("another node", async () => (await servingNode().catch(() => 1)) !== 1),
   );
-  // The dead node may have led: only a majority with a leader accepts shares.
+  // The killed node may have been the leader, and shares are accepted only once there is a new one.
   const before = await until("the miner", () => minerAt(world, ALICE));
   await until("a share", async () => (await minerAt(world, ALICE))?.shares > before.shares);
 

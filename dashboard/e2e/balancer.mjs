@@ -1,4 +1,4 @@
-// One name for all nodes, as a pool has it: connections go to the first node that takes them.
+// A TCP load balancer with one name for all nodes. It uses the first node that accepts.
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { pipeline } from "node:stream";
@@ -18,7 +18,7 @@ export async function startBalancer(urlsOfNodes) {
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   return {
-    // Passkeys need a name.
+    // Passkeys need a host name.
     url: `http://localhost:${server.address().port}`,
     stop: () => {
       server.close();

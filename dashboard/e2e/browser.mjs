@@ -1,4 +1,4 @@
-// Chromium, and pages in it that note whatever goes wrong on them.
+// Launches Chromium, and opens pages that record their errors.
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { chromium } from "playwright-core";
@@ -20,14 +20,13 @@ export const VIEWS = {
 };
 
 export function launch() {
-  // Root has no sandbox to give; nothing but our own pages is opened.
+  // Chromium's sandbox does not work as root. Only our own pages are opened.
   const args = process.getuid?.() === 0 ? ["--no-sandbox"] : [];
   return chromium.launch({ executablePath, args, timeout: DEADLINE_MS });
 }
 
 /**
- * Runs before the page's own scripts: sums up layout shifts, with what moved, and notes when the
- * page's data is there.
+ * Runs before the page's scripts. Records layout shifts, their sources, and when the data arrives.
  */
 function observe() {
   const seen = { shift: 0, moved: [], dataAt_ms: null };
@@ -54,7 +53,7 @@ function observe() {
   new MutationObserver(look).observe(document, { childList: true, subtree: true });
 }
 
-/** A page of its own context, with what it complained about. */
+/** Opens a page in a new context and collects its errors. */
 export async function openPage(
   browser,
   { view = "desktop", theme = "light", locale = "en-GB" } = {},
@@ -76,7 +75,7 @@ export async function openPage(
   return { page, complaints, close: () => context.close() };
 }
 
-/** Until nothing on the page waits for data any more. */
+/** Waits until the page has loaded all its data. */
 export async function settled(page) {
   await page.waitForFunction(
     () => document.querySelector("main h1, main h2") && !document.querySelector("main .skeleton"),

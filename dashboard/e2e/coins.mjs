@@ -56,7 +56,7 @@ async function choose(page, from, to, path) {
   await arrive(page, to, from);
 }
 
-/** The page of `coin` has loaded without moving, and shows no amount of `other`. */
+/** Asserts that the page of `coin` loads without layout shifts and shows no amount of `other`. */
 async function arrive(page, coin, other) {
   await switchOf(page, coin).waitFor();
   await settled(page);

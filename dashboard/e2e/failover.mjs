@@ -1,4 +1,4 @@
-// The promise of the page: the node that serves it dies, and nobody has to do anything.
+// The page keeps working without user action when the node that served it dies.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openPage, screenshot, settled } from "./browser.mjs";
@@ -7,7 +7,7 @@ import { json, until } from "./pool.mjs";
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const CHANGES = ["blocks", "payouts"];
 
-/** Runs in the page before its scripts: notes every event of every stream, with its position. */
+/** Runs before the page's scripts. Records every stream event with its position. */
 function record() {
   const heard = [];
   Object.assign(window, { raftpoolHeard: heard });
@@ -24,7 +24,7 @@ function record() {
 }
 
 export function failoverTests(world) {
-  test("the page lives on when its node is killed, and no event is lost or doubled", async () => {
+  test("the page fails over when its node is killed, without lost or duplicate events", async () => {
     const { page, close } = await openPage(world.browser);
     try {
       await page.addInitScript(record);
@@ -33,7 +33,7 @@ export function failoverTests(world) {
       await page.waitForFunction(() => performance.getEntriesByName("preloaded").length > 0);
       await world.pool.withEasyBlocks(async () => {
         await nextEvent(page, ["miner"], 0);
-        // One change before and one after, between which none may be missing.
+        // One change before the kill and one after; none may be missing in between.
         await nextEvent(page, CHANGES, 0);
         const killedAt = (await heardBy(page)).length;
         await world.pool.withoutNode(1, () => recover(page, world, killedAt));
@@ -69,7 +69,7 @@ async function recover(page, world, killedAt) {
   await settled(page);
 }
 
-/** Every change of blocks and payouts between the first and the last that was heard came once. */
+/** Asserts that each block and payout change in the received range arrived exactly once. */
 async function onceEach(api, heard) {
   const changes = heard
     .filter(({ name }) => CHANGES.includes(name))
@@ -83,7 +83,7 @@ async function onceEach(api, heard) {
   assert.deepEqual([...changes].sort(), happened.sort(), "a change was not told");
 }
 
-/** What the journal says happened to blocks and payouts from one log index to another. */
+/** The journal's block and payout changes between two log indexes. */
 async function journalBetween(api, first, last) {
   const entries = [];
   for (let after = ""; after !== null; ) {

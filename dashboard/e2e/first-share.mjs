@@ -1,4 +1,4 @@
-// The question every miner has: does it work? A miner starts, and the page that waits turns green.
+// The start page turns green when a new miner submits its first share.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openPage, screenshot, settled } from "./browser.mjs";
@@ -8,7 +8,7 @@ const NEWCOMER = "xet:sfvczzkh9ma8pm6y0r0krxvrmycvnftevxepshc2x747wjzhd48sq66yh5
 const WORKER = "browser-test";
 
 export function firstShareTests(world) {
-  test("the first share turns the page green, at another node than the miner's", async () => {
+  test("the first share turns the page green when the miner uses another node", async () => {
     const { page, close } = await openPage(world.browser);
     let stopMiner = () => {};
     try {

@@ -1,4 +1,4 @@
-// A miner who follows an address groups its workers and has notices sent to a mailbox.
+// A user who follows an address groups its workers and receives notifications by email.
 import assert from "node:assert/strict";
 import { button, dialog, field, link, logOut, sendPassword } from "./person.mjs";
 import { json, until } from "./pool.mjs";

@@ -1,5 +1,5 @@
-// A Sunday's last hour with tiers, a referral and a bonus, and what the pages say after midnight. The
-// newcomer mines to the pool's own address, the only one whose wallet the simulated network has.
+// Tiers, a referral and a bonus in the last hour of a Sunday, and the pages after midnight. The new
+// miner uses the pool's address, the only one with a wallet in the simulated network.
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { before, test } from "node:test";
@@ -33,24 +33,25 @@ export function incentiveTests(world) {
   story("the home page announces the bonus, and the rules show each tier's fee", read, {
     view: "phone",
   });
-  story("a referrer's link leads a newcomer to bind the code", refer);
-  test("midnight passes", () => passMidnight(world));
+  story("a referrer's link leads a new miner to bind the code", refer);
+  test("the daily run credits rebates, commissions and the bonus after midnight", () =>
+    passMidnight(world));
   story("a miner's rebate and bonus can be computed from what the pages show", recompute);
-  story("referrer and newcomer see the same commission, and not each other", compare);
+  story("referrer and miner see the same commission, but not each other", compare);
 }
 
 const api = (world, path) => json(`${world.pool.api(1)}/api/v1${path}`);
 const region = (page, name) => page.getByRole("region", { name, exact: true });
 const cell = (within, label) => within.locator(`td[data-label="${label}"]`).first().textContent();
 
-/** Atomic units of the amount that a text begins with. */
+/** Parses the amount at the start of a text into atomic units. */
 function atomic(text) {
   const [, whole, fraction] = /^(\d+)\.(\d+)/.exec(text);
   return BigInt(whole + fraction.padEnd(8, "0"));
 }
 
 async function announce({ pool }) {
-  // Of next week, so that the clock moves forward on any day; day 0 was a Thursday.
+  // Next week's Sunday, so that the clock always moves forward; day 0 was a Thursday.
   const today = Math.floor(Date.now() / DAY_MS);
   const sunday = today - ((today + 3) % 7) + 13;
   await pool.advanceClock(sunday * DAY_MS + 23 * HOUR_MS - Date.now());

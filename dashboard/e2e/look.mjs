@@ -1,4 +1,4 @@
-// Looks at a page as it stands, in the middle of a test: axe, no scrolling sideways, and a picture.
+// Inspects the current page during a test: axe, no horizontal scrolling, and a screenshot.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -12,7 +12,7 @@ const RULES = {
 /** The themes differ only in colours, and these are the rules above that read colours. */
 const COLOUR_RULES = { type: "rule", values: ["color-contrast", "link-in-text-block"] };
 
-/** In both themes and sizes; afterwards the page has its size and theme back. */
+/** Checks both themes and sizes, then restores the page's size and theme. */
 export async function look(page, name) {
   await settled(page);
   const size = page.viewportSize();
@@ -46,14 +46,14 @@ export async function checkThemes(page, name) {
 const themeOf = (page) =>
   page.evaluate(() => (matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light"));
 
-/** Runs in the page: charts take their new size a frame later. */
+/** Runs in the page. Charts resize one frame later. */
 async function comeToRest() {
   scrollTo(0, 0);
   await new Promise(requestAnimationFrame);
   await new Promise(requestAnimationFrame);
 }
 
-/** What axe finds, one line each. */
+/** Returns axe's violations, one line each. */
 export async function violations(page, rules = RULES) {
   // On a scrolled page, the header can cover part of a control.
   await page.evaluate(comeToRest);

@@ -1,4 +1,4 @@
-// A mail server over TLS that keeps what the pool sends, for tests that go on with a mail's text.
+// An SMTP server with TLS that stores the pool's emails for tests to read.
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -25,12 +25,12 @@ export async function startMailbox() {
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address();
   return {
-    /** Has nodes send their mail here. */
+    /** Points the nodes at this server. */
     env: {
       RAFTPOOL__NOTIFICATIONS__MAIL: `{host="localhost",port=${port},encryption="tls",from="pool@example.org"}`,
       RAFTPOOL__NOTIFICATIONS__CA_FILE: cert,
     },
-    /** Waits for a mail to `to` whose text or head has `pattern`, and gives what fits it. */
+    /** Waits for an email to `to` whose body or headers match `pattern`, and returns the match. */
     find: (to, pattern, part = "text") =>
       until(`a mail to ${to} with ${pattern}`, () =>
         mails

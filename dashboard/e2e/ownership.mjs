@@ -1,5 +1,5 @@
-// Whoever owns an address proves it by a signature of its wallet, and sets what only an owner may.
-// The pool's own address is the one whose wallet the simulated network has, so it mines here too.
+// An owner proves an address with a wallet signature and changes its settings. The test mines to
+// the pool's address, the only one with a wallet in the simulated network.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openPage, screenshot, settled } from "./browser.mjs";
@@ -9,11 +9,11 @@ import { offerWallet, signWith } from "./wallet.mjs";
 
 const WORKER = "owned";
 const LABEL = "Cellar, left";
-/** More than is ever earned here: a payout from the pool to itself would only be in the way. */
+/** More than the test earns, because a payout from the pool to itself would interfere. */
 const THRESHOLD = { typed: "5000", atomic: "500000000000" };
 
 export function ownershipTests(world) {
-  test("the owner of an address proves it, and what they set holds on another node", async () => {
+  test("an owner proves an address, and the settings apply on another node", async () => {
     const wallet = world.pool.wallet();
     const { address } = wallet;
     const api = (path) => json(`${world.pool.api(2)}/api/v1/miners/${address}${path}`);
@@ -61,7 +61,7 @@ export function ownershipTests(world) {
     try {
       const user = await offerWallet(page, signWith(wallet));
       const answer = await page.goto(`${world.pool.api(1)}/miner/${wallet.address}?tab=settings`);
-      // A connection that the test answers itself is not held to the policy.
+      // The content security policy does not apply to a connection that the test mocks.
       assert.match(
         answer.headers()["content-security-policy"],
         /connect-src[^;]* ws:\/\/127\.0\.0\.1:44325/,
@@ -79,7 +79,7 @@ export function ownershipTests(world) {
     }
   });
 
-  test("a signature of another text opens nothing", async () => {
+  test("a signature of another message is rejected", async () => {
     const wallet = world.pool.wallet();
     const { page, close } = await openPage(world.browser);
     try {
@@ -101,7 +101,7 @@ export function ownershipTests(world) {
   });
 }
 
-/** From "get a text" to the settings, with the text that the page shows and no other. */
+/** Requests a message, signs the one that the page shows, and opens the settings. */
 async function prove(page, sign) {
   await page.getByRole("button", { name: "Get message to sign" }).click();
   const step = page.getByRole("region", { name: "1. Review the message" });
@@ -116,7 +116,7 @@ async function prove(page, sign) {
   await page.getByText(/^Your session expires in \d+ minutes/).waitFor();
 }
 
-/** How much of the session is kept where another visitor of this browser would find it. */
+/** Counts the session data that another user of this browser could find. */
 function secretsLeftBehind(page) {
   return page.evaluate(
     () =>

@@ -1,13 +1,13 @@
-// Every page in both themes, on a desktop and on a phone: no complaint of the browser (a breach of
-// the content security policy is one), no finding of axe, nothing that moves when data arrives, and
-// no scrolling sideways. A picture of each is left in e2e/shots.
+// Every page in both themes, on a desktop and a phone: no browser errors (including content
+// security policy violations), no axe violations, no layout shifts and no horizontal scrolling.
+// Saves a screenshot of each in e2e/shots.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { measures, openPage, settled } from "./browser.mjs";
 import { checkThemes, look as lookInEveryView } from "./look.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
-/** What Google's guidance calls good is a tenth; ours is to be next to nothing. */
+/** Google's guidance calls 0.1 good; these pages should have almost none. */
 export const SHIFT_MAX = 0.02;
 
 export const PAGES = {
@@ -27,7 +27,7 @@ export const PAGES = {
   unknown_miner: "/miner/xet:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqt98v9u",
   not_found: "/nothing/here",
 };
-/** These ask for what does not exist, and the browser says so. */
+/** These pages request a missing resource, which the browser logs. */
 const ASKS_FOR_MISSING = new Set(["unknown_miner"]);
 /** A page loads in this theme and then switches, because a theme does not affect the layout. */
 const FIRST_THEMES = { desktop: "light", phone: "dark" };

@@ -12,9 +12,9 @@ const TELLER = { name: "teller", password: PASSWORD };
 
 export function panelTests(world) {
   const story = (name, steps, options) => test(name, () => visit(world, steps, options));
-  story("an owner sees what incentives cost, sets them, fills the pot and ends them", offer);
-  story("an owner asks for two approvals, with before and after, and fills the reserve", setUp);
-  story("an owner makes a cashier of a viewer, who had no buttons", promote);
+  story("an owner previews, sets, funds and ends incentives", offer);
+  story("an owner reviews and enables two approvals, and funds the reserve", setUp);
+  story("an owner promotes a viewer, who had no buttons, to cashier", promote);
   story("on a phone: a miner is found, held, banned and given a token", support, { view: "phone" });
   story("two operators approve a payout on two nodes while the leader is killed", approve);
 }
@@ -25,7 +25,7 @@ export const unfold = (page, title) => page.locator("summary", { hasText: title 
 export const region = (page, name) => page.getByRole("region", { name, exact: true });
 export const row = (within, hasText) => within.getByRole("row").filter({ hasText });
 
-/** Logs in, and gives the password again whenever a slow machine has let the proof grow old. */
+/** Logs in, and re-enters the password whenever authentication expires on a slow machine. */
 export async function enter(page, world, node, { name, password } = world.pool.operator()) {
   await page.goto(`${world.pool.panel(node)}/panel`);
   await sendPassword(page, name, password);
@@ -36,7 +36,7 @@ export async function enter(page, world, node, { name, password } = world.pool.o
   });
 }
 
-/** Fills the dialog that is open, and sends it. */
+/** Fills in and submits the open dialog. */
 async function send(page, fields) {
   for (const [label, text] of Object.entries({ Reason: "a test", ...fields })) {
     await field(dialog(page), label).fill(text);
@@ -136,7 +136,7 @@ async function offer(page, world) {
   await look(page, "panel-incentives");
   await button(page, "Review").click();
   await row(dialog(page), "12.5% rebate from 1500 kH/s").waitFor();
-  // Which of both depends on whether the pool has seen a midnight.
+  // The text depends on whether the pool has run past midnight.
   await dialog(page)
     .getByText(/collected no fees|Fees collected/)
     .waitFor();
@@ -261,7 +261,7 @@ async function approve(page, world) {
     assert.equal(await button(other, "Approve").count(), 0);
   });
 
-  // The session is opened on the node that dies; cookies hold for every port of a host.
+  // The session is opened on the node that is killed; cookies apply to every port of a host.
   await enter(page, world, leader);
   await page.goto(`${world.pool.panel(second)}/panel/payouts`);
   await payout(page).getByText("1 of 2 approvals").waitFor();
@@ -305,7 +305,7 @@ async function approve(page, world) {
   await page.getByText(`Node ${leader} is offline. Mining continues.`).waitFor();
 }
 
-/** While nobody leads the dialog says so, and the operator presses again. */
+/** While there is no leader, the dialog shows an error and the operator retries. */
 async function sendThroughElection(page) {
   const idle = () =>
     dialog(page).locator("[aria-busy=true]").first().waitFor({ state: "detached" });

@@ -1,4 +1,4 @@
-// Somebody with a browser, and what they do on the pages of accounts.
+// Helpers for a user's actions on the account pages.
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { openPage, shots } from "./browser.mjs";
@@ -11,7 +11,9 @@ export const link = (within, name) => within.getByRole("link", { name, exact: tr
 export const dialog = (page) => page.locator("dialog[open]");
 export const loggedIn = (page) => button(page, "Log out").waitFor();
 
-/** Runs `steps` in a browser of its own, which may complain of refused requests and nothing else. */
+/**
+ * Runs `steps` in a new browser context, in which the only allowed errors are rejected requests.
+ */
 export async function visit(world, steps, options) {
   const { page, complaints, close } = await openPage(world.browser, options);
   try {
@@ -55,7 +57,7 @@ export async function logOut(page) {
   await page.getByText("You are logged out.").waitFor();
 }
 
-/** Reads the recovery codes that a first second factor brings. */
+/** Reads the recovery codes that are shown after the first 2FA method is added. */
 export async function takeCodes(page) {
   await button(page, "I have saved them").waitFor();
   const codes = await dialog(page).getByRole("listitem").allTextContents();

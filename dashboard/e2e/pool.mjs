@@ -1,5 +1,5 @@
-// A real pool for the browser: `raftpool demo` with its simulated network, three nodes and miners,
-// on free ports and in a directory of its own.
+// A real pool for browser tests: `raftpool demo` with its simulated network, three nodes and
+// miners, on free ports and in its own directory.
 import { execFile, spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
@@ -20,10 +20,10 @@ const EASY_DIFFICULTY = 60;
 const FOREIGN_BLOCK_EVERY_MS = 2_000;
 
 const target = process.env.CARGO_TARGET_DIR ?? join(homedir(), ".cache/raftpool/target");
-/** The shipped program has no clock that a test can move. */
+/** Only the test build has an adjustable clock. */
 export const program = process.env.RAFTPOOL_PROGRAM ?? join(target, "debug/raftpool-under-test");
 
-/** Asks again until `probe` gives something, or says what was waited for. */
+/** Polls `probe` until it returns a value. The timeout error names `what`. */
 export async function until(what, probe) {
   const end = Date.now() + DEADLINE_MS;
   for (;;) {
@@ -50,7 +50,10 @@ async function post(url, body) {
   return response.json();
 }
 
-/** Starts a pool whose nodes have `env` as well, with `more` options of the demo; `stop` ends it and removes what it wrote. */
+/**
+ * Starts a pool with extra node environment `env` and demo options `more`. `stop` ends it and
+ * deletes its files.
+ */
 export async function startPool(env, more = []) {
   const directory = mkdtempSync(join(tmpdir(), "raftpool-browser-"));
   const clock = join(directory, "clock");
@@ -76,7 +79,7 @@ export async function startPool(env, more = []) {
       return null;
     }
   };
-  // The simulated network says where its wallet is, and whose.
+  // The simulated network's file has its wallet's URL and address.
   const network = () => JSON.parse(readFileSync(join(directory, "network.json"), "utf8"));
   const operatorFile = join(directory, "operator.json");
   const isServing = (id) => (addresses(id)?.stratum.length ?? 0) > 0;
@@ -188,19 +191,19 @@ async function isReady({ api }) {
   return Boolean(await json(`http://${api}/readyz`).catch(() => null));
 }
 
-/** Runs the program to its end, and gives what it printed. */
+/** Runs the program to completion and returns its output. */
 function run(args, input = "", env = {}) {
   return new Promise((resolve, reject) => {
     const options = { env: { ...process.env, ...env } };
     const child = execFile(program, args, options, (error, output) =>
       error ? reject(error) : resolve(output),
     );
-    // A program that reads nothing may be gone already.
+    // A program that does not read stdin may have exited already.
     child.stdin.on("error", () => {}).end(input);
   });
 }
 
-/** A miner of one's own; the function it gives ends it. */
+/** Starts a miner and returns a function that stops it. */
 export function startMiner(pool, address, worker) {
   const args = ["miner", `--pool=${pool}`, `--address=${address}`, `--worker=${worker}`];
   const child = spawn(program, [...args, "--threads=1", `--load=${2 * MINER_LOAD_PERCENT}`], {

@@ -1,4 +1,4 @@
-// What a visitor comes for: the pool's address on the first screen, and a reward that can be verified.
+// The pool's address on the first screen, and a block reward that can be verified.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { settled } from "./browser.mjs";

@@ -1,5 +1,5 @@
-// The dashboard in a browser, against a real three-node pool. One pool serves all parts, in their
-// order; those that kill a node come late, and the one that moves the pool's clock later.
+// The dashboard in a browser, against a real three-node pool. All parts share one pool and run in
+// order; those that kill a node come late, and the one that moves the pool's clock later still.
 // `npm run browser -- accounts panel` runs only these; `main` and `remaining` name the two suites.
 
 import { rmSync } from "node:fs";
@@ -72,14 +72,14 @@ if (unknown) {
 const world = { browser: null, pool: null, balancer: null, mailbox: null, replacePool };
 let apis = [];
 
-/** Starts a new pool with these options of the demo, in place of the present one. */
+/** Replaces the current pool with a new one that has these demo options. */
 async function replacePool(options) {
   await world.pool?.stop();
   world.pool = null;
   const env = {
     ...world.mailbox.env,
     RAFTPOOL__ACCOUNTS__URL: world.balancer.url,
-    // All visitors of the tests have one address, and open a page a second.
+    // All test visitors share one IP address, and open about one page per second.
     RAFTPOOL__API__REQUESTS_PER_MINUTE_PER_IP_MAX: "12000",
     // A node that the browser starves of processor time must not look like a lost leader. A killed
     // leader is still replaced at once, because its port refuses connections.
@@ -116,7 +116,7 @@ describe("dashboard", { concurrency: false }, () => {
   for (const [name, tests] of Object.entries(PARTS)) {
     if (wanted.length > 0 && !wanted.includes(name)) continue;
     describe(name, () => {
-      // The demo starts a node again that the part before has killed.
+      // The demo restarts any node that the previous part killed.
       before(() => until("all nodes", () => world.pool.areReady([1, 2, 3])));
       tests(world);
     });

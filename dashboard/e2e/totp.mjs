@@ -4,7 +4,7 @@ import { createHmac } from "node:crypto";
 const BASE32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 const STEP_MS = 30_000;
 
-/** The pool takes each step once, and the next one early: that saves waiting for it. */
+/** The pool accepts each step once, and accepts the next one early, which avoids a wait. */
 export function totp(secret, stepsAhead = 0) {
   const bits = [...secret]
     .map((letter) => BASE32.indexOf(letter).toString(2).padStart(5, "0"))

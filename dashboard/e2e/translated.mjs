@@ -1,16 +1,16 @@
-// Pages that the browser translates: they go on to live, and what a machine reads stays as it is.
+// Pages translated by the browser keep updating, and machine-readable text is not translated.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openPage, screenshot, settled } from "./browser.mjs";
 import { until } from "./pool.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
-/** Texts that came back with news, and were translated again, until a page counts as alive. */
+/** The number of updated and retranslated texts after which a page counts as live. */
 const NEWS = 20;
 
 /**
- * Does to a page what Chromium's translator does: every text outside of what must not be translated
- * is replaced by an element, with other words and the same digits, and so is every new one.
+ * Imitates Chromium's translator: replaces every translatable text node, including later ones, with
+ * an element that has different words and the same digits.
  */
 function translate() {
   const seen = { texts: 0 };
@@ -42,13 +42,13 @@ function translate() {
 }
 
 export function translationTests(world) {
-  test("translated pages live on, with new numbers, and lead to others", async () => {
+  test("translated pages keep updating and navigating", async () => {
     const { page, complaints, close } = await openPage(world.browser);
     const api = world.pool.api(1);
     const text = () => page.locator("main").innerText();
     const isAlive = async () => {
       const before = await page.evaluate(() => window.raftpoolTranslated.texts);
-      // A block leads to a settlement and a payout, so that every page has news.
+      // A block leads to a settlement and a payout, so that every page gets updates.
       await world.pool.findBlock();
       await world.pool.untilStable(
         `${NEWS} new texts on ${page.url()}`,

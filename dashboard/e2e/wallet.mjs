@@ -1,9 +1,9 @@
-// A wallet for the browser: XSWD as xelis_wallet 1.23 speaks it (src/api/xswd), with the signatures
-// of the simulated network's wallet. Its fixed port is never opened: the page's socket is routed.
+// A mock XSWD wallet that follows xelis_wallet 1.23 (src/api/xswd) and signs with the simulated
+// network's wallet. Its fixed port is never opened, because the page's socket is routed.
 import assert from "node:assert/strict";
 import { DEADLINE_MS } from "./pool.mjs";
 
-/** Has the wallet of the simulated network sign a text, as its owner would by hand. */
+/** Signs a text with the simulated network's wallet, as its owner would manually. */
 export function signWith({ url, user, password }) {
   const authorization = `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`;
   return async (text) => {
@@ -19,7 +19,9 @@ export function signWith({ url, user, password }) {
   };
 }
 
-/** Answers the page's XSWD from its next load on; what it gives is the wallet's user. */
+/**
+ * Serves XSWD from the page's next load on, and returns a handle that acts as the wallet's user.
+ */
 export async function offerWallet(page, sign) {
   const user = { agrees: true };
   await page.routeWebSocket("ws://127.0.0.1:44325/xswd", (socket) => {

@@ -24,7 +24,7 @@ for (const language of LANGUAGES) {
   builds[language] ??= await buildLanguage(language, { emptyOutDir: false });
 }
 
-// The script stands before the stylesheet, which it would otherwise wait for.
+// The script precedes the stylesheet, which would otherwise block it.
 const [start, ...rest] = html.split(VITE_SCRIPTS);
 if (rest.length === 0) throw new Error("index.html has no module script to replace");
 const script = `    <script>(${boot})(${JSON.stringify(builds)});</script>\n`;

@@ -18,7 +18,7 @@ export function entryOf(manifest) {
   return entry;
 }
 
-/** The file of a part, followed by all that it imports before it can run. */
+/** A chunk's file, followed by all its static imports. */
 export function needed(manifest, key, files = new Set()) {
   const part = manifest[key];
   if (!part || files.has(part.file)) return files;

@@ -1,7 +1,7 @@
-// Prints what a first visit loads, and fails above the budget: a page that is slow to open on a
-// phone is not looked at. A first visit is the entry and the page it opens, whichever is largest,
-// with all that they import; what is loaded only when wanted (the plotting) is counted apart.
-// The budget applies to every language, and to the coin with the largest index.
+// Prints the download size of a first visit, and fails if it exceeds the budget, which keeps pages
+// fast on phones. A first visit is the entry script and the largest page with all their imports;
+// code that is loaded on demand (charts) is counted separately. The budget applies to every
+// language, and to the coin with the largest index.
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
@@ -24,7 +24,7 @@ const sum = (files, ending = "") =>
 /** The first load of each page in a language, largest first. */
 function pagesOf(language) {
   const manifest = readManifest(language);
-  // It is of no use to visitors.
+  // Visitors do not need the manifest.
   rmSync(join(dist, manifestName(language)));
   const keys = Object.keys(manifest);
   /** A page of a feature is loaded with the frames that the feature puts around its pages. */

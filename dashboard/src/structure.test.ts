@@ -1,5 +1,5 @@
-// The edges between the parts of the dashboard: features know ui, api and lib and never each other,
-// and what lies below never knows what lies above.
+// The dashboard's layering: features use ui, api and lib but never each other, and lower layers
+// never use higher ones.
 
 import { expect, test } from "vitest";
 
@@ -9,7 +9,7 @@ const sources = import.meta.glob<string>("./**/*.{ts,tsx}", {
   eager: true,
 });
 
-/** What each part may import besides itself; types may come from one step higher where named. */
+/** The layers that each layer may use. TYPES_ALLOWED adds type-only exceptions. */
 const ALLOWED: Record<string, string[]> = {
   lib: [],
   coins: ["ui", "lib"],
@@ -35,7 +35,7 @@ function importsOf(file: string, text: string): Import[] {
   }));
 }
 
-/** The path below src, or an empty text for a package. */
+/** The path below src, or an empty string for a package. */
 function resolved(file: string, target: string): string {
   if (target.startsWith("@/")) return target.slice(2);
   if (!target.startsWith(".")) return "";
@@ -67,12 +67,12 @@ function offences(files: Record<string, string>): string[] {
     .map(({ from, to }) => `${from} imports ${to}`);
 }
 
-test("no part of the dashboard imports what it must not know", () => {
+test("imports respect the layering", () => {
   expect(Object.keys(sources).length).toBeGreaterThan(50);
   expect(offences(sources)).toEqual([]);
 });
 
-test("an import of another feature, or upwards, would be found", () => {
+test("an import of another feature or a higher layer is detected", () => {
   expect(
     offences({ "./features/home/a.ts": 'import { x } from "@/features/miner/b";' }),
   ).toHaveLength(1);
@@ -84,7 +84,7 @@ test("an import of another feature, or upwards, would be found", () => {
   expect(offences({ "./ui/a.ts": 'import type { X } from "@/api/b";' })).toHaveLength(0);
 });
 
-/** A file and all that is loaded with it. */
+/** A file and its transitive static dependencies. */
 function loadedWith(file: string, loaded = new Set<string>()): Set<string> {
   const text = sources[file];
   if (text === undefined || loaded.has(file)) return loaded;
@@ -138,12 +138,12 @@ test("messages import no code that would keep them all in the entry script", () 
   ]);
 });
 
-test("what a machine reads is never translated", () => {
+test("machine-readable text is never translated", () => {
   const texts = Object.entries(sources).filter(([file]) => !/\.test\./.test(file));
   const open = texts.flatMap(([file, text]) =>
     [...text.matchAll(/font-mono/g)].flatMap(({ index }) => {
       const tag = text.slice(text.lastIndexOf("<", index), index);
-      // What is typed into a field is nobody's to translate anyway.
+      // Browsers do not translate the values of inputs.
       return /^<TextField|translate="no"/.test(tag) || tag.includes('translate="no"') ? [] : [file];
     }),
   );

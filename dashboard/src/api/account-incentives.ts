@@ -1,4 +1,4 @@
-// What only an account is told of fees and referrals: its joint standing, and its commissions.
+// An account's private incentive data: its combined tier metrics and its commissions.
 
 import { queryOptions } from "@tanstack/react-query";
 import { dataOf, doneOf } from "./client";
@@ -26,7 +26,7 @@ export const fullCreditsQuery = (address: string) =>
     return dataOf(client.GET(`${ACCOUNT}/addresses/{address}/credits`, { params, signal }));
   });
 
-/** The first choice makes the account's code. */
+/** The first call creates the account's referral code. */
 export function choosePayee(payee: string) {
   return dataOf(client.PUT(`${ACCOUNT}/referrer`, { body: { payee } }));
 }

@@ -1,4 +1,4 @@
-// What opens an account: password, second factors, sessions, tokens and read-only links.
+// An account's credentials: password, second factors, sessions, tokens and read-only links.
 
 import { queryOptions } from "@tanstack/react-query";
 import { makePasskey } from "@/lib/passkey";
@@ -31,7 +31,7 @@ export function secureAccount(password: string, remove: string[]) {
   return doneOf(client.POST(`${ACCOUNT}/secure`, { body }));
 }
 
-/** A secret for an authenticator app; nothing is stored before a code of it comes back. */
+/** Requests a TOTP secret. Nothing is stored until a code confirms it. */
 export function offerTotp() {
   return dataOf(client.POST(`${ACCOUNT}/totp`));
 }
@@ -65,7 +65,7 @@ export function endOtherSessions() {
   return doneOf(client.DELETE(`${ACCOUNT}/sessions`));
 }
 
-/** Makes a token or a link, whose secret is in this answer and nowhere else. */
+/** Creates a token or a link. Its secret appears only in this response. */
 export function makeKey(kind: KeyKind, body: NewKey) {
   return dataOf(client.POST(`${ACCOUNT}/${kind}`, { body }));
 }

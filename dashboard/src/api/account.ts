@@ -1,4 +1,4 @@
-// An account and its addresses: how it begins, is got back, and ends.
+// Registration, recovery and deletion of an account, and its addresses.
 
 import { type QueryClient, queryOptions } from "@tanstack/react-query";
 import { dataOf, doneOf } from "./client";
@@ -12,10 +12,10 @@ const ADDRESS = `${ACCOUNT}/addresses/{address}`;
 
 export type FollowedAddress = AnswerOf<typeof addressesQuery>["items"][number];
 type Signed = { text: string; signature: string };
-/** What stands in for a forgotten password: the link of a mail, or a wallet's signature. */
+/** Authorizes a password reset: an emailed link or a wallet signature. */
 export type ResetProof = { token: string } | { wallet: Signed & { name: string; address: string } };
 
-/** Who is logged in; null for nobody, which is an answer and so stays while it is asked again. */
+/** The logged-in account, or null. Null is data, so it stays in place during a refetch. */
 export const accountQuery = queryOptions({
   queryKey: ["account", "self"],
   queryFn: ({ signal }) =>
@@ -30,13 +30,13 @@ export const addressesQuery = queryOptions({
   queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/addresses`, { signal })),
 });
 
-/** A session has begun: nothing that was read before is of it. */
+/** Discards data that was read before the session began. */
 export async function noteLoggedIn(queryClient: QueryClient): Promise<void> {
   noteSession(queryClient, true);
   await queryClient.resetQueries({ queryKey: ["account"] });
 }
 
-/** The session is over: what it was told is forgotten, for whoever sits at the machine next. */
+/** Clears the session's data, so that the next user of this machine cannot see it. */
 export function noteLoggedOut(queryClient: QueryClient): void {
   noteSession(queryClient, false);
   queryClient.setQueryData(accountQuery.queryKey, null);
@@ -63,7 +63,7 @@ export function removeAddress(address: string) {
   return doneOf(client.DELETE(ADDRESS, { params: { path: { address } } }));
 }
 
-/** A text to be signed, which names the account and what the signature is for. */
+/** Requests a message to sign, which names the account and the purpose. */
 export function askText(body: { purpose: "own" | "reset"; name: string; address: string }) {
   return dataOf(client.POST(`${ACCOUNT}/challenge`, { body }));
 }
@@ -80,7 +80,7 @@ export function resetPassword(body: ResetProof & SecondFactor & { password: stri
   return verdictOf(doneOf(client.POST(`${ACCOUNT}/reset`, { body })));
 }
 
-/** As text, so that no number is rounded on the way. */
+/** Returns text, so that no number is rounded. */
 export function exportAccount() {
   return dataOf(client.GET(`${ACCOUNT}/export`, { parseAs: "text" }));
 }

@@ -1,5 +1,5 @@
-// What a button of somebody who is logged in does: sent once, and then what it touches is read
-// again, also when nobody knows what came of it.
+// A logged-in user's mutation. It is sent once, and the affected queries are refetched even if the
+// outcome is unknown.
 
 import { type QueryKey, useMutation, useQueryClient } from "@tanstack/react-query";
 import { errors } from "@/lib/messages/errors";
@@ -9,12 +9,12 @@ export type Action<V> = {
   run: (value: V) => void;
   isBusy: boolean;
   isDone: boolean;
-  /** Why it failed, for people. */
+  /** The error message to display. */
   error: string | undefined;
   reset: () => void;
 };
 
-/** What the browser refuses before anything is sent, such as a passkey, has a known outcome. */
+/** An error raised before anything is sent, such as a passkey failure, has a known outcome. */
 const isUnknown = (error: Error) => error instanceof ApiError && isOutcomeUnknown(error);
 
 export function useAction<V = void, R = unknown>(

@@ -23,7 +23,7 @@ const at = (index: number) =>
   new Response("{}", { headers: { "x-raftpool-index": String(index) } });
 const dead = () => Promise.reject(new TypeError("connection refused"));
 
-test("another node is asked when one does not answer, and stays in use", async () => {
+test("the client fails over to another node and stays on it", async () => {
   learnBases(["http://b.example", "http://c.example"]);
   answer = (url) => (url.startsWith("/") ? dead() : at(7));
   expect((await get("/api/v1/pool")).status).toBe(200);
@@ -36,7 +36,7 @@ test("another node is asked when one does not answer, and stays in use", async (
   ]);
 });
 
-test("a node that cannot serve sends the page on, but a refusal does not", async () => {
+test("an unavailable node causes a failover, but a rejection does not", async () => {
   learnBases(["http://b.example"]);
   answer = (url) => (url.startsWith("/") ? new Response("{}", { status: 503 }) : at(1));
   expect((await get("/api/v1/pool")).status).toBe(200);
@@ -45,7 +45,7 @@ test("a node that cannot serve sends the page on, but a refusal does not", async
   expect(asked).toHaveLength(3);
 });
 
-test("another node must not answer with older data than was seen", async () => {
+test("a failover requires data at least as new as the last response", async () => {
   learnBases(["http://b.example"]);
   answer = () => at(42);
   await get("/api/v1/pool");
@@ -56,7 +56,7 @@ test("another node must not answer with older data than was seen", async () => {
   expect(asked.at(-1)).toBe("http://b.example/api/v1/pool");
 });
 
-test("when no node answers, the error says so", async () => {
+test("the error reports that no node responded", async () => {
   learnBases(["http://b.example"]);
   answer = dead;
   const failure = await get("/api/v1/pool").catch((error: unknown) => error);
@@ -65,7 +65,7 @@ test("when no node answers, the error says so", async () => {
   expect(asked).toHaveLength(2);
 });
 
-test("what changes something is sent once", async () => {
+test("a mutation is sent once", async () => {
   learnBases(["http://b.example"]);
   answer = dead;
   const request = new Request(`${location.origin}/api/v1/sessions`, { method: "POST", body: "{}" });
@@ -108,7 +108,7 @@ test("operators read why a request was rejected, but no internal failure", async
   await expect(ask("POST", "/admin/v1/payouts/run")).rejects.toThrow(errors.codes.not_accepted);
 });
 
-test("addresses that are none, and schemes that carry scripts, are not learned", async () => {
+test("invalid URLs and script schemes are not accepted as nodes", async () => {
   learnBases(["javascript:alert(1)", "nonsense", "ftp://x.example"]);
   answer = dead;
   await get("/api/v1/pool").catch(() => {});

@@ -1,5 +1,5 @@
-// The one client of the API: typed by its OpenAPI document, moving to another node when one does
-// not answer, and turning every failure into an error with words for people.
+// The API client, typed by the OpenAPI document. It fails over to another node when one does not
+// respond, and turns every failure into an error with a user-facing message.
 
 import createClient from "openapi-fetch";
 import { forCoin } from "@/lib/coin";
@@ -9,7 +9,7 @@ import { currentBase, knownBases, leaveBase, minIndexFor, noteIndex } from "./no
 import type { components, paths } from "./schema";
 
 const ANSWER_TIMEOUT_MS = 8_000;
-/** A node that answers so is there and cannot serve; another one may. */
+/** These statuses mean that the node is up but cannot serve; another one might. */
 const ELSEWHERE = new Set([502, 503, 504]);
 const UNKNOWN_CODES = new Set(["no_answer", "outcome_unknown", "unknown"]);
 const FROM_BETWEEN = new Set([502, 504]);
@@ -36,12 +36,12 @@ export class ApiError extends Error {
   }
 }
 
-/** Whether the thing asked for does not exist, as opposed to could not be asked for. */
+/** Whether the resource does not exist, as opposed to the request having failed. */
 export function isMissing(error: unknown): boolean {
   return error instanceof ApiError && error.status === 404;
 }
 
-/** Whether a change that failed may have been made all the same. */
+/** Whether a failed change may nevertheless have been applied. */
 export function isOutcomeUnknown(error: unknown): boolean {
   if (!(error instanceof ApiError)) return true;
   const { status, code } = error;
@@ -49,9 +49,9 @@ export function isOutcomeUnknown(error: unknown): boolean {
   return UNKNOWN_CODES.has(code) || FROM_BETWEEN.has(status) || status < 400;
 }
 
-/** Asks the node in use, and each of the others at most once when it does not answer. */
+/** Tries the current node, and then each of the others at most once until one responds. */
 export async function fetchFromAnyNode(request: Request): Promise<Response> {
-  // What changes something is sent once: nobody knows whether a lost answer meant "done".
+  // Mutations are sent once, because a lost response may have been a success.
   const attempts = request.method === "GET" ? knownBases() : 1;
   for (let attempt = 1; ; attempt += 1) {
     const base = currentBase.get();
@@ -59,7 +59,7 @@ export async function fetchFromAnyNode(request: Request): Promise<Response> {
       const response = await fetch(addressAt(base, request), {
         method: request.method,
         headers: request.headers,
-        // Without a body, none: an empty one would be given a type.
+        // An empty body must be null, or it would get a content type.
         body: request.method === "GET" ? null : (await request.clone().text()) || null,
         signal: withTimeout(request.signal),
       });
@@ -78,7 +78,7 @@ export async function fetchFromAnyNode(request: Request): Promise<Response> {
   }
 }
 
-/** Asks the page's own origin, for what other origins are not told. */
+/** Requests from the page's own origin, for data that is not served cross-origin. */
 export async function fetchFromOrigin({ url, signal }: Request): Promise<Response> {
   try {
     return await fetch(forCoin(url), { signal: withTimeout(signal) });
@@ -96,7 +96,7 @@ function addressAt(base: string, request: Request): string {
   return `${base}${forCoin(url.pathname)}${url.search}`;
 }
 
-/** A node whose machine hangs accepts connections and never answers. */
+/** A hung node accepts connections and never responds. */
 function withTimeout(signal: AbortSignal): AbortSignal {
   return AbortSignal.any([signal, AbortSignal.timeout(ANSWER_TIMEOUT_MS)]);
 }
@@ -106,7 +106,7 @@ export const client = createClient<paths>({
   fetch: fetchFromAnyNode,
 });
 
-/** The data of an answer, or the error it was. */
+/** Returns a response's data, or throws its error. */
 export async function dataOf<T>(
   answer: Promise<{ data?: T; error?: unknown; response: Response }>,
 ): Promise<T> {
@@ -115,7 +115,7 @@ export async function dataOf<T>(
   throw problemOf(response.status, error);
 }
 
-/** Whether what was asked for was done, where the answer has nothing else to say. */
+/** Like `dataOf`, for responses without data. */
 export async function doneOf(answer: Promise<{ error?: unknown; response: Response }>) {
   const { error, response } = await answer;
   if (!response.ok) throw problemOf(response.status, error);

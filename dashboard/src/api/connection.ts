@@ -1,4 +1,4 @@
-// How the page hears of changes, for the chip in the header and for those who wait for data.
+// The state of the event stream, for the header's indicator and for components that await data.
 
 import { createStore } from "./store";
 
@@ -8,9 +8,9 @@ export type Connection = {
   state: ConnectionState;
   /** The node the stream comes from. */
   nodeId: number | null;
-  /** When the newest data came, by this browser's clock. */
+  /** When the newest data arrived, by this browser's clock. */
   heardAt_ms: number;
-  /** Whether nodes have begun to run another program than the one this page came from. */
+  /** Whether the nodes now run a different version from the one that served this page. */
   isOutdated: boolean;
 };
 

@@ -1,4 +1,4 @@
-// Ways in and out, which the public listener and the panel's have alike.
+// Login and logout, which the public and the panel listeners share.
 
 import { type PasskeyProof, provePasskey } from "@/lib/passkey";
 import { ApiError, dataOf, doneOf } from "./client";
@@ -8,7 +8,7 @@ const ACCOUNT = "/api/v1/account";
 
 export type SecondFactor = { code?: string; passkey?: PasskeyProof };
 export type Factors = SecondFactor & { password?: string };
-/** What came of a proof that was not wrong. */
+/** The result of an accepted proof. */
 export type Verdict = "proved" | "second_factor_required";
 
 export const door = {

@@ -56,7 +56,7 @@ test("one stream carries all topics, each once", () => {
   ]);
 });
 
-test("a topic that nobody wants any more is left out, and an unchanged set opens nothing new", () => {
+test("unsubscribed topics are dropped, and an unchanged set does not reconnect", () => {
   stream.want("pool");
   const unwant = stream.want("miner:x");
   const again = stream.want("miner:x");
@@ -70,7 +70,7 @@ test("a topic that nobody wants any more is left out, and an unchanged set opens
   expect(FakeSource.opened[0]?.isClosed).toBe(true);
 });
 
-test("when a node dies, the next goes on after the last event within a second", () => {
+test("when a node dies, the next resumes after the last event within a second", () => {
   learnBases(["http://b.example"]);
   stream.want("pool");
   vi.advanceTimersByTime(50);
@@ -88,7 +88,7 @@ test("when a node dies, the next goes on after the last event within a second", 
   ]);
 });
 
-test("the page asks by itself after three failures, and goes on trying with pauses", () => {
+test("the page polls after three failures, and keeps reconnecting with backoff", () => {
   stream.want("pool");
   vi.advanceTimersByTime(50);
   for (const state of ["reconnecting", "reconnecting", "polling"]) {
@@ -101,7 +101,7 @@ test("the page asks by itself after three failures, and goes on trying with paus
   expect(connectionStore.get().state).toBe("live");
 });
 
-test("a stream that is silent for too long is dead", () => {
+test("an idle stream times out", () => {
   learnBases(["http://b.example"]);
   stream.want("pool");
   vi.advanceTimersByTime(50);
@@ -113,7 +113,7 @@ test("a stream that is silent for too long is dead", () => {
   expect(newest().url).toContain("http://b.example/");
 });
 
-test("the last words of a stream that was left do not count", () => {
+test("late events of a closed stream are ignored", () => {
   learnBases(["http://b.example"]);
   stream.want("pool");
   vi.advanceTimersByTime(50);

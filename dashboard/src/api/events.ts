@@ -1,5 +1,5 @@
-// The stream of changes: one per tab, over whatever topics its components want. Event ids are
-// indexes of the pool's log, so another node goes on exactly where one has stopped.
+// The event stream: one per tab, for all topics that its components subscribe to. Event IDs are log
+// indexes, so another node resumes exactly where the last one stopped.
 
 import { forCoin } from "@/lib/coin";
 import { changeConnection } from "./connection";
@@ -10,14 +10,14 @@ const EVENTS = ["hello", "ping", "reset", "pool", "blocks", "payouts", "nodes", 
 export type EventName = (typeof EVENTS)[number];
 export type EventHandler = (name: EventName, data: unknown) => void;
 
-/** Another node is tried at once; only when that has failed as well is there a pause. */
+/** The first retry goes to another node almost immediately; later ones back off. */
 const FIRST_PAUSE_MS = [150, 500] as const;
 const PAUSE_MS = [2_000, 4_000] as const;
-/** So many failures in a row, and the page asks by itself meanwhile. */
+/** After this many consecutive failures, the page falls back to polling. */
 const FAILURES_BEFORE_POLLING = 3;
-/** Nodes say "ping" every 15 seconds; one that is silent for so long is dead without having said so. */
+/** Nodes send "ping" every 15 seconds, so a stream that is idle for this long is dead. */
 const SILENCE_MAX_MS = 40_000;
-/** Topics come and go together when a page changes. */
+/** Batches the topic changes of a navigation. */
 const SETTLE_MS = 30;
 
 export class EventStream {
@@ -34,7 +34,7 @@ export class EventStream {
     private readonly random: () => number = Math.random,
   ) {}
 
-  /** Wants a topic until the returned function is called. */
+  /** Subscribes to a topic until the returned function is called. */
   want(topic: string): () => void {
     this.topics.set(topic, (this.topics.get(topic) ?? 0) + 1);
     this.schedule(SETTLE_MS);
@@ -46,7 +46,7 @@ export class EventStream {
     };
   }
 
-  /** Closes the stream for good. */
+  /** Closes the stream permanently. */
   stop(): void {
     clearTimeout(this.retry);
     this.close();
@@ -85,12 +85,12 @@ export class EventStream {
     this.failures = 0;
     this.watch(base);
     const data = parsed(event.data);
-    // What this page does not understand it can load.
+    // An event that cannot be parsed is skipped; the page can still load its data.
     if (data !== undefined) this.handle(name, data);
     changeConnection({ state: "live", heardAt_ms: Date.now() });
   }
 
-  /** The browser would go on with the node that is gone, so the stream is opened anew elsewhere. */
+  /** The browser would reconnect to the dead node, so the stream is reopened on another one. */
   private fail(base: string): void {
     this.close();
     leaveBase(base);

@@ -1,4 +1,4 @@
-// An account's groups and workers: the questions, and the changes.
+// Queries and mutations for an account's groups and workers.
 
 import { infiniteQueryOptions, keepPreviousData, queryOptions } from "@tanstack/react-query";
 import { poolNow } from "@/lib/clock";
@@ -18,7 +18,7 @@ export type WorkersWanted = NonNullable<operations["account_workers"]["parameter
 /** One address of the account, or all of them. */
 export type Within = { address?: string };
 
-/** Stands for the workers that are in no group. */
+/** The pseudo-group of ungrouped workers. */
 export const UNGROUPED = 0;
 export const PREFIXES_MAX = 16;
 
@@ -71,7 +71,7 @@ export const accountWorkersQuery = (wanted: WorkersWanted) =>
     refetchInterval: FIGURES_EVERY_MS,
   });
 
-/** Changes a group, or without an id makes one. */
+/** Updates a group, or creates one if there is no ID. */
 export function saveGroup(id: number | undefined, body: { name: string; prefixes: GroupPrefix[] }) {
   if (id === undefined) return doneOf(client.POST(GROUPS, { body }));
   return doneOf(client.PATCH(`${GROUPS}/{id}`, { params: { path: { id } }, body }));

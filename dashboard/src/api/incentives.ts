@@ -1,4 +1,4 @@
-// What anybody may ask about fee tiers, credits and bonuses.
+// Public queries for fee tiers, credits and bonuses.
 
 import { infiniteQueryOptions, queryOptions, useQuery } from "@tanstack/react-query";
 import { client, dataOf } from "./client";
@@ -28,7 +28,7 @@ export function useHasIncentives(): boolean {
   return data === true;
 }
 
-/** The rules in force; a pool that has none is not asked. */
+/** The current rules. No request is sent if the pool has no incentives. */
 export function useIncentives(): { incentives: Incentives | undefined; isLoading: boolean } {
   const enabled = useHasIncentives();
   const { data, isFetched } = useQuery({ ...incentivesQuery, enabled });

@@ -15,11 +15,11 @@ test.each([
   ["?ref=short", null],
   [`?ref=${"a".repeat(17)}`, null],
   ["?ref=<b>abcd2345", null],
-])("the link %s brings the code %s", (search, code) => {
+])("the link %s yields the code %s", (search, code) => {
   expect(visit(search)).toBe(code);
 });
 
-test("a code outlasts other visits, until another takes its place or it is declined", () => {
+test("a code persists across visits until it is replaced or declined", () => {
   visit("?ref=abcd2345");
   expect(visit("")).toBe("abcd2345");
   expect(visit("?ref=bad")).toBe("abcd2345");

@@ -1,4 +1,4 @@
-// The referral code that this browser came with, until it is bound or its visitor declines it.
+// The referral code from the visitor's link, kept until it is bound or declined.
 
 import { forget, remember, remembered } from "@/lib/storage";
 import { createStore, useStore } from "./store";
@@ -10,11 +10,11 @@ const isCode = (value: unknown): value is string =>
   typeof value === "string" && /^[a-z0-9]{8,16}$/.test(value);
 
 /**
- * Takes the code of the link that opened the page, else that of an earlier visit. It is read before
- * the router sees it, which would make a number of a code such as `12e45678`.
+ * Reads the code from the URL, or else from an earlier visit. Must run before the router, which
+ * would parse a code such as `12e45678` as a number.
  */
 export function noteInvitation(search: string): void {
-  // Chats take the punctuation behind a link for a part of it.
+  // Chat apps include trailing punctuation in a link.
   const code = new URLSearchParams(search)
     .get("ref")
     ?.toLowerCase()

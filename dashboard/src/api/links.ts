@@ -1,4 +1,4 @@
-// Where the pool says that more is to be found, and how its addresses begin.
+// The pool's external links and its address prefix.
 
 import { useQuery } from "@tanstack/react-query";
 import { connectQuery } from "./queries";
@@ -10,7 +10,7 @@ export type Links = {
   transaction: (hash: string) => string | null;
 };
 
-/** Only web addresses are links; whatever else an operator has written is none. */
+/** Returns null for anything but a web URL. */
 function webUrl(text: string | null | undefined): string | null {
   return text && /^https?:\/\//.test(text) ? text : null;
 }

@@ -13,13 +13,13 @@ beforeEach(() => {
 
 const isStale = (queryKey: readonly unknown[]) => client.getQueryState(queryKey)?.isInvalidated;
 
-test("the pool as it is now replaces what is shown, and what is not told stays", () => {
+test("a pool event updates its fields and keeps the others", () => {
   client.setQueryData(poolQuery.queryKey, { hashrate: 1, node: { id: 3 } } as never);
   apply(client, "pool", { hashrate: 2 });
   expect(client.getQueryData(poolQuery.queryKey)).toEqual({ hashrate: 2, node: { id: 3 } });
 });
 
-test("a pause of payouts has what happened asked for anew, and another rate does not", () => {
+test("a payout pause refetches incidents, and a hashrate change does not", () => {
   const settings = { network: "devnet" };
   const payouts = { paused_reason: null };
   client.setQueryData(poolQuery.queryKey, { hashrate: 1, settings, payouts } as never);
@@ -30,12 +30,12 @@ test("a pause of payouts has what happened asked for anew, and another rate does
   expect(isStale(["incidents"])).toBe(true);
 });
 
-test("news of a pool that was never asked for make no half an answer", () => {
+test("a pool event creates no partial cache entry", () => {
   apply(client, "pool", { hashrate: 2 });
   expect(client.getQueryData(poolQuery.queryKey)).toBeUndefined();
 });
 
-test("a found block is announced, and every list of blocks asked for anew", () => {
+test("a found block is announced and refetches every block list", () => {
   client.setQueryData(["blocks", "all"], { pages: [] });
   const block = { hash: "ab", height: 7 };
   apply(client, "blocks", { items: [{ index: 5, change: "block_found", block }] });
@@ -43,12 +43,12 @@ test("a found block is announced, and every list of blocks asked for anew", () =
   expect(isStale(["blocks", "all"])).toBe(true);
 });
 
-test("a block that is only credited is no announcement", () => {
+test("a credited block is not announced", () => {
   apply(client, "blocks", { items: [{ index: 6, change: "block_settled", block: {} }] });
   expect(announcement.get()).toBeNull();
 });
 
-test("a miner's news change its page, and a new worker has them asked for", () => {
+test("a miner event updates its page, and a new worker refetches the workers", () => {
   client.setQueryData(minerQuery("a").queryKey, {
     address: "a",
     shares: 1,
@@ -75,7 +75,7 @@ test("a miner's news change its page, and a new worker has them asked for", () =
   expect(isStale(workersQuery("a").queryKey)).toBe(true);
 });
 
-test("news of a worker on a page that is not loaded does not reload the list", () => {
+test("an event for a worker on an unloaded page does not reload the list", () => {
   const { queryKey } = workersQuery("a");
   const page = { items: [{ name: "rig1" }], next_after: "rig1" };
   client.setQueryData(minerQuery("a").queryKey, { address: "a" } as never);
@@ -84,7 +84,7 @@ test("news of a worker on a page that is not loaded does not reload the list", (
   expect(isStale(queryKey)).toBe(false);
 });
 
-test("another program on the nodes is told to the page, the same one is not", () => {
+test("the page is marked outdated only when the nodes run another version", () => {
   apply(client, "hello", { node_id: 1, build: "one" });
   apply(client, "hello", { node_id: 2, build: "one" });
   expect(connectionStore.get()).toMatchObject({ nodeId: 2, isOutdated: false });
@@ -92,7 +92,7 @@ test("another program on the nodes is told to the page, the same one is not", ()
   expect(connectionStore.get().isOutdated).toBe(true);
 });
 
-test("what is shown is asked for anew after the stream was cut off, and not when it changes topics", () => {
+test("data is refetched after a disconnect, but not after a topic change", () => {
   client.setQueryData(["effort"], {});
   changeConnection({ state: "live" });
   apply(client, "hello", { node_id: 1, build: "two" });

@@ -1,6 +1,5 @@
-// Where the stream of changes meets the answers that are on the page. What is told as it is now
-// (the pool, the nodes, a miner) replaces what is shown; what has happened (to blocks and payouts)
-// makes the lists be asked for anew, and is announced.
+// Applies stream events to the query cache. State events (pool, nodes, miner) replace cached data;
+// block and payout events refetch the lists and are announced.
 
 import type { InfiniteData, QueryClient } from "@tanstack/react-query";
 import { setPoolTime } from "@/lib/clock";
@@ -13,23 +12,23 @@ import { createStore } from "./store";
 import type { Block, Miner, Nodes, Payout, Pool, Workers } from "./types";
 
 const POLL_MS = 30_000;
-/** What no event brings, such as charts, is asked for again so often while the stream is live. */
+/** Refetch interval, while the stream is live, for data without events, such as charts. */
 const REFRESH_MS = 60_000;
 const ALWAYS_WANTED = ["pool", "blocks", "payouts", "nodes"];
 
 type Schemas = components["schemas"];
 export type MinerNews = Schemas["MinerNews"];
 
-/** What is announced to those who do not look: only what they would want to be told. */
+/** The events that are announced to screen readers. */
 export type Announcement = { kind: "block"; block: Block } | { kind: "payout"; payout: Payout };
 
 export const announcement = createStore<Announcement | null>(null);
-/** The newest news of each miner somebody looks at, by address. */
+/** The latest event of each watched miner, by address. */
 export const minerNews = createStore<ReadonlyMap<string, MinerNews>>(new Map());
 
 let build: string | null = null;
 
-/** Starts the stream and the timers of a page; what it returns ends them. */
+/** Starts the stream and the timers; the returned `stop` ends them. */
 export function startLive(queryClient: QueryClient): { stream: EventStream; stop: () => void } {
   const stream = new EventStream((name, data) => apply(queryClient, name, data));
   const unwant = ALWAYS_WANTED.map((topic) => stream.want(topic));
@@ -40,7 +39,7 @@ export function startLive(queryClient: QueryClient): { stream: EventStream; stop
     if (connectionStore.get().state === "live") refreshShown(queryClient);
   }, REFRESH_MS);
   const unwatch = watchAnswers(queryClient);
-  // The other nodes are learned before they are needed.
+  // Discovers the other nodes before a failover needs them.
   void queryClient.prefetchQuery(connectQuery);
   return {
     stream,
@@ -58,7 +57,7 @@ function refreshShown(queryClient: QueryClient): void {
   void queryClient.invalidateQueries({ refetchType: "active" });
 }
 
-/** Notes the pool's clock, its nodes, and the age of what is shown, from whatever answers come. */
+/** Tracks the pool's clock, its nodes and the age of the data from all responses. */
 function watchAnswers(queryClient: QueryClient): () => void {
   return queryClient.getQueryCache().subscribe((event) => {
     if (event.type !== "updated" || event.action.type !== "success") return;
@@ -82,7 +81,7 @@ function learnNodes({ nodes, items }: { nodes?: Addressed[]; items?: Addressed[]
   learnBases((nodes ?? items ?? []).flatMap(({ api_url }) => api_url ?? []));
 }
 
-/** Applies one event to the answers that are kept. */
+/** Applies one event to the query cache. */
 export function apply(queryClient: QueryClient, name: EventName, data: unknown): void {
   switch (name) {
     case "hello":
@@ -119,8 +118,8 @@ export function apply(queryClient: QueryClient, name: EventName, data: unknown):
 function greet(queryClient: QueryClient, hello: Schemas["Hello"]): void {
   if (build !== null && build !== hello.build) changeConnection({ isOutdated: true });
   build ??= hello.build;
-  // A stream that is opened for other topics has missed nothing; one that was cut off may have, of
-  // what no event brings.
+  // A stream that was reopened for other topics has missed nothing. After a disconnect, data
+  // without events may be stale.
   const wasCut = !["live", "connecting"].includes(connectionStore.get().state);
   if (wasCut) refreshShown(queryClient);
   changeConnection({ nodeId: hello.node_id });
@@ -130,7 +129,7 @@ function notePool(queryClient: QueryClient, news: Partial<Pool>): void {
   const old = queryClient.getQueryData<Pool>(poolQuery.queryKey);
   if (old === undefined) return;
   queryClient.setQueryData<Pool>(poolQuery.queryKey, { ...old, ...news });
-  // There is no event for what happened to the pool: it shows by what it changes.
+  // Incidents have no event of their own, so they are detected from the fields they change.
   const told = ({ payouts, settings }: Partial<Pool>) =>
     JSON.stringify([payouts?.paused_reason, settings]);
   if (told({ ...old, ...news }) !== told(old)) invalidate(queryClient, ["incidents"]);
@@ -140,7 +139,7 @@ function noteMiner(queryClient: QueryClient, news: MinerNews): void {
   minerNews.set(new Map(minerNews.get()).set(news.address, news));
   const { queryKey } = minerQuery(news.address);
   if (queryClient.getQueryData(queryKey) === undefined) {
-    // It was not known until now, and now it is.
+    // The miner was unknown until now.
     invalidate(queryClient, queryKey);
     return;
   }

@@ -1,16 +1,16 @@
-// Which node of the pool this page talks to. It begins with the one that served the page; when
-// that does not answer, the next of those it knows takes its place, and nobody has to reload.
+// Selects the node that this page uses. It starts with the one that served the page, and fails over
+// to the next known node without a reload.
 
 import { createStore } from "./store";
 
-/** Base addresses, the one in use included; an empty text is the origin of the page. */
+/** Base URLs, including the current one; an empty string is the page's origin. */
 let bases: string[] = [""];
 export const currentBase = createStore("");
 
-/** Newest log index an answer was read at, and from which node: the page never goes back. */
+/** The highest log index of any response, and its node. The page never shows older data. */
 let newest = { index: 0, base: "" };
 
-/** What the pool says where its nodes' APIs are. Those that are gone are forgotten, but not the one in use. */
+/** Replaces the known API URLs with those that the pool reports, keeping the current one. */
 export function learnBases(urls: readonly string[]): void {
   const known = urls.map(normalise).filter((url) => url !== null);
   bases = [...new Set(["", currentBase.get(), ...known])];
@@ -26,7 +26,7 @@ function normalise(url: string): string | null {
   }
 }
 
-/** Leaves a node that failed, unless somebody else has left it already. */
+/** Switches away from a failed node, unless another request already has. */
 export function leaveBase(failed: string): void {
   if (currentBase.get() !== failed) return;
   const place = bases.indexOf(failed);
@@ -57,18 +57,18 @@ export function isOriginUp(): Promise<boolean> {
   );
 }
 
-/** Notes at which index an answer was read. */
+/** Records the log index of a response. */
 export function noteIndex(index: number, base: string): void {
   if (index >= newest.index || base === newest.base)
     newest = { index: Math.max(index, newest.index), base };
 }
 
-/** What an answer must not be older than, where another node was asked before. */
+/** The minimum log index to require after switching from another node. */
 export function minIndexFor(base: string): number | null {
   return newest.index > 0 && newest.base !== base ? newest.index : null;
 }
 
-/** For tests: everything as on a fresh page. */
+/** Resets the module for tests. */
 export function forgetNodes(): void {
   bases = [""];
   newest = { index: 0, base: "" };

@@ -1,4 +1,4 @@
-// An account's contacts and notices: the questions, and the changes.
+// Queries and mutations for an account's contacts and notifications.
 
 import { infiniteQueryOptions, queryOptions } from "@tanstack/react-query";
 import { dataOf, doneOf } from "./client";

@@ -1,6 +1,5 @@
-// Proving that an address is one's own, and what its owner may then set. Whatever changes something
-// is sent once, to the node in use; an answer that does not come means that nobody knows whether it
-// was done.
+// Proof of address ownership, and the owner's settings. Mutations are sent once, to the current
+// node; without a response, their outcome is unknown.
 
 import { type QueryClient, queryOptions } from "@tanstack/react-query";
 import { poolNow } from "@/lib/clock";
@@ -20,12 +19,12 @@ type Signed = { text: string; signature: string };
 
 const OF_MINER = "/api/v1/miners/{address}";
 
-/** A text to be signed by the wallet of an address. */
+/** Requests a message for the address's wallet to sign. */
 export function askChallenge(address: string) {
   return dataOf(client.POST(`${OF_MINER}/challenge`, { params: { path: { address } } }));
 }
 
-/** Begins a session with a signed text. */
+/** Opens a session with a signed message. */
 export async function proveAddress(address: string, body: Proof): Promise<void> {
   const params = { path: { address } };
   const proved = await dataOf(client.POST(`${OF_MINER}/session`, { params, body }));
@@ -34,8 +33,8 @@ export async function proveAddress(address: string, body: Proof): Promise<void> 
 }
 
 /**
- * Asks with the session of an address, and forgets it when the node does not know it. Without one it
- * asks as the account that is logged in.
+ * Sends a request with the address's session, and drops the session if the node rejects it. Without
+ * a session, the request uses the logged-in account.
  */
 async function asOwner<T>(
   address: string,
@@ -55,7 +54,7 @@ async function asOwner<T>(
   }
 }
 
-/** Ends the session here at once, whether or not a node hears of it. */
+/** Ends the session locally at once, even if no node is reached. */
 export async function closeSession(address: string): Promise<void> {
   const over = asOwner(address, (proof) =>
     doneOf(client.DELETE(`${OF_MINER}/session`, { params: { path: { address } }, ...proof })),
@@ -64,7 +63,7 @@ export async function closeSession(address: string): Promise<void> {
   await over;
 }
 
-/** Ends every session of the address, on whatever device; this one only once the pool has said so. */
+/** Ends the address's sessions on all devices; the local one only after the pool confirms. */
 export async function closeAllSessions(address: string): Promise<void> {
   await asOwner(address, (proof) =>
     doneOf(client.DELETE(`${OF_MINER}/sessions`, { params: { path: { address } }, ...proof })),
@@ -84,7 +83,7 @@ export const settingsQuery = (address: string) =>
       }),
   });
 
-/** Forgets what an owner was told, for whoever sits at the machine next. */
+/** Clears the owner's data, so that the next user of this machine cannot see it. */
 export function forgetSettings(queryClient: QueryClient, address: string): void {
   queryClient.removeQueries({ queryKey: settingsKey(address) });
 }
@@ -132,7 +131,7 @@ export function bindReferral(address: string, code: string) {
   });
 }
 
-/** Names a worker for people; an empty label takes the name away. */
+/** Sets a worker's label; an empty label removes it. */
 export function setLabel(address: string, worker: string, label: string) {
   return asOwner(address, (proof) => {
     const params = { path: { address, worker } };
@@ -141,7 +140,7 @@ export function setLabel(address: string, worker: string, label: string) {
   });
 }
 
-/** Makes a token, which is in this answer and nowhere else. */
+/** Creates a token. Its secret appears only in this response. */
 export function makeToken(address: string, body: NewToken) {
   return asOwner(address, (proof) => {
     const params = { path: { address } };

@@ -1,4 +1,4 @@
-// What the panel asks of its listener, typed by the document that the server makes of its paths.
+// The admin panel's API client, typed by the panel's OpenAPI document.
 
 import { keepPreviousData, queryOptions, useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { useEffect, useState } from "react";
@@ -11,7 +11,7 @@ export const PANEL_KEY = ["panel"];
 const REFRESH_MS = 4_000;
 const INCOME_REFRESH_MS = 300_000;
 const TYPING_PAUSE_MS = 250;
-/** Pages of a search that are asked for unbidden while nothing is found. */
+/** The number of empty search pages that are skipped automatically. */
 const EMPTY_PAGES_MAX = 20;
 
 type Below<P> = P extends `${typeof ADMIN}${infer Rest}` ? Rest : never;
@@ -27,7 +27,7 @@ export type ReadPath = keyof Served<"get">;
 export type ChangePath = keyof Served<"post">;
 export type Read<P extends ReadPath> = AnswerOf<Served<"get">[P]>;
 export type Done<P extends ChangePath> = AnswerOf<Served<"post">[P]>;
-/** What is sent beside the reason. */
+/** A request body without the reason. */
 export type Sent<P extends ChangePath> = Served<"post">[P] extends { requestBody: Json<infer T> }
   ? Omit<T, "reason">
   : never;
@@ -36,7 +36,7 @@ type Query = Record<string, string | number | null | undefined>;
 
 type ReadOptions = { of?: string; query?: Query; isOnce?: boolean; coinName?: string };
 
-/** Reads a path, with `of` in place of its part in braces, and keeps it fresh. */
+/** A polling query for a path, with `of` as its path parameter. */
 export function readQuery<P extends ReadPath>(
   path: P,
   { of = "", query, isOnce = false, coinName }: ReadOptions = {},
@@ -55,7 +55,7 @@ export function useRead<P extends ReadPath>(path: P, options?: ReadOptions) {
   return useQuery(readQuery(path, options));
 }
 
-/** Reads a list page by page. A search looks at a bounded number of rows, so a page may be empty. */
+/** A paginated query. A search scans a bounded number of rows, so a page may be empty. */
 export function useList<P extends ReadPath, Row>(
   path: P,
   query: Query,
@@ -83,12 +83,12 @@ export function useList<P extends ReadPath, Row>(
   return { ...list, first: pages?.[0], data: isLooking ? undefined : rows };
 }
 
-/** What incentives would have cost. The node reads some thousand miners for each request. */
+/** What the incentives would have cost. The node reads a few thousand miners per request. */
 export function useForecast(settings: Schemas["AdminSettings"]) {
   const path = "/settings/forecast";
   const [minersRead, setMinersRead] = useState(0);
   const query = useQuery({
-    // Not among the panel's: every change would wait until it is computed again.
+    // Outside PANEL_KEY, or every change would wait until it is recomputed.
     queryKey: [path, settings],
     gcTime: 0,
     staleTime: Number.POSITIVE_INFINITY,
@@ -177,7 +177,7 @@ function resourceOf(path: string, of: string, coinName = coin.name): string {
   return ADMIN + prefix + path.replace(/\{.*\}/, () => encodeURIComponent(of));
 }
 
-/** Every `next_x` of a page is what to give as `x`. */
+/** Each `next_x` field of a page is the value of the parameter `x` for the next page. */
 function cursorOf(page: object): Query | null {
   const next = Object.entries(page).filter(
     ([name, value]) => name.startsWith("next_") && value !== null,

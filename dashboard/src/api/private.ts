@@ -1,6 +1,6 @@
-// Requests of somebody who is logged in. They go to the page's own origin alone, because the cookie
-// is of that name: when a node dies, the name leads to another one. A change is sent once, and a
-// second time only after it was refused for want of a fresh proof.
+// Authenticated requests. They go only to the page's origin, because the cookie belongs to that
+// host name, which resolves to another node when one dies. A mutation is sent once, and repeated
+// only after a rejection that requires step-up authentication.
 
 import type { QueryClient } from "@tanstack/react-query";
 import createClient from "openapi-fetch";
@@ -11,18 +11,18 @@ import { ApiError, problemOf } from "./client";
 import type { paths } from "./schema";
 import { createStore, useStore } from "./store";
 
-/** Longer than a node takes for a change at most. */
+/** Longer than a node's own timeout for a mutation. */
 const ANSWER_TIMEOUT_MS = 35_000;
 const STEP_UP_REQUIRED = "step_up_required";
 const LOGIN_REQUIRED = "login_required";
 const PRIVATE_KEYS = new Set<unknown>(["account", "panel", "ownership"]);
 
-/** Requests that wait until their sender has proved once more who they are. */
+/** Requests that are waiting for step-up authentication. */
 export type StepUpRequest = { answer: Promise<boolean>; settle: (isProved: boolean) => void };
 
 const stepUp = createStore<StepUpRequest | null>(null);
 const lostSessions = createStore(0);
-/** The secret of the read-only link that is being looked through. */
+/** The secret of the open read-only link. */
 export const readOnlyLink = createStore<string | null>(null);
 
 export const privateClient = createClient<paths>({
@@ -64,19 +64,19 @@ export function useIsReadOnly(): boolean {
   return useStore(readOnlyLink) !== null;
 }
 
-/** What waits for a fresh proof. Leaving the page that asks for it is a no. */
+/** The pending step-up request. Leaving the page declines it. */
 export function useStepUp(): StepUpRequest | null {
   useEffect(() => () => stepUp.get()?.settle(false), []);
   return useStore(stepUp);
 }
 
-/** Hears when any request finds that the session is over. */
+/** Calls `onLost` when any request finds that the session has ended. */
 export function useSessionLost(onLost: () => void): void {
   const hear = useEffectEvent(onLost);
   useEffect(() => lostSessions.subscribe(() => hear()), []);
 }
 
-/** Forgets what somebody was told, for whoever sits at the machine next. */
+/** Clears private data, so that the next user of this machine cannot see it. */
 export function forgetPrivate(queryClient: QueryClient): void {
   queryClient.removeQueries({ predicate: ({ queryKey }) => PRIVATE_KEYS.has(queryKey[0]) });
 }
@@ -106,12 +106,12 @@ async function send(request: Request): Promise<{ response: Response; code: strin
   return { response, code };
 }
 
-/** A proxy's error is no JSON. */
+/** A proxy's error response is not JSON. */
 async function problemIn(response: Response): Promise<ApiError> {
   return problemOf(response.status, await response.json().catch(() => undefined));
 }
 
-/** One question serves all requests that wait. */
+/** All waiting requests share one prompt. */
 function proveAgain(): Promise<boolean> {
   const waiting = stepUp.get();
   if (waiting !== null) return waiting.answer;

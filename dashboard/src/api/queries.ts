@@ -1,5 +1,5 @@
-// Every question to the API, once: its key, and what asks it. Lists that go back in time are
-// infinite queries, whose next page is what the answer's cursor says.
+// The key and fetcher of every public API query. Histories are infinite queries that follow the
+// response's cursor.
 
 import { infiniteQueryOptions, keepPreviousData, queryOptions } from "@tanstack/react-query";
 import { client, dataOf } from "./client";
@@ -70,7 +70,7 @@ export const minerSeriesQuery = (
 
 const before = (cursor: number | null) => (cursor === null ? {} : { before: cursor });
 
-/** A list that goes back in time and is asked with nothing but its cursor. */
+/** A history whose only parameter is its cursor. */
 export function pagesBack<Page extends { next_before?: number | null }>(
   queryKey: string[],
   ask: (query: { limit: number; before?: number }, signal: AbortSignal) => Promise<Page>,
@@ -132,7 +132,7 @@ export const minerQuery = (address: string) =>
       dataOf(client.GET(`${V1}/miners/{address}`, { params: { path: { address } }, signal })),
   });
 
-/** The ledger bounds the workers of a miner; a hundred of them at a time are plenty for a page. */
+/** The ledger bounds a miner's workers; 100 per request are enough for a page. */
 export const workersQuery = (address: string) =>
   infiniteQueryOptions({
     queryKey: ["miner", address, "workers"],
@@ -151,7 +151,7 @@ export const minerPayoutsQuery = (address: string) =>
     return dataOf(client.GET(`${V1}/miners/{address}/payouts`, { params, signal }));
   });
 
-/** Changes when the operator changes it, so it is asked for rarely. */
+/** Only the operator changes it, so it is rarely refetched. */
 export const connectQuery = queryOptions({
   queryKey: ["connect"],
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/connect`, { signal })),

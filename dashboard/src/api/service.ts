@@ -1,4 +1,4 @@
-// Whether this pool has accounts: all that public pages know of them.
+// Whether this pool has accounts, which is all that the public pages need to know.
 
 import { queryOptions, useQuery } from "@tanstack/react-query";
 import { client, dataOf, fetchFromOrigin } from "./client";

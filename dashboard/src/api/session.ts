@@ -1,20 +1,19 @@
-// Sessions of those who have proved that an address is theirs: in this tab only, one per address.
-// A session is forgotten when it ends, when a node does not know it any more, and when its owner
-// ends it.
+// Owner sessions: one per address, in this tab only. A session is dropped when it expires, when a
+// node rejects it, or when its owner ends it.
 
 import { remember, remembered, forget as unremember } from "@/lib/storage";
 import { createStore, useStore } from "./store";
 
 export type Session = {
-  /** What goes into the header, and nowhere else. */
+  /** Sent only in the request header. */
   secret: string;
-  /** When it ends by the clock of this browser, which may be minutes off the pool's. */
+  /** Expiry by this browser's clock, which may differ from the pool's by minutes. */
   ends_at_ms: number;
 };
 
-/** Why there is no session any more. */
+/** Why the session ended. */
 export type Ending = "expired" | "refused" | "ended" | "all_ended";
-/** A session, why it is over, or null where there was none. */
+/** An open session, the reason it ended, or null if there was none. */
 export type SessionState = Session | Ending | null;
 
 const sessions = createStore<ReadonlyMap<string, SessionState>>(new Map());
@@ -29,7 +28,6 @@ function change(address: string, state: SessionState): void {
   sessions.set(new Map(sessions.get()).set(address, state));
 }
 
-/** What is known of the session of an address. */
 export function stateOf(
   address: string,
   known: ReadonlyMap<string, SessionState> = sessions.get(),
@@ -54,13 +52,12 @@ export function beginSession(address: string, session: Session): void {
   change(address, session);
 }
 
-/** Forgets a session. */
 export function endSession(address: string, why: Ending): void {
   unremember(keyOf(address), "tab");
   change(address, why);
 }
 
-/** For tests: as in a fresh tab. */
+/** Resets the module for tests. */
 export function forgetSessions(): void {
   for (const address of sessions.get().keys()) unremember(keyOf(address), "tab");
   sessions.set(new Map());

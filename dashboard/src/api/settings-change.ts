@@ -1,4 +1,4 @@
-// A change of what an owner sets: sent once, and read again when nobody knows what came of it.
+// A change of an owner's settings. It is sent once, and re-read if the outcome is unknown.
 
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { settings as words } from "@/lib/messages";
@@ -11,9 +11,9 @@ export type Change<V> = {
   state: ChangeState;
   /** Why it was rejected. */
   error: string | undefined;
-  /** What is known of the settings after a change nobody knows the fate of. */
+  /** Describes the settings after a change with an unknown outcome. */
   note: string;
-  /** What is being set at the moment. */
+  /** The value that is being saved. */
   wanted: V | undefined;
   send: (value: V) => void;
   forget: () => void;
@@ -24,8 +24,8 @@ function isSettings(answer: unknown): answer is MinerSettings {
 }
 
 /**
- * One kind of change. `onOver` hears when what was typed is of no use any more: it holds now, or
- * nobody knows, and then what is shown has to be what was read.
+ * A mutation of one setting. `onOver` is called when the input should be discarded: the change was
+ * applied, or its outcome is unknown and the page must show the re-read value.
  */
 export function useChange<V, R>(
   address: string,
@@ -42,7 +42,7 @@ export function useChange<V, R>(
       const isWhole = isSettings(answer);
       if (isWhole) queryClient.setQueryData(queryKey, answer);
       onOver(answer);
-      // Names, thresholds and finders are on other parts of the page as well.
+      // Labels, thresholds and finders also appear elsewhere on the page.
       void refresh(["miner", address], ["blocks"], ["block"]);
       return isWhole ? undefined : refresh(queryKey);
     },

@@ -1,4 +1,4 @@
-// A value that components follow, for the few things that are not answers of the API.
+// An observable value, for the little state that does not come from the API.
 
 import { useSyncExternalStore } from "react";
 

@@ -3,7 +3,7 @@ import type { EventStream } from "./events";
 
 export const StreamContext = createContext<EventStream | null>(null);
 
-/** Wants the events of a topic while a component is on the page. */
+/** Subscribes to a topic while the component is mounted. */
 export function useTopic(topic: string | null): void {
   const stream = use(StreamContext);
   useEffect(() => (stream && topic !== null ? stream.want(topic) : undefined), [stream, topic]);

@@ -1,5 +1,4 @@
-// Names for what the API's answers consist of. They follow from the questions, so none of them can
-// differ from the OpenAPI document.
+// Types of API responses. They derive from the queries, so they match the OpenAPI document.
 
 import type {
   blocksQuery,

@@ -4,7 +4,7 @@ import { formatShortAmount } from "@/lib/amount";
 import { connection } from "@/lib/messages";
 import { formatCount } from "@/lib/number";
 
-/** Says found blocks and confirmed payouts to those who listen to the page, and nothing else. */
+/** Announces found blocks and confirmed payouts to screen readers. */
 export function Announcer() {
   const news = useStore(announcement);
   let words = "";

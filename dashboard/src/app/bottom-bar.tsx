@@ -15,7 +15,7 @@ const ACTIVE = { className: "!text-accent font-medium" };
 const RANKS: Record<string, number> = { "/account": -1, "/": 1, "/blocks": 1 };
 const rankOf = (path: string) => RANKS[path] ?? 0;
 
-/** What a thumb reaches on small screens. */
+/** The navigation on small screens. */
 export function BottomBar() {
   const [address] = useRecentAddresses();
   const pages = usePages().toSorted((a, b) => rankOf(a.to) - rankOf(b.to));

@@ -5,7 +5,7 @@ import { Button } from "@/ui/button";
 import { Empty } from "@/ui/panel";
 import { OtherNodes } from "./other-nodes";
 
-/** A fault of this page or of the node that served it, which must not look like one of the pool. */
+/** A failure of this page or of the node that served it, which must not look like a pool outage. */
 export function Crashed({ error }: { error: unknown }) {
   const origin = useQuery({ queryKey: ["origin"], queryFn: isOriginUp, gcTime: 0 });
   const reload = async () => {

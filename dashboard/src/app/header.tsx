@@ -35,7 +35,7 @@ export function Header() {
   const { name, logo_path } = useBranding();
   const coins = useCoins();
   const { prefix } = useLinks();
-  // Another page closes the popovers.
+  // Navigating closes the popovers.
   const path = useLocation({ select: ({ pathname }) => pathname });
   return (
     <header className="sticky top-0 z-40 border-b border-line bg-surface">
@@ -50,7 +50,7 @@ export function Header() {
           </span>
         </Link>
         <PageLinks />
-        {/* It arrives late, so it stands where it moves nothing. */}
+        {/* It loads late, so it is placed where it shifts nothing. */}
         {coins.length > 1 && <FailoverCoinSwitch coins={coins} />}
         <Popover
           key={`search ${path}`}
@@ -117,7 +117,7 @@ function Preferences() {
   );
 }
 
-/** Its room is kept until the pool says whether it has accounts, because most pools do. */
+/** Its space is reserved until it is known whether the pool has accounts, because most pools do. */
 function AccountButton() {
   const { data: service, isPending } = useQuery(serviceQuery);
   const size = "ml-1 h-9 w-9 shrink-0 sm:w-[6.6rem]";

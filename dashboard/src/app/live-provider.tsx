@@ -5,7 +5,7 @@ import { startLive } from "@/api/live";
 import { StreamContext } from "@/api/stream-context";
 import { isOfPanel } from "./pages";
 
-/** Keeps the one stream of changes of this tab open while the page is. */
+/** Keeps the tab's event stream open while mounted. */
 export function LiveProvider({ children }: { children: ReactNode }) {
   const queryClient = useQueryClient();
   const [stream, setStream] = useState<EventStream | null>(null);

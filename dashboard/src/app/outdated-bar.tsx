@@ -10,7 +10,9 @@ import { OtherNodes } from "./other-nodes";
 const AFTER_MS = [60_000, 120_000] as const;
 const INPUT = ["pointerdown", "keydown", "scroll"] as const;
 
-/** Offers a reload when the pool runs another version, and does it where nobody is at work. */
+/**
+ * Offers a reload when the pool runs another version, and reloads by itself if the page is idle.
+ */
 export function OutdatedBar() {
   const { isOutdated } = useStore(connectionStore);
   const [isDown, setDown] = useState(false);
@@ -22,7 +24,7 @@ export function OutdatedBar() {
   useEffect(() => {
     if (!isOutdated) return;
     const [low, high] = AFTER_MS;
-    // At random, so that all pages of a pool do not come at once.
+    // Jitter, so that not all open pages reload at once.
     const after_ms = low + Math.random() * (high - low);
     let timer = setTimeout(reload, after_ms);
     const postpone = () => {

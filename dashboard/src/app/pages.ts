@@ -14,7 +14,7 @@ import { useHasAccounts } from "@/api/service";
 import { splitPath } from "@/lib/coin";
 import { navigation } from "@/lib/messages";
 
-/** Every page of the navigation, in its order. */
+/** The pages of the navigation, in order. */
 const PAGES = [
   { to: "/", words: navigation.home, icon: Home, inHeader: false },
   { to: "/start", words: navigation.start, icon: Pickaxe, inHeader: true },
@@ -38,7 +38,7 @@ export function usePages() {
   return PAGES.filter(({ to }) => hasAccounts || to !== "/account");
 }
 
-/** The panel's listener has neither the public API nor its stream of changes. */
+/** The panel's listener serves neither the public API nor the event stream. */
 export function isOfPanel(path: string): boolean {
   return /^\/panel(\/|$)/.test(splitPath(path).rest);
 }

@@ -5,19 +5,19 @@ const STALE_MS = 5_000;
 const KEPT_MS = 30 * 60_000;
 const RETRIES_MAX = 2;
 
-/** What was said once stays on the page until something newer comes, however long that takes. */
+/** Cached data stays on the page until newer data arrives, however long that takes. */
 export function makeQueryClient(): QueryClient {
   return new QueryClient({
     defaultOptions: {
       queries: {
         staleTime: STALE_MS,
         gcTime: KEPT_MS,
-        // An answer that says no says it again; silence may be over in a moment.
+        // A rejection would only repeat, but an outage may be brief.
         retry: (failures, error) =>
           failures < RETRIES_MAX &&
           !(error instanceof ApiError && error.status >= 400 && error.status < 500),
         retryDelay: (attempt) => 400 * 2 ** attempt + Math.random() * 300,
-        // Nodes on the same machine or network answer without any connection to the internet.
+        // Nodes on the same machine or network are reachable without internet access.
         networkMode: "always",
       },
       mutations: { networkMode: "always" },

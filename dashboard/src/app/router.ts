@@ -10,7 +10,7 @@ export function makeRouter(queryClient: QueryClient, basepath: string) {
     basepath: basepath || "/",
     context: { queryClient },
     defaultPreload: "intent",
-    // The cache of answers decides what is fresh, not the router.
+    // The query cache decides what is fresh, not the router.
     defaultPreloadStaleTime: 0,
     defaultNotFoundComponent: NotFound,
     defaultErrorComponent: Crashed,

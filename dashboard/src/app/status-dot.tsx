@@ -9,7 +9,7 @@ import { cx } from "@/ui/cx";
 import { Popover } from "@/ui/popover";
 import { useNow } from "@/ui/when";
 
-/** Data older than this is not current any more. */
+/** Data older than this is stale. */
 const OLD_MS = 90_000;
 
 /** The page's connection and the pool's health in one dot. It shows words only for a problem. */

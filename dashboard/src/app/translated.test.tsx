@@ -8,7 +8,7 @@ beforeEach(() => {
 });
 afterEach(() => end());
 
-/** The ways in which translators put their words in the place of a text. */
+/** The ways in which translators replace a text node. */
 const WAYS = {
   "at once": (text: Text, font: Element) => text.replaceWith(font),
   "element first": (text: Text, font: Element) => {
@@ -55,27 +55,30 @@ function Page({ count, isLate, names }: { count: number; isLate: boolean; names:
 
 const shown = (page: Element) => page.textContent?.toLowerCase();
 
-test.each(Object.entries(WAYS))("a page lives on when its texts were replaced %s", (_, way) => {
-  const { container, rerender, unmount } = render(
-    <Page count={1} isLate={false} names={["a", "b"]} />,
-  );
-  const show = (count: number, isLate: boolean, names: string[]) =>
-    act(() => rerender(<Page count={count} isLate={isLate} names={names} />));
-  translate(container, way);
-  show(2, true, ["b", "c", "a"]);
-  expect(shown(container)).toBe("late: found 2 blocksb c a in vain");
-  translate(container, way);
-  show(3, false, ["a"]);
-  expect(shown(container)).toBe("found 3 blocksa well in all");
-  translate(container, way);
-  show(4, false, []);
-  expect(shown(container)).toBe("found 4 blockswell in all");
-  translate(container, way);
-  unmount();
-  expect(shown(document.body)).toBe("");
-});
+test.each(Object.entries(WAYS))(
+  "a page keeps updating after its texts were replaced %s",
+  (_, way) => {
+    const { container, rerender, unmount } = render(
+      <Page count={1} isLate={false} names={["a", "b"]} />,
+    );
+    const show = (count: number, isLate: boolean, names: string[]) =>
+      act(() => rerender(<Page count={count} isLate={isLate} names={names} />));
+    translate(container, way);
+    show(2, true, ["b", "c", "a"]);
+    expect(shown(container)).toBe("late: found 2 blocksb c a in vain");
+    translate(container, way);
+    show(3, false, ["a"]);
+    expect(shown(container)).toBe("found 3 blocksa well in all");
+    translate(container, way);
+    show(4, false, []);
+    expect(shown(container)).toBe("found 4 blockswell in all");
+    translate(container, way);
+    unmount();
+    expect(shown(document.body)).toBe("");
+  },
+);
 
-test("what is inserted before undefined comes last, as the DOM has it", () => {
+test("inserting before undefined appends, as in the DOM", () => {
   const parent = document.createElement("div");
   parent.append("first ");
   Reflect.apply(parent.insertBefore, parent, [new Text("last"), undefined]);

@@ -1,19 +1,18 @@
-// Keeps pages alive that a browser translates.
+// Keeps pages working when the browser translates them.
 //
-// A translator takes texts out of the page and puts elements with other words into their place. React
-// goes on to change, move and remove the texts it has made, which then are not where it left them: the
-// page would break at its next change, or show old numbers for ever. So whoever wants to do something
-// with a text that was replaced is led to what stands in its place, and a text that gets new words comes
-// back, to be translated again.
+// A translator replaces text nodes with its own elements. React still updates, moves and removes
+// the original nodes, so the page would crash at its next update or show stale numbers. This module
+// redirects DOM operations on a replaced node to its replacement, and restores a node whose text
+// changes so that it is translated again.
 
-/** What stands in the place of a node that was taken out. */
+/** Maps a removed node to its replacement. */
 const standIns = new WeakMap<Node, Node>();
-/** Nodes that stand for another one already. */
+/** Nodes that already replace another one. */
 const taken = new WeakSet<Node>();
 /** Far more than any translator nests. */
 const STEPS_MAX = 16;
 
-/** Notes whatever takes the place of texts in `root` from now on; what it gives ends that. */
+/** Tracks replaced text nodes under `root`, and returns a function that stops tracking. */
 export function surviveTranslation(root: Node): () => void {
   const observer = new MutationObserver(note);
   observer.observe(root, { childList: true, subtree: true });
@@ -32,7 +31,7 @@ export function surviveTranslation(root: Node): () => void {
     node: T,
     before: Node | null,
   ) {
-    // The DOM takes undefined for null, and the plotting library relies on that.
+    // The DOM treats undefined as null, and the plotting library relies on that.
     if (!before || before.parentNode === this) {
       return insertBefore.call(this, node, before) as T;
     }
@@ -60,7 +59,7 @@ export function surviveTranslation(root: Node): () => void {
   };
 }
 
-/** The child of `parent` that stands for a node: what replaced it, or what it was wrapped into. */
+/** The child of `parent` that replaces or wraps `node`. */
 function placeOf(node: Node, parent: Node): Node | null {
   let found: Node | null | undefined = node;
   for (let step = 0; found && step < STEPS_MAX; step += 1) {
@@ -70,7 +69,9 @@ function placeOf(node: Node, parent: Node): Node | null {
   return null;
 }
 
-/** Who replaces a text either does so at once, or puts the new element beside it and removes it then. */
+/**
+ * A translator either replaces a text in one step, or inserts the new element and then removes it.
+ */
 function note(records: MutationRecord[]): void {
   for (const { addedNodes, removedNodes, previousSibling, nextSibling } of records) {
     const [removed] = removedNodes;
@@ -83,7 +84,7 @@ function note(records: MutationRecord[]): void {
   }
 }
 
-/** Translators use an element that no page of today has. */
+/** Translators use an obsolete element that the site never renders. */
 function isForeign(node: Node | null): node is Node {
   return node?.nodeName === "FONT";
 }

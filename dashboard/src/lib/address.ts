@@ -12,7 +12,7 @@ export function checkAddress(typed: string, prefix?: string): AddressCheck {
   return text === "" ? { ok: false, problem: addresses.empty } : adapter.checkAddress(text, prefix);
 }
 
-/** An address short enough for a line, with both ends that people compare. */
+/** Shortens an address to its two ends, which are what people compare. */
 export function shortAddress(address: string): string {
   const { leadingChars } = adapter;
   if (address.length <= leadingChars + TRAILING_CHARS + 2) return address;

@@ -22,7 +22,7 @@ test("a short amount is cut towards zero", () => {
   expect(short("-199999999")).toBe("−1.999");
 });
 
-test("something never looks like nothing", () => {
+test("a non-zero amount is never shown as zero", () => {
   expect(short("1")).toBe("0.00000001");
   expect(short("0")).toBe("0.00");
 });
@@ -31,13 +31,13 @@ test("the decimal separator is that of the reader", () => {
   expect(formatShortAmount("123456789012", { locale: "de" })).toBe("1.234,56");
 });
 
-test("what is no number is not shown as zero", () => {
+test("an invalid amount is not shown as zero", () => {
   expect(formatAmount(null)).toBe("–");
   expect(parseAtomic("1e5")).toBeNull();
   expect(parseAtomic("")).toBeNull();
 });
 
-test("typed amounts are read as people write them, or both readings are named", () => {
+test("typed amounts are parsed, and ambiguous ones return both readings", () => {
   expect(parseAmount("1.5")).toBe(150_000_000n);
   expect(parseAmount("0,00000001")).toBe(1n);
   expect(parseAmount(" 1 000 XEL ")).toBe(100_000_000_000n);
@@ -47,7 +47,7 @@ test("typed amounts are read as people write them, or both readings are named", 
   }
 });
 
-test("a typed amount survives the way back", () => {
+test("a typed amount round-trips", () => {
   for (const atomic of [0n, 1n, 100_000_000n, 123_400_000n, 123_456_750_000_000n]) {
     expect(parseAmount(plainAmount(atomic)), plainAmount(atomic)).toBe(atomic);
   }

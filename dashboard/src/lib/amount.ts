@@ -1,5 +1,5 @@
-// Amounts travel as decimal text of atomic units, of which one coin has 10^decimals. They stay
-// whole numbers up to the moment they are shown, so nothing is ever rounded on the way.
+// Amounts are decimal strings of atomic units, 10^decimals to a coin. They stay integers until they
+// are displayed, so nothing is rounded.
 
 import { type Coin, coin } from "./coin";
 import { LOCALE } from "./locale";
@@ -11,7 +11,7 @@ export function atomicPerCoin(decimals = coin.decimals): bigint {
   return 10n ** BigInt(decimals);
 }
 
-/** What was typed, without the coin's symbol at its end. */
+/** Strips a trailing coin symbol from the input. */
 export function withoutSymbol(typed: string): string {
   const text = typed.trimEnd();
   const start = text.length - coin.symbol.length;
@@ -20,7 +20,7 @@ export function withoutSymbol(typed: string): string {
     : text;
 }
 
-/** Atomic units from the API's decimal text; what is no number counts as nothing known. */
+/** Parses the API's atomic units; null if the value is not a number. */
 export function parseAtomic(text: string | number | null | undefined): bigint | null {
   if (text === null || text === undefined) return null;
   const plain = String(text);
@@ -64,8 +64,8 @@ export function formatShortAmount(
 }
 
 /**
- * Atomic units from what a person typed in coins; null when it is no amount. Both readings of what could
- * be two, as they can be typed so that it is one.
+ * Parses an amount in coins into atomic units; null if it is invalid. An ambiguous input returns
+ * both readings, each in an unambiguous form.
  */
 export function parseAmount(typed: string): bigint | readonly [string, string] | null {
   const number = typedNumber(withoutSymbol(typed));
@@ -79,8 +79,8 @@ export function parseAmount(typed: string): bigint | readonly [string, string] |
 }
 
 /**
- * The decimal text of an amount that can be read in one way only: no grouping, a point, all digits, and
- * never three of them behind it, which could be a group.
+ * Formats an amount unambiguously: no grouping, a decimal point, all digits, and never exactly
+ * three decimals, which could be read as a group.
  */
 export function plainAmount(atomic: bigint): string {
   const whole = atomic / atomicPerCoin();

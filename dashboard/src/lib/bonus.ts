@@ -1,4 +1,4 @@
-// The rules of a bonus in words; conditions that ask for nothing are left out.
+// Describes the bonus rules, omitting conditions that are zero.
 
 import { formatAmount } from "./amount";
 import { bonus as words } from "./messages/incentives";

@@ -1,12 +1,12 @@
-// The pool's clock as this browser knows it. Clocks of visitors are wrong by minutes, and "found
-// 3 minutes from now" helps nobody, so ages are counted by the clock of the node that answered.
+// The pool's clock. Visitors' clocks can be off by minutes, which would show "found 3 minutes from
+// now", so ages use the clock of the responding node.
 
 let offset_ms = 0;
 
-/** Notes what a node's clock said when an answer came; the way back costs far below a second. */
+/** Records a node's clock from a response; the latency is far below a second. */
 export function setPoolTime(pool_ms: number): void {
   const offset = pool_ms - Date.now();
-  // Small differences are the network's, and following them would make numbers jump.
+  // Small differences are network jitter, and following them would make numbers jump.
   if (Math.abs(offset - offset_ms) > 1_500) offset_ms = offset;
 }
 
@@ -14,7 +14,7 @@ export function poolNow(): number {
   return Date.now() + offset_ms;
 }
 
-/** For tests: the browser's own clock, as on a fresh page. */
+/** Resets the module for tests. */
 export function forgetPoolTime(): void {
   offset_ms = 0;
 }

@@ -1,7 +1,7 @@
-/** Some browsers read the address only after they have asked where the file is to go. */
+/** Some browsers read the URL only after prompting for the file's location. */
 const KEPT_MS = 60_000;
 
-/** Has the browser save a text as a file. */
+/** Saves a text as a file. */
 export function download(name: string, type: string, text: string): void {
   const link = document.createElement("a");
   link.href = URL.createObjectURL(new Blob([text], { type }));

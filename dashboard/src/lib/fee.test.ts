@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { feeOfPayee, feePart } from "./fee";
 
-test("the newest payout whose fee is known is what a payee may expect", () => {
+test("the estimate uses the newest payout with a known fee", () => {
   const payouts = [
     { fee_atomic: null, payees: 9 },
     { fee_atomic: "3000", payees: 3 },
@@ -12,7 +12,7 @@ test("the newest payout whose fee is known is what a payee may expect", () => {
   expect(feeOfPayee([{ fee_atomic: "3000", payees: 0 }])).toBeNull();
 });
 
-test("its part never exceeds the payout, and nothing is said of nothing", () => {
+test("the fee fraction never exceeds the payout, and is absent without data", () => {
   expect(feePart(1000, 100_000n)).toBe(0.01);
   expect(feePart(1000, 10n)).toBe(1);
   expect(feePart(1000, 0n)).toBeNull();

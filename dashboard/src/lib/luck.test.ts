@@ -13,7 +13,7 @@ test("the band of ten rounds is that of the gamma distribution", () => {
   expect(effortBand(10)?.high).toBeCloseTo(1.57052, 4);
 });
 
-test("the band narrows with the root of the rounds, and both ways of reckoning meet", () => {
+test("the band narrows with the square root of the rounds, and both methods agree", () => {
   const [exact, approximate] = [effortBand(400), effortBand(401)];
   expect(exact?.low).toBeCloseTo(approximate?.low ?? 0, 3);
   expect(exact?.high).toBeCloseTo(approximate?.high ?? 0, 3);

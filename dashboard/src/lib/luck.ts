@@ -1,12 +1,12 @@
-// How lucky is lucky. The work of a round over the network's difficulty is exponential with mean
-// 1, so the mean of n rounds is a gamma distribution; its 5 % and 95 % quantiles are the band in
-// which nine of ten honest pools are. Nothing is ever rescaled to look better.
+// The expected range of luck. A round's work divided by the network difficulty is exponential with
+// mean 1, so the mean of n rounds is gamma-distributed. Nine of ten honest pools fall between its 5
+// % and 95 % quantiles. Values are never rescaled.
 
 export type Band = { low: number; high: number };
 
 const EXACT_ROUNDS_MAX = 400;
 
-/** The band of the mean effort of `rounds` rounds that holds with 90 %. */
+/** The 90 % interval of the mean effort over `rounds` rounds. */
 export function effortBand(rounds: number): Band | null {
   if (rounds < 1) return null;
   return { low: meanQuantile(rounds, 0.05), high: meanQuantile(rounds, 0.95) };
@@ -41,13 +41,13 @@ function poissonProbability(mean: number, count: number): number {
   return Math.min(1, sum);
 }
 
-/** Good to a thousandth for the many rounds it is used for. */
+/** Accurate to 0.001 for the large round counts that it is used for. */
 function wilsonHilferty(rounds: number, probability: number): number {
   const step = 1 / (9 * rounds);
   return (1 - step + normalQuantile(probability) * Math.sqrt(step)) ** 3;
 }
 
-/** Of the two probabilities that are used. */
+/** Supports only the two probabilities in use. */
 function normalQuantile(probability: number): number {
   return probability < 0.5 ? -1.6448536 : 1.6448536;
 }

@@ -21,7 +21,7 @@ test("numbers follow the reader's locale", () => {
   expect(scale(1234, "H/s", "de").value).toBe("1,23");
 });
 
-test("small ratios keep a digit that says something", () => {
+test("small ratios keep a significant digit", () => {
   expect(formatPercent("0.413000", { locale: "en" })).toBe("41%");
   expect(formatPercent(2.5, { locale: "en" })).toBe("250%");
   expect(formatPercent(0.05, { locale: "en" })).toBe("5.0%");

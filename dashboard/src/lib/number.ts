@@ -1,4 +1,4 @@
-// Rates, difficulties, ratios and counts for people.
+// Formatting of rates, difficulties, ratios and counts.
 
 import { LOCALE } from "./locale";
 
@@ -17,7 +17,7 @@ export function toNumber(value: string | number | null | undefined): number | nu
 export function scale(value: number, unit: string, locale = LOCALE): Scaled {
   let index = 0;
   let scaled = value;
-  // 999.5 would be shown as 1,000, which is a step further.
+  // 999.5 would round to 1,000, which needs the next prefix.
   while (Math.abs(scaled) >= 999.5 && index < SCALES.length - 1) {
     scaled /= 1000;
     index += 1;
@@ -58,7 +58,7 @@ export function formatCount(value: string | number | null | undefined, locale = 
   return number === null ? "–" : new Intl.NumberFormat(locale).format(number);
 }
 
-/** Every digit of a whole number that may be beyond a float. */
+/** Formats every digit of an integer that may exceed float precision. */
 export function formatExactly(text: string, locale = LOCALE): string {
   return new Intl.NumberFormat(locale).format(BigInt(text));
 }

@@ -1,4 +1,4 @@
-// The browser's side of WebAuthn. What is binary travels as base64url.
+// The browser's side of WebAuthn. Binary values are encoded as base64url.
 
 import { login as words } from "./messages/login";
 
@@ -19,12 +19,12 @@ type Making = Asking & {
   exclude: string[];
 };
 
-/** A passkey belongs to a host's name, so an IP address has none. */
+/** A passkey is bound to a host name, so it cannot be used on an IP address. */
 export function canUsePasskeys(): boolean {
   return "PublicKeyCredential" in globalThis && !/^([\d.]+|\[.*\])$/.test(location.hostname);
 }
 
-/** Has one of this site's passkeys sign a challenge. */
+/** Signs a challenge with one of this site's passkeys. */
 export async function provePasskey({ challenge, rp_id }: Asking): Promise<PasskeyProof> {
   const credential = await given(
     navigator.credentials.get({
@@ -42,7 +42,7 @@ export async function provePasskey({ challenge, rp_id }: Asking): Promise<Passke
   };
 }
 
-/** Makes a passkey that knows its account and checks its user, so that it is enough by itself. */
+/** Creates a discoverable passkey with user verification, which suffices for a login. */
 export async function makePasskey(options: Making) {
   const name = options.user_name;
   const credential = await given(

@@ -1,6 +1,5 @@
-// Mining programs, and how each is told where to mine. The forms follow the programs' own help
-// texts; addresses and names are checked before they get here, so nothing needs quoting but what a
-// shell would take for something else.
+// Mining programs and their command lines, which follow each program's help text. Addresses and
+// names are validated earlier, so only shell metacharacters need quoting.
 
 export type Endpoint = {
   protocol: string;
@@ -11,7 +10,7 @@ export type Endpoint = {
   default_scheme?: string | null;
 };
 
-/** A way in as the API says it. */
+/** A listener as the API reports it. */
 export type OfferedEndpoint = {
   protocol: Endpoint["protocol"];
   host: string | null;
@@ -20,8 +19,8 @@ export type OfferedEndpoint = {
 };
 
 /**
- * The ways into a node: a port that takes plain and TLS connections is two. A node that does not know
- * its own name is reached by that of its API, or by that of this page.
+ * A node's endpoints; a port that accepts both plain and TLS connections yields two. A node without
+ * a configured host name uses that of its API, or else that of this page.
  */
 export function endpointsOf<E extends OfferedEndpoint>(
   node: { api_url: string | null; endpoints: readonly E[] },
@@ -40,9 +39,9 @@ export type Device = "cpu" | "gpu";
 export type Login = {
   address: string;
   worker: string;
-  /** A fixed difficulty; null lets the pool find it. */
+  /** A fixed difficulty; null lets the pool adjust it. */
   difficulty: number | null;
-  /** null takes the pool's default. */
+  /** null selects the pool's default. */
   scheme: string | null;
   /** A referral code, which applies at a new address's first share. */
   referral?: string | null;
@@ -53,10 +52,8 @@ export type Login = {
 export type Program = {
   id: string;
   name: string;
-  /** What it mines with. */
   device: Device | "both";
   protocol: Endpoint["protocol"];
-  /** Whether it can speak TLS. */
   hasTls: boolean;
   url: string | null;
   command: (endpoint: Endpoint, login: Login, backups: readonly Endpoint[]) => string;
@@ -90,7 +87,7 @@ export function isWorkerName(name: string): boolean {
   return WORKER.test(name);
 }
 
-/** The password of a miner: its options, or a letter that stands for none. */
+/** A miner's password: its options, or a placeholder letter if there are none. */
 export function passwordOf({ difficulty, scheme, referral }: Login): string {
   const options = [
     difficulty === null ? "" : `d=${difficulty}`,
@@ -105,7 +102,9 @@ export function hostPort({ host, port }: Endpoint): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** The endpoint of a node that a program can use, plain before TLS, because every program speaks it. */
+/**
+ * The node's endpoint for a program. Plain is preferred to TLS, because every program supports it.
+ */
 export function endpointFor(program: Program, endpoints: readonly Endpoint[]): Endpoint | null {
   const usable = endpoints.filter(
     (endpoint) => endpoint.protocol === program.protocol && (program.hasTls || !endpoint.is_tls),

@@ -1,4 +1,4 @@
-// How far back charts look, and in which steps the ledger keeps that.
+// Chart ranges, and the ledger's step for each.
 
 import { SPAN } from "./time";
 

@@ -32,7 +32,7 @@ test("they can be cleared", async () => {
   expect(localStorage.getItem("raftpool.addresses")).toBeNull();
 });
 
-test("what somebody else wrote into the storage is not shown", async () => {
+test("foreign data in the storage is ignored", async () => {
   localStorage.setItem("raftpool.addresses", '["<script>", 5]');
   expect((await freshly()).shown()).toEqual([]);
   localStorage.setItem("raftpool.addresses", "not json");

@@ -1,4 +1,4 @@
-// The addresses that were looked at last, in this browser only.
+// Recently viewed addresses, stored in this browser only.
 
 import { useSyncExternalStore } from "react";
 import { checkAddress } from "./address";
@@ -26,7 +26,7 @@ function change(next: string[]): void {
   for (const listener of listeners) listener();
 }
 
-/** Puts an address to the front. */
+/** Moves an address to the front. */
 export function rememberAddress(address: string): void {
   if (current()[0] === address) return;
   const others = current().filter((known) => known !== address);

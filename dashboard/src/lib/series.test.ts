@@ -16,12 +16,12 @@ test("spans that are missing are zero, not a line between their neighbours", () 
   expect(points.rejects).toEqual([2, 0, 2]);
 });
 
-test("the span that runs counts by the time that has passed", () => {
+test("the current span uses its elapsed time", () => {
   const points = rates([span(0, "600000"), span(1, "300000")], STEP, 1.5 * STEP);
   expect(points.rates).toEqual([1_000, 1_000]);
 });
 
-test("a span that has only begun is left out, unless it is all there is", () => {
+test("a span that has barely begun is omitted, unless it is the only one", () => {
   expect(rates([span(0, "600000"), span(1, "1")], STEP, 1.1 * STEP).rates).toEqual([1_000]);
   expect(rates([span(0, "60000")], STEP, 0.1 * STEP).rates).toEqual([1_000]);
   expect(rates([], STEP, STEP).times).toEqual([]);

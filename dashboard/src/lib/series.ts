@@ -21,7 +21,7 @@ export type RatePoints = {
   step_ms: number;
 };
 
-/** A span that has only begun says little, and would show as a fall. */
+/** A span that has barely begun has too little data, and would show as a drop. */
 const BEGUN_PART = 0.3;
 
 /** As in the pool's own estimates, a few first shares count as the work of a minute. */
@@ -30,9 +30,8 @@ const MEASURED_MIN_MS = 60_000;
 type Interval = { from_ms: number; to_ms: number; work: number; shares: number; rejects: number };
 
 /**
- * Rates of all spans from the first with work to now. Spans in which nothing happened are left out
- * by the API and are zero here. The one that still runs counts by the time that has passed, and the
- * first counts from `first_share_ms`.
+ * The rate of each span from the first with work until now. The API omits empty spans, which become
+ * zero. The current span uses its elapsed time, and the first starts at `first_share_ms`.
  */
 export function rates(
   items: readonly Span[],

@@ -1,12 +1,11 @@
-// What this browser remembers. Storage may be full, forbidden or filled by somebody else; then
-// the page works without.
+// Browser storage. It may be full, blocked or contain foreign data; the page then works without it.
 
-/** In the browser until it is cleared, or in this tab until it is closed. */
+/** Local storage or session storage. */
 export type Place = "browser" | "tab";
 
 const storageOf = (place: Place) => (place === "tab" ? sessionStorage : localStorage);
 
-/** A value that was kept, if it is one that `isValid` knows. */
+/** Returns the stored value if it passes `isValid`. */
 export function remembered<T>(
   key: string,
   isValid: (value: unknown) => value is T,
@@ -26,7 +25,7 @@ export function remember(key: string, value: unknown, place: Place = "browser"):
   try {
     storageOf(place).setItem(`raftpool.${key}`, JSON.stringify(value));
   } catch {
-    // It is forgotten at the next visit, and nothing else happens.
+    // The value is only lost on the next visit.
   }
 }
 

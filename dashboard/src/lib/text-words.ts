@@ -1,7 +1,7 @@
 import { settings as words } from "./messages";
 import { textProblem } from "./token";
 
-/** What is wrong with a text of the owner's own, in words. */
+/** The validation message for an owner's label, if it is invalid. */
 export function textWords(text: string): string | undefined {
   const found = textProblem(text);
   if (found === null) return undefined;

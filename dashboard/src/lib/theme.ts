@@ -1,5 +1,5 @@
-// Light, dark, or as the system says. index.html applies the stored choice before anything is
-// painted; this only changes it. The stored text is bare, because that script is tiny.
+// The light, dark or system theme. index.html applies the stored choice before the first paint;
+// this module only changes it. The value is stored as plain text to keep that script tiny.
 
 import { useSyncExternalStore } from "react";
 
@@ -21,7 +21,7 @@ export function setTheme(theme: Theme): void {
     if (theme === "system") localStorage.removeItem(KEY);
     else localStorage.setItem(KEY, theme);
   } catch {
-    // It holds until the page is closed.
+    // The choice then lasts until the page is closed.
   }
   for (const listener of listeners) listener();
 }
@@ -33,7 +33,7 @@ export function useTheme(): Theme {
   }, current);
 }
 
-/** Calls back when colours have changed, by the toggle or by the system. */
+/** Calls `listener` when the toggle or the system changes the theme. */
 export function onThemeChange(listener: () => void): () => void {
   const media = window.matchMedia("(prefers-color-scheme: dark)");
   media.addEventListener("change", listener);

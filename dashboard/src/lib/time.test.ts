@@ -19,19 +19,19 @@ test("durations name the two largest units", () => {
   expect(plain(formatDuration(-5))).toBe("0 s");
 });
 
-test("an expectation is one rounded unit", () => {
+test("an estimate is one rounded unit", () => {
   expect(plain(formatRoughly(100 * SPAN.MINUTE))).toBe("2 h");
   expect(plain(formatRoughly(200))).toBe("1 s");
   expect(formatRoughly(Number.POSITIVE_INFINITY)).toBe("–");
 });
 
-test("relative times look both ways", () => {
+test("relative times cover the past and the future", () => {
   expect(formatRelative(0, 3 * SPAN.MINUTE, "en")).toBe("3 min. ago");
   expect(formatRelative(2 * SPAN.HOUR, 0, "en")).toBe("in 2 hr.");
   expect(formatRelative(1_000, 1_000, "en")).toBe("now");
 });
 
-test("what is left counts the minute that has begun", () => {
+test("remaining minutes are rounded up", () => {
   expect(formatAhead(24 * SPAN.MINUTE, "en")).toBe("in 24 minutes");
   expect(formatAhead(23 * SPAN.MINUTE + 1, "en")).toBe("in 24 minutes");
   expect(formatAhead(10, "en")).toBe("in 1 minute");

@@ -1,4 +1,4 @@
-// Durations and points in time for people.
+// Formatting of durations and times.
 
 import { LOCALE } from "./locale";
 import { durations } from "./messages";
@@ -27,7 +27,7 @@ export function formatDuration(ms: number): string {
   return two(DAY, days, HOUR, hours);
 }
 
-/** About how long: one unit, rounded, as expectations deserve no more. */
+/** An approximate duration in one rounded unit, for estimates. */
 export function formatRoughly(ms: number): string {
   if (!Number.isFinite(ms)) return "–";
   if (ms < MINUTE) return seconds(Math.max(1, Math.round(ms / SECOND)));
@@ -36,7 +36,7 @@ export function formatRoughly(ms: number): string {
   return days(Math.round(ms / DAY));
 }
 
-/** "3 min ago", "in 2 h", by the words of the locale; `now_ms` is the clock of the data. */
+/** "3 min ago" or "in 2 h", localized; `now_ms` is the pool's clock. */
 export function formatRelative(at_ms: number, now_ms: number, locale = LOCALE): string {
   const format = new Intl.RelativeTimeFormat(locale, { numeric: "auto", style: "short" });
   const delta = at_ms - now_ms;
@@ -47,7 +47,7 @@ export function formatRelative(at_ms: number, now_ms: number, locale = LOCALE): 
   return format.format(Math.trunc(delta / DAY), "day");
 }
 
-/** "in 24 minutes", begun minutes counted as whole ones. */
+/** "in 24 minutes", rounded up. */
 export function formatAhead(ms: number, locale = LOCALE): string {
   const format = new Intl.RelativeTimeFormat(locale, { style: "long" });
   return format.format(Math.max(1, Math.ceil(ms / MINUTE)), "minute");
@@ -79,12 +79,12 @@ export function formatClock(at_ms: number, locale = LOCALE): string {
   return new Intl.DateTimeFormat(locale, { hour: "2-digit", minute: "2-digit" }).format(at_ms);
 }
 
-/** A day of the books, counted from 1970: the same date in every time zone. */
+/** A ledger day, counted from 1970, which is the same date in every time zone. */
 export function formatDay(day: number, locale = LOCALE): string {
   return formatDays(day, day, locale);
 }
 
-/** From one such day to another. */
+/** A range of ledger days. */
 export function formatDays(first: number, last: number, locale = LOCALE): string {
   const format = new Intl.DateTimeFormat(locale, { dateStyle: "medium", timeZone: "UTC" });
   return format.formatRange(first * DAY, last * DAY);

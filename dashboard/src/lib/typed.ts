@@ -1,7 +1,7 @@
-// What people type and paste. Blanks and invisible characters around a text do not count. Numbers may
-// be grouped, and have a point or a comma; one that can be read in two ways is neither, because a
-// thousand times too much is worse than a question. The program reads them in the same way, by the
-// same examples (node/api/testdata/typed-numbers.json).
+// Parsing of typed and pasted input. Surrounding whitespace and invisible characters are ignored.
+// Numbers may be grouped and use a decimal point or comma. An ambiguous number is rejected, because
+// a wrong guess is off by a factor of 1,000. The node parses numbers the same way and shares the
+// test vectors (node/api/testdata/typed-numbers.json).
 
 const UNSEEN = /[\s\p{Cf}\p{Cc}]/u;
 const AROUND = new RegExp(`^${UNSEEN.source}+|${UNSEEN.source}+$`, "gu");
@@ -9,20 +9,20 @@ const ANYWHERE = new RegExp(UNSEEN.source, "gu");
 const GROUPING = /^[.,'’_\s]$/u;
 const DIGITS_MAX = 38;
 
-/** A number in plain digits with a point; both readings of what could be two; null for no number. */
+/** A normalized decimal; both readings if the input is ambiguous; null if it is not a number. */
 export type TypedNumber = string | readonly [whole: string, decimal: string] | null;
 
-/** The text without what surrounds it unseen. */
+/** Removes surrounding whitespace and invisible characters. */
 export function trimmed(text: string): string {
   return text.replace(AROUND, "");
 }
 
-/** The text without anything unseen, for what has no blanks, such as an address. */
+/** Removes all whitespace and invisible characters, for values such as addresses. */
 export function withoutBlanks(text: string): string {
   return text.replace(ANYWHERE, "");
 }
 
-/** Reads a number of 0 or more. */
+/** Parses a non-negative number. */
 export function typedNumber(typed: string): TypedNumber {
   const text = trimmed(typed);
   const marks = [...text].filter((character) => !/[0-9]/.test(character));
@@ -44,7 +44,7 @@ export function typedNumber(typed: string): TypedNumber {
   return isNumber ? plain(whole, fraction) : null;
 }
 
-/** A number that has no fraction, such as a difficulty, in plain digits; then a group is a group. */
+/** Parses an integer, such as a difficulty. An ambiguous separator is read as grouping. */
 export function typedWhole(typed: string): string | null {
   const number = typedNumber(typed);
   const whole = typeof number === "string" ? number : (number?.[0] ?? null);
@@ -58,12 +58,12 @@ function plain(groups: string[], fraction: string): string | null {
   return fraction === "" ? whole : `${whole === "" ? "0" : whole}.${fraction}`;
 }
 
-/** Three digits each, but for the first, which has at least one and no zero at its start. */
+/** Groups have three digits; the first has one to three and no leading zero. */
 function areGrouped([first = "", ...rest]: string[]): boolean {
   return /^[1-9][0-9]{0,2}$/.test(first) && rest.every((group) => group.length === 3);
 }
 
-/** The digits behind a point so that they are no group. */
+/** Rewrites the decimals so that they cannot be read as a digit group. */
 function inOneWay(fraction: string): string {
   const digits = fraction.replace(/0+$/, "");
   return digits.length === 0 || digits.length === 3 ? `${digits}0` : digits;

@@ -1,4 +1,4 @@
-// The orders of a worker list.
+// Sort orders of a worker list.
 
 import { LOCALE } from "./locale";
 import { refusedOf, type WorkerState } from "./worker";

@@ -1,8 +1,8 @@
-// How a worker does, from what is known of it.
+// A worker's status and rejection rate.
 
 export type WorkerState = "ok" | "low" | "offline" | "banned";
 
-/** Sum of refused shares, and their part of all. */
+/** The number of rejected shares, and their fraction of all shares. */
 export function refusedOf(
   shares: number,
   rejects: Record<string, number>,

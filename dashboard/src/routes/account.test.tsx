@@ -1,5 +1,5 @@
-// The pages of accounts in what real nodes do not readily do: accounts off, a proof that has grown
-// old, lost answers.
+// The account pages in situations that are hard to cause on real nodes: disabled accounts, expired
+// authentication and lost responses.
 
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { createMemoryHistory, createRouter, RouterProvider } from "@tanstack/react-router";
@@ -63,7 +63,7 @@ test.each([
   [404, frame.closed.off],
   [{ state: "not_finalized" }, frame.closed.not_finalized],
   [{ state: "tls_required" }, frame.closed.tls_required],
-])("a pool that says %j shows nothing of accounts", async (service, words) => {
+])("a pool that responds with %j shows no account features", async (service, words) => {
   const { router } = open("/account/register", { [`${API}/service`]: service });
   await screen.findByText(words);
   expect(document.querySelector("input, a[href^='/account']")).toBeNull();
@@ -72,13 +72,13 @@ test.each([
   expect(document.body.textContent).not.toContain(API);
 });
 
-test("a pool with accounts leads to them, and says what it keeps of them", async () => {
+test("a pool with accounts links to them and states what data it stores", async () => {
   open("/rules");
   await screen.findByText(rules.keptWithAccounts);
   expect(document.querySelector("header a[href='/account']")).toBeTruthy();
 });
 
-test("a change that wants a fresh proof is sent again after both factors, and not before", async () => {
+test("a change that needs step-up is repeated only after both factors", async () => {
   let isProved = false;
   const { changes } = open("/account/settings", {
     [`DELETE ${API}`]: () => (isProved ? DONE : TOO_OLD),
@@ -95,7 +95,7 @@ test("a change that wants a fresh proof is sent again after both factors, and no
   expect(changes()).toEqual(["DELETE", "POST", "POST", "DELETE"]);
 });
 
-test("a wrong proof ends no session, and a declined one sends nothing again", async () => {
+test("a wrong step-up keeps the session, and a declined one repeats nothing", async () => {
   const { changes } = open("/account/settings", {
     [`DELETE ${API}`]: TOO_OLD,
     [`${API}/step-up`]: problem(401, "login_wrong", "not the password"),
@@ -108,14 +108,14 @@ test("a wrong proof ends no session, and a declined one sends nothing again", as
   expect(changes()).toEqual(["DELETE", "POST"]);
 });
 
-test("another name deletes nothing", async () => {
+test("deletion with the wrong name does nothing", async () => {
   const { changes } = open("/account/settings");
   await askToDelete("barn");
   await screen.findByText(ownData.wrongName);
   expect(changes()).toEqual([]);
 });
 
-test("a change whose answer is lost is sent once, and never to another origin", async () => {
+test("a change with a lost response is sent once, and never to another origin", async () => {
   learnBases(["https://other.example"]);
   leaveBase("");
   const { changes } = open("/account/settings", {
@@ -130,7 +130,7 @@ test("a change whose answer is lost is sent once, and never to another origin", 
   expect(elsewhere.filter((url) => url.includes(API))).toEqual([]);
 });
 
-test("a session that is over is forgotten, with all that it was told", async () => {
+test("an ended session is cleared with all its data", async () => {
   const { queryClient } = open("/account", { [`PUT ${API}/addresses`]: LOGGED_OUT });
   await screen.findByText("Tracked");
   await enter("XELIS address", OWNED);
@@ -139,7 +139,7 @@ test("a session that is over is forgotten, with all that it was told", async () 
   await waitFor(() => expect(kept()).not.toMatch(/farm|xel:/));
 });
 
-test("what is typed into the log-in stays while the page asks again", async () => {
+test("the login form keeps its input during a refetch", async () => {
   const { queryClient } = open("/account/security", { [`GET ${API}`]: LOGGED_OUT });
   const field = await screen.findByLabelText(login.name);
   await act(() => queryClient.invalidateQueries());
@@ -174,7 +174,7 @@ test.each([true, false])(
   },
 );
 
-test("an account that needs approval is told so", async () => {
+test("an account that needs approval shows a notice", async () => {
   open("/account/register", { [`POST ${API}`]: { name: "farm", expires_at_ms: null } });
   await enter(login.name, "farm");
   expect(await screen.findByText(entry.awaitsApproval)).toBeTruthy();

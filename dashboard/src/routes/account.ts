@@ -1,4 +1,4 @@
-// The pages of accounts. Secrets of links stand in the fragment, which no server or proxy logs.
+// The account routes. Link secrets are in the fragment, which no server or proxy logs.
 
 import { createRoute, redirect } from "@tanstack/react-router";
 import { preloadedPage } from "@/app/lazy-page";

@@ -1,5 +1,4 @@
-// Every page and its address. Pages are loaded when they are wanted; what stands in the address
-// after the question mark is checked here.
+// The public routes. Pages are loaded lazily, and their search parameters are validated here.
 
 import { createRoute } from "@tanstack/react-router";
 import { preloadedPage } from "@/app/lazy-page";

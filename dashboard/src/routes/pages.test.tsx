@@ -1,5 +1,5 @@
-// Every page as a whole, when no node can answer, and when nothing has happened yet: neither may
-// break a page or leave it without a word.
+// Every page must render and show an explanation when no node responds, and when the pool has no
+// data yet.
 
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { createMemoryHistory, createRouter, RouterProvider } from "@tanstack/react-router";
@@ -42,7 +42,7 @@ async function open(path: string, answers: Answers) {
   return main;
 }
 
-test.each(PAGES)("%s says what is wrong when no node can answer", async (path) => {
+test.each(PAGES)("%s shows an error when no node responds", async (path) => {
   const main = await open(path, { "/": 500 });
   await waitFor(() => expect(main.querySelector('[aria-busy="true"]')).toBeNull());
   expect(screen.queryByText(common.crashed.title)).toBeNull();
@@ -52,19 +52,19 @@ test.each(PAGES)("%s says what is wrong when no node can answer", async (path) =
   }
 });
 
-test("an address that never mined is told apart from one that is wrong", async () => {
+test("an address that never mined is distinguished from an invalid one", async () => {
   await open(`/miner/${ADDRESS}`, { "/": 404 });
   expect(await screen.findByText(miner.unknown.title)).toBeTruthy();
 });
 
-test("an address that is none is refused without asking", async () => {
+test("an invalid address is rejected without a request", async () => {
   await open(`/miner/${ADDRESS.replace("vs3", "vs4")}`, { "/": 404 });
   expect(await screen.findByText(miner.invalid)).toBeTruthy();
   const asked = vi.mocked(fetch).mock?.calls ?? [];
   expect(asked.filter(([url]) => String(url).includes("/miners/"))).toEqual([]);
 });
 
-test("ranges, filters and tabs that do not exist are left out of the address", async () => {
+test("unknown ranges, filters and tabs are dropped from the URL", async () => {
   await open("/blocks?state=nonsense&range=99y&tab=%3Cscript%3E", { "/": 404 });
   expect(screen.getByRole("radio", { name: /^All/ })).toHaveProperty("checked", true);
 });

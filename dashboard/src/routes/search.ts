@@ -1,5 +1,5 @@
-// What may stand behind the question mark of a page's address. Anything else is left out, so a
-// mistyped link opens the page as usual instead of breaking it.
+// Validation of search parameters. Invalid ones are dropped, so a mistyped link opens the default
+// page instead of breaking it.
 
 /** The value if it is one of `known`. */
 export function oneOf<T extends string>(value: unknown, known: readonly T[]): T | undefined {
@@ -12,8 +12,8 @@ export function whole(value: unknown): number | undefined {
 }
 
 /**
- * What was checked, every field of it optional. Those that are undefined stay in it: they take the
- * place of what stood in the address, which would come through otherwise.
+ * Makes every validated field optional. Undefined fields are kept, because they override the raw
+ * values from the URL, which would otherwise pass through.
  */
 export function checked<T extends Record<string, unknown>>(fields: T): { [K in keyof T]?: T[K] } {
   return fields;

@@ -1,4 +1,4 @@
-// What a pool with tiers, referrals and a bonus answers.
+// Responses of a pool with tiers, referrals and a bonus.
 
 import type { AnnouncedBonus, DayCredit, OwnReferral, PastBonus } from "@/api/incentives";
 

@@ -1,4 +1,4 @@
-// The settings of an address as its owner sees them, with a node that keeps what is sent to it.
+// Renders an address's settings for its owner, against a stateful mock node.
 
 import { screen, within } from "@testing-library/react";
 import type { MinerSettings } from "@/api/ownership";
@@ -34,7 +34,7 @@ const workers = {
   next_after: null,
 };
 
-/** The tab of somebody whose session is open, over a node that carries out what it is sent. */
+/** Renders the tab with an open session, against a mock node that applies changes. */
 export function showOwned({
   settings = settingsOf(),
   answers = {},
@@ -61,7 +61,7 @@ export function showOwned({
   return { ...view, asked, changes, kept, heading: () => screen.findByText("Minimum payout") };
 }
 
-/** One section of the tab, by its heading: asking by role is slow on a page of this size. */
+/** Finds a section by its heading, because queries by role are slow on a page of this size. */
 export async function sectionOf(title: string) {
   const heading = await screen.findByText(title, { selector: "h2" });
   return within(heading.closest("section") as HTMLElement);

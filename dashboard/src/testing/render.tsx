@@ -1,4 +1,4 @@
-// A page around a component: router, cache of answers, and a node that answers what a test says.
+// Renders a component with a router, a query cache and a mock node.
 
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import {
@@ -13,16 +13,16 @@ import type { ReactNode } from "react";
 import { vi } from "vitest";
 
 /**
- * What the node answers, by the beginning of the path, with the method before it where that matters
- * ("PATCH /api/v1/…"). A number is an error of that status, a function is called with the request,
- * and a `Response` is sent as it is.
+ * Mock responses by path prefix, optionally preceded by the method ("PATCH /api/v1/…"). A number is
+ * an error with that status, a function is called with the request, and a `Response` is sent
+ * unchanged.
  */
 export type Answers = Record<string, unknown>;
 
-/** A request as the node got it. */
+/** A request that the mock node received. */
 export type Asked = { method: string; path: string; body: unknown; authorization: string | null };
 
-/** Answers in place of a node; what it gives is every request so far. */
+/** Mocks a node, and returns the growing list of its requests. */
 export function serve(answers: Answers): Asked[] {
   const all: Asked[] = [];
   const answerTo = async (input: string | Request, init: RequestInit = {}) => {
@@ -45,7 +45,7 @@ async function read(input: string | Request, init: RequestInit): Promise<Asked> 
   };
 }
 
-/** The longest path that fits, one with the method before one without. */
+/** The longest matching prefix wins; one with a method beats one without. */
 function answerOf(answers: Answers, asked: Asked): unknown {
   const pathOf = (key: string) => key.slice(key.indexOf("/"));
   const [key] = Object.keys(answers)
@@ -63,7 +63,7 @@ function made(answer: unknown, path: string): Response {
   return new Response(JSON.stringify(answer), { headers: { "content-type": "application/json" } });
 }
 
-/** An error as a node words it. */
+/** An error response in the node's format. */
 export function problem(status: number, code: string, detail: string, title = "Refused"): Response {
   return new Response(JSON.stringify({ code, title, detail }), { status });
 }

@@ -1,4 +1,4 @@
-// What jsdom lacks and pages use, and a clean page after each test. These are set and not stubbed,
+// Polyfills for jsdom, and cleanup after each test. The polyfills are assigned instead of stubbed,
 // because all stubs are removed after each test.
 
 import { cleanup, configure } from "@testing-library/react";
@@ -16,7 +16,7 @@ afterEach(() => {
   vi.unstubAllGlobals();
   cleanup();
   localStorage.clear();
-  // Files share their modules: the node that one left would be the one the next begins with.
+  // Test files share modules, so the next file would otherwise start on this file's node.
   forgetNodes();
   forgetSessions();
   forgetInvitation();
@@ -40,7 +40,7 @@ Object.assign(globalThis, {
     disconnect() {}
   },
   scrollTo: () => {},
-  // jsdom brings an AbortSignal of its own, which the Request of Node does not take.
+  // jsdom has its own AbortSignal, which Node's Request rejects.
   Request: class extends NodeRequest {
     constructor(input: RequestInfo | URL, { signal: _, ...init }: RequestInit = {}) {
       super(input, init);
@@ -50,7 +50,7 @@ Object.assign(globalThis, {
 
 Element.prototype.scrollIntoView = () => {};
 
-// The one that is open is the one with the attribute, which is all that tests look at.
+// Tests only check the `open` attribute.
 Object.assign(HTMLDialogElement.prototype, {
   showModal(this: HTMLDialogElement) {
     this.open = true;

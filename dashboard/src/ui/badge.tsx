@@ -21,7 +21,7 @@ const LOOK = {
   none: { icon: CircleDashed, className: "text-muted" },
 };
 
-/** A state by word, icon and colour, so that none of them alone has to be seen. */
+/** Shows a state as text, icon and colour, so that it never depends on only one of them. */
 export function State({
   tone,
   icon: Icon = LOOK[tone].icon,
@@ -47,7 +47,7 @@ export function State({
   );
 }
 
-/** A small label that is no state. */
+/** A small label that is not a state. */
 export function Tag({ children }: { children: ReactNode }) {
   return (
     <span className="inline-block rounded-md border border-line px-1.5 py-0.5 text-[0.78rem] leading-4 text-muted whitespace-nowrap">

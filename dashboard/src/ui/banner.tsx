@@ -2,7 +2,7 @@ import { CircleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { cx } from "./cx";
 
-/** A line across the page about something that needs the reader's attention. */
+/** A full-width message that needs the reader's attention. */
 export function Banner({ tone, children }: { tone: "bad" | "warn"; children: ReactNode }) {
   const isBad = tone === "bad";
   return (

@@ -1,4 +1,3 @@
-/** How far something has come, of a known whole. */
 export function Progress({ value, max, label }: { value: number; max: number; label: string }) {
   const part = max > 0 ? Math.min(1, Math.max(0, value / max)) : 0;
   return (

@@ -3,7 +3,7 @@ import { cx } from "./cx";
 
 type Kind = "primary" | "plain" | "quiet" | "danger";
 
-/** The look of a button, for links that are one as well. */
+/** Button styles, also for links that look like buttons. */
 export function buttonClass(kind: Kind = "plain", extra?: string): string {
   return cx(
     "inline-flex min-h-10 items-center justify-center gap-2 rounded-lg px-3.5 text-sm font-medium",
@@ -25,7 +25,7 @@ export function Button({
   return <button type={type} className={buttonClass(kind, className)} {...rest} />;
 }
 
-/** A button that is only an icon; its name is for those who do not see it. */
+/** An icon-only button with a name for screen readers. */
 export function IconButton({
   label,
   className,

@@ -2,7 +2,7 @@ import type { ReactNode } from "react";
 import { cx } from "./cx";
 import { PageTitle } from "./page-title";
 
-/** A page that asks one thing, in the middle of the screen. */
+/** A centred page with a single form. */
 export function Card({
   title,
   intro,

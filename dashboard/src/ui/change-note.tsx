@@ -3,7 +3,7 @@ import type { Change } from "@/api/settings-change";
 import { common, settings as words } from "@/lib/messages";
 import { State } from "./badge";
 
-/** What came of a change, as far as it does not stand beside its field. */
+/** The outcome of a change, unless it is shown beside its field. */
 export function ChangeNote({
   change,
   unknown = words.change.unknown,

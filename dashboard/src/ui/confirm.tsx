@@ -3,7 +3,7 @@ import { common } from "@/lib/messages";
 import { Button } from "./button";
 import { Dialog } from "./dialog";
 
-/** Asks before something that takes others or oneself off the pool. */
+/** A confirmation dialog for disruptive actions. */
 export function Confirm({
   isOpen,
   title,
@@ -14,7 +14,7 @@ export function Confirm({
 }: {
   isOpen: boolean;
   title: string;
-  /** What the button says that does it. */
+  /** The label of the confirm button. */
   act: string;
   children: ReactNode;
   onClose: () => void;

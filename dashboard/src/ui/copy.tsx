@@ -10,7 +10,7 @@ async function copyText(text: string): Promise<boolean> {
     await navigator.clipboard.writeText(text);
     return true;
   } catch {
-    // Without a secure context there is no clipboard: fall back to the old way.
+    // The Clipboard API needs a secure context, so fall back to `execCommand`.
     const area = document.createElement("textarea");
     area.value = text;
     document.body.append(area);
@@ -21,7 +21,7 @@ async function copyText(text: string): Promise<boolean> {
   }
 }
 
-/** Copies a text and says so, in the button and to screen readers. */
+/** Copies a text, and confirms it in the button and to screen readers. */
 export function CopyButton({
   text,
   label,

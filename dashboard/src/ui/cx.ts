@@ -1,4 +1,4 @@
-/** Joins class names and leaves out what is not wanted. */
+/** Joins class names, skipping falsy values. */
 export function cx(...names: unknown[]): string {
   return names
     .filter((name) => typeof name === "string")

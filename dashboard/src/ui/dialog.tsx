@@ -4,7 +4,9 @@ import { common } from "@/lib/messages";
 import { IconButton } from "./button";
 import { cx } from "./cx";
 
-/** The browser's own modal dialog: it keeps the focus, closes by Escape, and needs no styles of its own. */
+/**
+ * The native modal dialog, which traps the focus, closes on Escape and needs no injected styles.
+ */
 export function Dialog({
   open,
   onClose,
@@ -19,13 +21,13 @@ export function Dialog({
   children: ReactNode;
 }) {
   const element = useRef<HTMLDialogElement>(null);
-  // A selection that is dragged beyond the edge must not close what is shown only once.
+  // Dragging a selection past the edge must not close a dialog whose content is shown only once.
   const pressed = useRef<EventTarget | null>(null);
   useEffect(() => {
     const dialog = element.current;
     if (open && dialog && !dialog.open) {
       dialog.showModal();
-      // Whoever is asked for a password types at once, and Enter must not hit "Close".
+      // Focus the password field, so that typing works at once and Enter does not hit "Close".
       dialog.querySelector<HTMLElement>("input[type=password]")?.focus();
     }
     if (!open && dialog?.open) dialog.close();

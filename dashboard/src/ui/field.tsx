@@ -44,7 +44,7 @@ function Frame({
   );
 }
 
-/** A line of text with its label, and what is wrong with it right below. */
+/** A text input with its label and error message. */
 export function TextField({
   label,
   hint,
@@ -67,7 +67,6 @@ export function TextField({
   );
 }
 
-/** Several lines of text with their label. */
 export function TextArea({
   label,
   hint,
@@ -86,7 +85,7 @@ export function TextArea({
   );
 }
 
-/** A choice among many: the browser's own list, which every device knows best. */
+/** A native select, which works best on every device. */
 export function SelectField({
   label,
   hint,
@@ -112,7 +111,7 @@ export function SelectField({
   );
 }
 
-/** A yes or no that counts when its form is sent. */
+/** A checkbox that takes effect when its form is submitted. */
 export function CheckField({
   name,
   label,

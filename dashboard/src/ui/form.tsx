@@ -3,7 +3,7 @@ import type { ReactNode } from "react";
 import { Button } from "./button";
 import { cx } from "./cx";
 
-/** Fields, why they were refused, and the button that sends them. */
+/** A form with its error message and submit button. */
 export function Form({
   action,
   submit,
@@ -14,11 +14,11 @@ export function Form({
   children,
 }: {
   action: { isBusy: boolean; error: string | undefined };
-  /** What the button says. */
+  /** The label of the submit button. */
   submit: string;
   kind?: "primary" | "plain" | "danger";
   onSubmit: () => void;
-  /** What stands beside the button. */
+  /** Rendered beside the button. */
   beside?: ReactNode;
   className?: string;
   children?: ReactNode;
@@ -43,7 +43,7 @@ export function Form({
   );
 }
 
-/** Why something failed; nothing while nothing has. */
+/** An error message; renders nothing without one. */
 export function Problem({ children }: { children: ReactNode }) {
   if (!children) return null;
   return (
@@ -54,7 +54,7 @@ export function Problem({ children }: { children: ReactNode }) {
   );
 }
 
-/** What has happened, for somebody who has to go on from there. */
+/** A status message. */
 export function Note({ children }: { children: ReactNode }) {
   return (
     <p role="status" className="rounded-lg border border-line bg-raised p-3">

@@ -3,7 +3,9 @@ import type { ReactNode } from "react";
 import { common } from "@/lib/messages";
 import { Popover } from "./popover";
 
-/** A definition beside a number: opens by click, touch or key, because hovering is not for all. */
+/**
+ * A definition beside a number. It opens by click, touch or key, because not everyone can hover.
+ */
 export function Hint({ name, children }: { name: string; children: ReactNode }) {
   return (
     <Popover

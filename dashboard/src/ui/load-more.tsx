@@ -1,7 +1,7 @@
 import { common } from "@/lib/messages";
 import { Button } from "./button";
 
-/** The way to older rows, as long as there are any. */
+/** Loads older rows while there are any. */
 export function LoadMore({
   query,
   label = common.loadMore,

@@ -1,4 +1,4 @@
-/** The pool's own logo, or else a raft: logs, tied together. */
+/** The pool's logo, or the default raft. */
 export function Logo({ src }: { src?: string | null }) {
   if (src) {
     return (

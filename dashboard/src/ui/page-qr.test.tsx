@@ -2,7 +2,7 @@ import { fireEvent, render, screen } from "@testing-library/react";
 import { expect, test } from "vitest";
 import { PageQr } from "./page-qr";
 
-test("the code stands in a dialog, and another address is another code", async () => {
+test("the QR code opens in a dialog and depends on the URL", async () => {
   const draw = async (url: string) => {
     const { unmount } = render(<PageQr url={url} label="On your phone" />);
     expect(screen.queryByRole("img")).toBeNull();

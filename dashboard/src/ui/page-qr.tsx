@@ -7,7 +7,7 @@ import { Dialog } from "./dialog";
 
 const QrCode = lazy(preloadable(() => import("./qr")));
 
-/** A page's address for a phone's camera. */
+/** A page's URL as a QR code. */
 export function PageQr({ url, label = qr.show }: { url: string; label?: string }) {
   const [isOpen, setOpen] = useState(false);
   return (

@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import { useTitle } from "@/lib/title";
 
-/** The heading of a page, which is the title of its tab as well. */
+/** A page's heading, which is also the title of its tab. */
 export function PageTitle({
   title,
   aside,
@@ -9,7 +9,7 @@ export function PageTitle({
   children,
 }: {
   title: string;
-  /** What stands beside it in the page, and not in the tab. */
+  /** Rendered beside the heading, but not in the tab's title. */
   aside?: ReactNode;
   intro?: ReactNode;
   children?: ReactNode;

@@ -17,7 +17,7 @@ const show = (change: Partial<Loading<string>>) =>
     </Loaded>,
   );
 
-test("the skeleton stands only while there is no data", () => {
+test("the skeleton is shown only while there is no data", () => {
   show({ isFetching: true });
   expect(screen.getByText("skeleton")).toBeTruthy();
 });
@@ -34,7 +34,7 @@ test("an error beside data keeps the data and says how old it is", () => {
   expect(screen.getByText(/Showing data from/)).toBeTruthy();
 });
 
-test("an error without data is told, and can be tried again", () => {
+test("an error without data is shown and can be retried", () => {
   const refetch = vi.fn();
   show({ error: new Error("No node answers"), refetch });
   expect(screen.getByRole("alert").textContent).toContain("No node answers");

@@ -5,7 +5,7 @@ import { formatClock } from "@/lib/time";
 import { Button } from "./button";
 import { cx } from "./cx";
 
-/** A part of a page with a heading of its own. */
+/** A page section with a heading. */
 export function Panel({
   title,
   actions,
@@ -19,7 +19,7 @@ export function Panel({
   note?: ReactNode;
   children: ReactNode;
   className?: string;
-  /** Whether the content goes to the edge, as tables do. */
+  /** Whether the content has no padding, as for tables. */
   flush?: boolean;
 }) {
   const id = useId();
@@ -53,7 +53,7 @@ export function Panel({
   );
 }
 
-/** What a query says, as far as a panel needs to know it. */
+/** The part of a query result that a panel needs. */
 export type Loading<T> = {
   data: T | undefined;
   error: unknown;
@@ -63,8 +63,8 @@ export type Loading<T> = {
 };
 
 /**
- * Decides between the four states in one place. While there is data it stays on the page, however
- * old; an error beside it says how old. The skeleton has the height the content will have.
+ * Renders a query's loading, error, empty or data state. Data stays on the page however old it is;
+ * an error beside it gives its age. The skeleton has the height of the content.
  */
 export function Loaded<T>({
   query,
@@ -104,7 +104,7 @@ function StaleNote({ query }: { query: Loading<unknown> }) {
   );
 }
 
-/** An error without any data to show instead. */
+/** The error state when there is no data to show. */
 export function Failed({ error, onRetry }: { error: unknown; onRetry?: () => unknown }) {
   const detail = error instanceof Error ? error.message : String(error);
   return (
@@ -120,7 +120,7 @@ export function Failed({ error, onRetry }: { error: unknown; onRetry?: () => unk
   );
 }
 
-/** Nothing there yet: says why, and what to do next. `isPage` when that is all of the page. */
+/** An empty state with its cause and the next step. Set `isPage` if it fills the page. */
 export function Empty({
   title,
   children,
@@ -140,8 +140,7 @@ export function Empty({
 }
 
 /**
- * Grey lines of the height that a table of `rows` rows will have. On a phone each row is a card of
- * as many lines as it has `cells`.
+ * A placeholder as tall as a table of `rows` rows. On a phone, each row is a card of `cells` lines.
  */
 export function RowsSkeleton({ rows = 5, cells = 5 }: { rows?: number; cells?: number }) {
   return (

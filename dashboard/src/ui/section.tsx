@@ -1,7 +1,7 @@
 import { type ReactNode, useId } from "react";
 import { cx } from "./cx";
 
-/** One thing that can be set: what it is about at the left, the control at the right. */
+/** One setting: its description on the left and its control on the right. */
 export function Section({
   title,
   text,

@@ -1,6 +1,6 @@
 import { cx } from "./cx";
 
-/** A few choices in a row, of which one holds: radio buttons in another dress. */
+/** Radio buttons styled as a segmented control. */
 export function Segmented<T extends string>({
   label,
   value,

@@ -3,13 +3,13 @@ import { cx } from "./cx";
 import { Hint } from "./hint";
 
 export type StatValue = {
-  /** Different for each number of a sheet. */
+  /** Unique within a sheet. */
   label: string;
   value: ReactNode;
   unit?: ReactNode;
   /** A line below the value. */
   note?: ReactNode;
-  /** What the number means, on demand. */
+  /** An explanation that opens on demand. */
   hint?: ReactNode;
 };
 
@@ -19,7 +19,7 @@ const SIZES = {
   xl: "text-[2.4rem] max-sm:text-[2rem]",
 };
 
-/** One number with its name. `undefined` as a value is one that has not come yet. */
+/** A labelled number. The value is `undefined` while it loads. */
 export function Stat({
   label,
   value,
@@ -52,10 +52,10 @@ export function Stat({
   );
 }
 
-/** Up to so many numbers fit side by side; more of them stand in rows of four. */
+/** More numbers than this wrap into rows of four. */
 const ROW_MAX = 6;
 
-/** Numbers side by side, parted by hairlines like a page of a ledger. */
+/** Numbers side by side, separated by hairlines. */
 export function StatSheet({ stats }: { stats: StatValue[] }) {
   const columns = stats.length <= ROW_MAX ? stats.length : 4;
   return (

@@ -1,6 +1,5 @@
 import { type ReactNode, useId } from "react";
 
-/** One step of several, under its heading. */
 export function Step({ title, children }: { title: string; children: ReactNode }) {
   const id = useId();
   return (

@@ -1,6 +1,6 @@
 import { type ReactNode, useId } from "react";
 
-/** On or off, in force at once. While it is being changed it takes no other change. */
+/** A switch that applies immediately, and ignores input while it is saving. */
 export function Switch({
   label,
   hint,
@@ -28,7 +28,7 @@ export function Switch({
         aria-busy={isBusy}
         aria-invalid={error ? true : undefined}
         aria-describedby={error || hint ? `${id}-note` : undefined}
-        // Not disabled, which would take the focus away from whoever came by the keyboard.
+        // Not disabled, because keyboard users would lose the focus.
         onChange={(event) => !isBusy && onChange(event.target.checked)}
         className="relative h-[26px] w-[46px] cursor-pointer appearance-none rounded-full border-2 border-muted bg-surface transition-colors before:absolute before:top-[3px] before:left-[3px] before:size-4 before:rounded-full before:bg-muted before:transition-transform checked:border-accent checked:bg-accent checked:before:translate-x-[20px] checked:before:bg-accent-ink aria-busy:opacity-60"
       />

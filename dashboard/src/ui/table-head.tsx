@@ -2,7 +2,7 @@ import { Hint } from "./hint";
 
 export type Column = {
   name: string;
-  /** Whether it holds numbers, which stand at the right. */
+  /** Numbers are right-aligned. */
   isNumber?: boolean;
   hint?: string;
 };

@@ -1,7 +1,7 @@
 import { Tabs as Radix } from "radix-ui";
 import type { ReactNode } from "react";
 
-/** Parts of a page of which one is shown; the address says which. */
+/** Tabs whose selection is stored in the URL. */
 export function Tabs<T extends string>({
   label,
   value,

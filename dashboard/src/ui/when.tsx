@@ -26,7 +26,7 @@ export function useNow(): number {
   return now;
 }
 
-/** A point in time as it is told, with the absolute time on demand and for machines. */
+/** A relative time, with the absolute time on demand and in machine-readable form. */
 export function When({ at_ms }: { at_ms: number | null | undefined }) {
   const now = useNow();
   if (at_ms === null || at_ms === undefined) return <>–</>;
@@ -36,13 +36,13 @@ export function When({ at_ms }: { at_ms: number | null | undefined }) {
       title={formatAbsolute(at_ms)}
       className="whitespace-nowrap"
     >
-      {/* What is just behind the next tick is "now" and not in the future. */}
+      {/* A time just ahead of the last tick is shown as "now", not as in the future. */}
       {formatRelative(at_ms, at_ms > now && at_ms < now + 2_000 ? at_ms : now)}
     </time>
   );
 }
 
-/** How long something has lasted. */
+/** The time elapsed since `at_ms`. */
 export function Since({ at_ms }: { at_ms: number | null | undefined }) {
   const now = useNow();
   if (at_ms === null || at_ms === undefined) return <>–</>;

@@ -12,7 +12,7 @@ test("every address of the vectors is accepted on its own network only", () => {
   expect(vectors.valid.length).toBeGreaterThan(5);
 });
 
-test("every invalid text of the vectors is refused, but for blanks around an address", () => {
+test("every invalid vector is rejected, except for surrounding whitespace", () => {
   for (const { address, why } of vectors.invalid) {
     const is_blank = address.trim() !== address;
     expect(checkAddress(address).ok, why).toBe(is_blank);
@@ -26,7 +26,7 @@ test("integrated addresses are accepted whole", () => {
   }
 });
 
-test("what was mistyped is told from what is of another network", () => {
+test("a typo is distinguished from an address of another network", () => {
   const address = vectors.valid[0]?.address ?? "";
   expect(checkAddress(address.slice(0, -1))).toEqual({ ok: false, problem: "mistyped" });
   expect(checkAddress(address.toUpperCase())).toEqual({ ok: false, problem: "upper_case" });
@@ -34,7 +34,7 @@ test("what was mistyped is told from what is of another network", () => {
   expect(checkTyped("   ")).toEqual({ ok: false, problem: "Enter an address." });
 });
 
-test("what came along unseen when an address was copied does not count", () => {
+test("invisible characters in a pasted address are ignored", () => {
   const address = vectors.valid[0]?.address ?? "";
   const copied = `\u200b${address.slice(0, 30)}\r\n ${address.slice(30)}\u00a0`;
   expect(checkAddress(copied)).toMatchObject({ ok: true, address });

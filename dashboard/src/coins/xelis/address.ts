@@ -15,7 +15,7 @@ const TEXT_LENGTH_MAX = 2048;
 
 export type AddressPrefix = "xel" | "xet";
 
-/** Why a text is no address the pool can pay, as a name the messages have words for. */
+/** Why a text is not a payable address, as a message key. */
 export type AddressProblem =
   | "no_prefix"
   | "wrong_network"
@@ -31,8 +31,8 @@ export type AddressCheck =
   | { ok: false; problem: AddressProblem };
 
 /**
- * Checks what was typed. Blanks, line breaks and invisible characters in it do not count: no address
- * has any, and the checksum tells whether something is missing. `wanted` is the pool's prefix.
+ * Validates an address, ignoring whitespace and invisible characters: no address contains any, and
+ * the checksum detects missing characters. `wanted` is the pool's prefix.
  */
 export function checkAddress(typed: string, wanted?: string): AddressCheck {
   const text = withoutBlanks(typed);
@@ -88,7 +88,7 @@ function polymod(values: number[]): number {
   return checksum >>> 0;
 }
 
-/** Groups of five bits as bytes; null when the rest that fills the last group is not zero. */
+/** Converts 5-bit groups to bytes; null if the padding is not zero. */
 function toBytes(values: number[]): number[] | null {
   const bytes: number[] = [];
   let bits = 0;

@@ -20,7 +20,7 @@ const login = { address: "xel:abc", worker: "rig1", difficulty: null, scheme: nu
 const line = (id: string, change: Partial<typeof login> = {}, backups: Endpoint[] = []) =>
   PROGRAMS.find((program) => program.id === id)?.command(at(), { ...login, ...change }, backups);
 
-test("each program gets its own line", () => {
+test("each program gets its own command", () => {
   expect(line("tnn")).toBe(
     "tnn-miner --xel --stratum --daemon-address pool.example --port 5077 --wallet xel:abc --worker-name rig1",
   );
@@ -30,7 +30,7 @@ test("each program gets its own line", () => {
   expect(line("srbminer")).toContain("--wallet xel:abc.rig1 --password x");
 });
 
-test("options are put where the program can say them", () => {
+test("options are passed in the form that each program supports", () => {
   const options = { difficulty: 5000 as never, scheme: "solo" as never };
   expect(passwordOf({ ...login, ...options })).toBe("d=5000,scheme=solo");
   expect(line("rigel", options)).toContain("-p d=5000,scheme=solo");
@@ -44,7 +44,7 @@ test("SRBMiner gets backup pools separated by commas, unless they could lose the
   expect(line("srbminer", { scheme: "solo" as never }, backups)).not.toContain("b.example");
 });
 
-test("a node without a port for a program has none for it", () => {
+test("a node without a suitable port has no endpoint for a program", () => {
   const tnn = PROGRAMS.find(({ id }) => id === "tnn");
   if (!tnn) throw new Error("there is no program");
   expect(endpointFor(tnn, [at({ is_tls: true }), at({ port: 1 })])?.port).toBe(1);
@@ -55,14 +55,14 @@ test("hosts that are IPv6 addresses get brackets", () => {
   expect(hostPort(at({ host: "2001:db8::1" }))).toBe("[2001:db8::1]:5077");
 });
 
-test("worker names cannot carry anything a shell would understand", () => {
+test("worker names cannot contain shell metacharacters", () => {
   for (const good of ["rig1", "a", "gpu_3-b"]) expect(isWorkerName(good), good).toBe(true);
   for (const bad of ["", "a b", "a;reboot", "$(x)", "ä", "x".repeat(33)]) {
     expect(isWorkerName(bad), bad).toBe(false);
   }
 });
 
-test("a port for plain and TLS connections is two ways in, at the host that is known", () => {
+test("a port for plain and TLS connections yields two endpoints on the known host", () => {
   const offered = { protocol: "stratum", host: null, port: 5077, encryption: "both" } as const;
   const node = (api_url: string | null) => ({ api_url, endpoints: [offered] });
   expect(endpointsOf(node("https://a.example:8000"), "page.example")).toMatchObject([
@@ -72,7 +72,7 @@ test("a port for plain and TLS connections is two ways in, at the host that is k
   expect(endpointsOf(node(null), "page.example")[0]?.host).toBe("page.example");
 });
 
-test("the official miner takes a token behind the name of its worker", () => {
+test("the official miner sends a token after the worker name", () => {
   expect(getworkName("cellar", "rpt_x")).toBe('"cellar?token=rpt_x"');
   expect(getworkName(null, "rpt_x")).toBe('"rig1?token=rpt_x"');
 });

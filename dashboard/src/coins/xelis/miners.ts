@@ -7,7 +7,7 @@ import { setup } from "./messages/setup";
 
 const scheme = (endpoint: Endpoint) => (endpoint.is_tls ? "stratum+ssl" : "stratum+tcp");
 
-/** The official miner passes on what follows the worker's name, options included. */
+/** The official miner forwards everything after the worker name, including options. */
 function getworkWorker(login: Login): string {
   const password = passwordOf(login);
   const query = password === "x" ? "" : `?${password.replaceAll(",", "&")}`;

@@ -3,7 +3,7 @@ import { checkSignature, signCommand } from "./signature";
 
 const GOOD = "0123456789abcdef".repeat(8);
 
-test("a signature is taken bare, in quotes, broken over lines, and out of the wallet's answer", () => {
+test("a signature is parsed bare, quoted, wrapped, or from the wallet's response", () => {
   const good = { ok: true, signature: GOOD };
   expect(checkSignature(` ${GOOD}\n`)).toEqual(good);
   expect(checkSignature(`"${GOOD.toUpperCase()}"`)).toEqual(good);
@@ -11,7 +11,7 @@ test("a signature is taken bare, in quotes, broken over lines, and out of the wa
   expect(checkSignature(`{"id":1,"jsonrpc":"2.0","result":"${GOOD}"}`)).toEqual(good);
 });
 
-test("what is no signature is told apart", () => {
+test("invalid signatures are rejected with their cause", () => {
   expect(checkSignature("  ")).toEqual({ ok: false, problem: "empty" });
   expect(checkSignature("z".repeat(128))).toEqual({ ok: false, problem: "not_hex" });
   const short = { ok: false, problem: "wrong_length", digits: 127 };
@@ -22,7 +22,7 @@ test("no text breaks out of the command", () => {
   const text = 'Jim\'s pool: $(rm -rf ~) "x" \\';
   const command = signCommand(text);
   const [, body = ""] = / -d '(.*)'$/.exec(command) ?? [];
-  // What a shell makes of it: a quote ends, stands for itself, and begins anew.
+  // Undoes the shell's quoting of single quotes.
   const params = JSON.parse(body.replaceAll("'\\''", "'")).params;
   expect(params).toBe(text);
   expect(body.replaceAll("'\\''", "")).not.toContain("'");

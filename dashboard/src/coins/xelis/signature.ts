@@ -1,14 +1,14 @@
-// How a wallet is asked to sign a text, and what it answers.
+// The wallet command that signs a text, and the parser for its response.
 
 import { quoted } from "@/lib/shell";
 import { withoutBlanks } from "@/lib/typed";
 
 const DIGITS = 128;
 
-/** The address of the wallet's RPC server as its own help suggests it. */
+/** The RPC address that the wallet's help suggests. */
 const WALLET_URL = "http://127.0.0.1:8081/json_rpc";
 
-/** A line for a shell that has the wallet sign a text; curl asks for the password itself. */
+/** A shell command that signs a text with the wallet; curl prompts for the password. */
 export function signCommand(text: string): string {
   const request = { jsonrpc: "2.0", id: 1, method: "sign_data", params: text };
   return (
@@ -22,7 +22,7 @@ export type SignatureCheck =
   | { ok: false; problem: "empty" | "not_hex" }
   | { ok: false; problem: "wrong_length"; digits: number };
 
-/** The signature in what was pasted: itself, or the wallet's whole answer. */
+/** Extracts the signature from a pasted signature or from the wallet's whole response. */
 export function checkSignature(typed: string): SignatureCheck {
   const inAnswer = /"result"\s*:\s*"([^"]*)"/.exec(typed);
   const digits = withoutBlanks(inAnswer?.[1] ?? typed)

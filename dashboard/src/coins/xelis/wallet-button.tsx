@@ -6,10 +6,12 @@ import { Problem } from "@/ui/form";
 import { setup } from "./messages/setup";
 import { signInWallet, type WalletStage } from "./xswd";
 
-/** People have to find and unlock their wallet; no text is good for longer. */
+/** Leaves time to find and unlock the wallet; a challenge is not valid for longer. */
 const WAIT_MAX_MS = 10 * SPAN.MINUTE;
 
-/** Asks the wallet on this device, and only on a click: browsers warn of pages that look around. */
+/**
+ * Connects to the local wallet only on a click, because browsers warn about pages that probe it.
+ */
 export function WalletButton({
   text,
   onSigned,

@@ -6,7 +6,7 @@ const SIGNATURE = "0123456789abcdef".repeat(8);
 const REGISTERED = { id: "ab".repeat(32), result: { success: true } };
 const { problems } = setup.wallet;
 
-/** Asks a wallet whose side of the connection the test plays. */
+/** Requests a signature from a mock wallet. */
 function ask() {
   const sent: unknown[] = [];
   const socket = {
@@ -23,7 +23,7 @@ function ask() {
   return { socket, sent, say, signature, waiting };
 }
 
-test("the page wants one permission, asks only once it is let in, and then leaves", async () => {
+test("the page requests one permission, signs after approval, and disconnects", async () => {
   const { socket, sent, say, signature } = ask();
   socket.onopen();
   expect(sent).toMatchObject([{ url: location.origin, permissions: ["sign_data"] }]);
@@ -45,7 +45,7 @@ test.each([
   [[REGISTERED, { id: 1, result: "abc" }], problems.garbled],
   [[null], problems.garbled],
   [[REGISTERED], problems.closed],
-])("a wallet that says %j and hangs up has not signed", async (answers, words) => {
+])("a wallet that sends %j and disconnects has not signed", async (answers, words) => {
   const { socket, say, signature } = ask();
   socket.onopen();
   answers.forEach(say);
@@ -53,13 +53,13 @@ test.each([
   await expect(signature).rejects.toThrow(words);
 });
 
-test("without a wallet the command line is named", async () => {
+test("without a wallet, the error suggests the command line", async () => {
   const { socket, signature } = ask();
   socket.onclose();
   await expect(signature).rejects.toThrow(problems.absent);
 });
 
-test("whoever stops waiting takes the question out of the wallet", async () => {
+test("aborting cancels the request in the wallet", async () => {
   const { socket, signature, waiting } = ask();
   socket.onopen();
   waiting.abort();

@@ -1,7 +1,7 @@
-// Has a wallet on this machine sign a text over XSWD, the WebSocket interface of XELIS wallets.
-// The page introduces itself, then calls `sign_data`; the wallet asks its user before each answer.
-// Permissions are a list, as wallets read them (xelis_wallet/src/api/xswd/types.rs); XELIS's
-// documentation shows an object, which they refuse.
+// Signs a text with a local wallet over XSWD, the WebSocket interface of XELIS wallets. The page
+// registers itself and then calls `sign_data`; the wallet prompts its user for each step.
+// Permissions are a list, as wallets expect (xelis_wallet/src/api/xswd/types.rs). XELIS's
+// documentation shows an object, which wallets reject.
 
 import { poolName } from "@/lib/title";
 import { setup } from "./messages/setup";
@@ -12,12 +12,12 @@ const XSWD_URL = "ws://127.0.0.1:44325/xswd";
 const CALL_ID = 1;
 const DETAIL_LENGTH_MAX = 200;
 
-/** What is waited for: the connection, the user's yes to the page, their yes to the signature. */
+/** What is pending: the connection, the user's approval of the page, or of the signature. */
 export type WalletStage = "connecting" | "introducing" | "signing";
 
 type Answer = { id?: unknown; result?: unknown; error?: { kind?: unknown; message?: unknown } };
 
-/** The signature, or an error in words for people. It waits until `signal` says to stop. */
+/** Returns the signature, or throws a user-facing error. Waits until `signal` aborts. */
 export function signInWallet(
   text: string,
   onStage: (stage: WalletStage) => void,
@@ -54,7 +54,7 @@ export function signInWallet(
   }).finally(() => socket.close());
 }
 
-/** Some browsers throw when a page over TLS wants a plain connection. */
+/** Some browsers throw when an HTTPS page opens an unencrypted connection. */
 function connect(): WebSocket | null {
   try {
     return new WebSocket(XSWD_URL);
@@ -67,7 +67,7 @@ function connect(): WebSocket | null {
 const NAME_BYTES_MAX = 32;
 
 function application() {
-  // A wallet refuses an id that is connected already, as that of another tab would be.
+  // A wallet rejects an ID that is already connected, for example from another tab.
   const id = crypto.getRandomValues(new Uint8Array(32));
   const { read } = new TextEncoder().encodeInto(poolName(), new Uint8Array(NAME_BYTES_MAX));
   return {

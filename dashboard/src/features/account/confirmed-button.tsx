@@ -5,7 +5,7 @@ import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
 import { Form } from "@/ui/form";
 
-/** A button for what cannot be undone: it asks first, and a refusal stands beside the question. */
+/** A button for an irreversible action. It asks for confirmation and shows errors in the dialog. */
 export function ConfirmedButton({
   act,
   of,
@@ -14,7 +14,7 @@ export function ConfirmedButton({
   send,
 }: {
   act: string;
-  /** Which of several rows it is about, for those who do not see the row. */
+  /** Names the row for screen readers. */
   of?: string;
   title: string;
   text: string;

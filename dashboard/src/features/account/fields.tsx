@@ -1,4 +1,4 @@
-// Fields that several pages of an account have.
+// Fields shared by the account pages.
 
 import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
@@ -13,7 +13,7 @@ import { trimmed } from "@/lib/typed";
 import { TextField } from "@/ui/field";
 import { ForeignAddressLink } from "@/ui/pool/foreign-address";
 
-/** A field for an address. `take` gives the address, or says in the field why it is none. */
+/** An address field. `take` returns the address, or shows the error in the field. */
 export function useAddressField(label: string, hint: string, initial = "") {
   const { prefix } = useLinks();
   const [typed, setTyped] = useState(initial);
@@ -51,7 +51,7 @@ export function useAddressField(label: string, hint: string, initial = "") {
   };
 }
 
-/** What this pool wants of a new password. */
+/** Describes the pool's password requirements. */
 export function usePasswordHint(): string {
   const { data } = useQuery(serviceQuery);
   return data ? entry.passwordHint(data.password_chars_min) : "";

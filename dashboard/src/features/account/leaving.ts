@@ -1,7 +1,7 @@
 import { createContext } from "react";
 
-/** Why somebody who was logged in is not any more. */
+/** Why the user was logged out. */
 export type Ending = "lost" | "left" | "deleted" | "secured";
 
-/** How a page tells the frame around it that the session is over. */
+/** Lets a page notify its frame that the session has ended. */
 export const LeaveContext = createContext<(why: Ending) => void>(() => {});

@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 
-/** A few things that an account has; nothing while it has none. */
+/** A short list; renders nothing when empty. */
 export function Items({ children }: { children: ReactNode }) {
   return (
     <ul className="divide-y divide-line rounded-lg border border-line not-last:mb-4 empty:hidden">
@@ -9,7 +9,7 @@ export function Items({ children }: { children: ReactNode }) {
   );
 }
 
-/** One of them, with what can be done to it as its children. */
+/** A list item, with its actions as children. */
 export function Item({
   name,
   tag,

@@ -6,7 +6,7 @@ import { frame as words } from "@/lib/messages/account";
 import { Card } from "@/ui/card";
 import { Waiting } from "./waiting";
 
-/** Around every page of accounts: no form is shown where the pool would not take it. */
+/** Wraps the account pages, and shows no forms if the pool does not offer accounts. */
 export default function OfferedFrame() {
   const query = useQuery(serviceQuery);
   // A node of a release without accounts does not know the path.

@@ -25,7 +25,7 @@ const TABS = [
   ["/account/settings", words.tabs.settings],
 ] as const;
 
-/** Around the pages of one's own account. The log-in stands in their place, so that links hold. */
+/** Wraps the user's account pages. The login form renders in their place, so deep links work. */
 export default function OwnFrame() {
   const queryClient = useQueryClient();
   const hasSession = useQuery(serviceQuery).data?.is_logged_in !== false;

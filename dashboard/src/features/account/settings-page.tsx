@@ -13,7 +13,7 @@ import { PendingSection, SecureSection } from "./security/securing";
 import { SessionsSection } from "./security/sessions";
 import { TotpSection } from "./security/totp";
 
-/** How the account is protected, who else may read it, and its data. */
+/** Security, shared access and data of the account. */
 export default function SettingsPage() {
   const query = useQuery(securityQuery);
   const [codes, setCodes] = useState<string[]>([]);

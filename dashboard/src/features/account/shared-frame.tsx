@@ -19,13 +19,15 @@ const TABS = [
 const isLink = (value: unknown): value is string =>
   typeof value === "string" && /^rpl_[\w-]+$/.test(value);
 
-/** Around what a read-only link shows. The tab keeps its secret for pages that have no fragment. */
+/**
+ * Wraps the pages of a read-only link. The tab stores the secret for pages without the fragment.
+ */
 export default function SharedFrame() {
   const link = useLocation().hash || remembered("link", isLink, "tab");
   return isLink(link) ? <ThroughLink key={link} link={link} /> : <Over />;
 }
 
-/** Its answers are kept apart from those of an account that is logged in in this browser. */
+/** Uses its own query cache, separate from that of an account logged in to this browser. */
 function ThroughLink({ link }: { link: string }) {
   const { queries } = useQueryClient().getDefaultOptions();
   const [queryClient] = useState(

@@ -3,7 +3,7 @@ import { frame as words } from "@/lib/messages/account";
 
 type Tab = readonly [to: NonNullable<LinkProps["to"]>, name: string];
 
-/** The parts of an account, in one row. */
+/** The account's tabs. */
 export function TabLinks({ tabs, hash = "" }: { tabs: readonly Tab[]; hash?: string }) {
   return (
     <nav

@@ -1,7 +1,7 @@
 import { frame as words } from "@/lib/messages/account";
 import { Loaded, type Loading, RowsSkeleton } from "@/ui/panel";
 
-/** A whole page of which it is not known yet what it is. */
+/** A full-page loading or error state. */
 export function Waiting({ query }: { query: Loading<unknown> }) {
   return (
     <div className="panel">

@@ -5,7 +5,7 @@ import { formatCount, formatPercent } from "@/lib/number";
 import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { TableHead } from "@/ui/table-head";
 
-/** What became of blocks by how late they were, since the pool pays for late work in full. */
+/** Block outcomes by delay, which matter because the pool pays for late work in full. */
 export function LatePanel({ note }: { note: string }) {
   const query = useQuery(latenessQuery);
   const { columns } = blocks.late;

@@ -43,7 +43,7 @@ export default function BlocksPage() {
       >
         <BlockList filter={state} />
       </Panel>
-      {/* Below a list of unknown length nothing is drawn before it, or it would move. */}
+      {/* Rendered only after the list above has loaded, to avoid a layout shift. */}
       {!list.isPending && adapter.words.late && <LatePanel note={adapter.words.late.blocks} />}
     </div>
   );

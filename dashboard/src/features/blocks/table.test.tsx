@@ -43,14 +43,14 @@ async function show(change: Partial<Block>) {
   return within(rows[1] as HTMLElement);
 }
 
-test("a maturing block shows how far it is and that its reward is an expectation", async () => {
+test("a maturing block shows its progress and an estimated reward", async () => {
   const row = await show({});
   expect(row.getAllByText("12/24").length).toBeGreaterThan(0);
   expect(row.getAllByRole("progressbar")[0]?.getAttribute("aria-valuenow")).toBe("12");
   expect(row.getByTitle(/^Estimated reward/).textContent).toMatch(/^≈ 1\.430? XEL$/);
 });
 
-test("effort is shown as it was, however unlucky", async () => {
+test("effort is shown unadjusted", async () => {
   expect((await show({})).getByText("348%")).toBeTruthy();
 });
 
@@ -66,14 +66,14 @@ test("an orphaned block pays nothing", async () => {
   expect(row.getByText("–")).toBeTruthy();
 });
 
-test("a finder who hides is no link, and no name either", async () => {
+test("a hidden finder has neither a link nor a name", async () => {
   const row = await show({ miner: null, worker: null, is_finder_hidden: true } as never);
   expect(row.getByText("hidden")).toBeTruthy();
   expect(row.getByRole("button", { name: /hidden/ })).toBeTruthy();
   expect(row.getByRole("link").getAttribute("href")).toBe(`/blocks/${"ab".repeat(32)}`);
 });
 
-test("maturity never leaves its scale", () => {
+test("maturity stays within its range", () => {
   const top = (height: number) => ({ template: { height }, stability_heights: 24 });
   expect(heightsPassed(100, top(100))).toBe(0);
   expect(heightsPassed(100, top(125))).toBe(24);

@@ -100,7 +100,7 @@ export function Finder({ block }: { block: Block }) {
   );
 }
 
-/** Effort as it was, however unlucky: 100 % is the mean, and a third of all rounds take more. */
+/** Unadjusted effort: 100 % is the mean, and about a third of all rounds take more. */
 export function Effort({ effort }: { effort: string | null | undefined }) {
   const value = toNumber(effort);
   if (value === null) return <>–</>;

@@ -57,7 +57,7 @@ function Overview() {
           )
         }
       </Loaded>
-      {/* Below a text of unknown length nothing is drawn before it, or it would move. */}
+      {/* Rendered only after the text above has loaded, to avoid a layout shift. */}
       {!coming.isPending && (
         <Panel title={words.past} flush>
           <PagedRows query={past} columns={COLUMNS} empty={<Empty title={words.noPast} />} />

@@ -15,7 +15,7 @@ import { AddressLink } from "@/ui/pool/address";
 import { Amount } from "@/ui/pool/amount";
 import { Rows } from "@/ui/rows";
 
-/** The bonus whose period ended on a day, so that anybody can compute it again. */
+/** The inputs of the bonus whose period ended on `day`, so that anyone can verify it. */
 export function Proof({ day }: { day: number }) {
   const query = useInfiniteQuery(bonusProofQuery(day));
   return (

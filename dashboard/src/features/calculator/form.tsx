@@ -10,7 +10,7 @@ function wrong(text: string): string | undefined {
   return trimmed(text) !== "" && positive(text) === null ? calculator.badNumber : undefined;
 }
 
-/** What a miner has, and on what terms. */
+/** The calculator's inputs. */
 export function CalculatorForm({
   inputs,
   currency,

@@ -8,7 +8,7 @@ test("the example is a round tenth of the pool", () => {
   expect(exampleRate(0)).toEqual({ rate: "1", unit: "H/s" });
 });
 
-test("numbers are above zero, and none that could be two is taken for one of them", () => {
+test("inputs must be positive and unambiguous", () => {
   expect(positive(" 1,5 ")).toBe(1.5);
   expect(positive("1,500,000")).toBe(1_500_000);
   for (const wrong of ["", "0", "-1", "ten", "1,500", "Infinity"]) {

@@ -1,4 +1,4 @@
-// What is filled in on the calculator, and what follows from it.
+// The calculator's inputs and the values derived from them.
 
 import { useState } from "react";
 import type { Network, Pool } from "@/api/types";
@@ -33,20 +33,20 @@ export function useInputs(pool: Pool, network: Network) {
     offered,
     fee: offered.find((item) => item.name === fields.scheme)?.fee_bps ?? 0,
     hashrate: rate === null ? null : rate * factor,
-    /** Of a day, in the currency of the price. */
+    /** Per day, in the currency of the price. */
     powerCost: watts !== null && price !== null ? (watts / 1000) * 24 * price : null,
   };
 }
 
 export type Inputs = ReturnType<typeof useInputs>;
 
-/** A number above zero that somebody typed; null when it is none, or could be two. */
+/** Parses a positive number; null if it is invalid or ambiguous. */
 export function positive(text: string): number | null {
   const typed = typedNumber(text);
   return typeof typed === "string" && Number(typed) > 0 ? Number(typed) : null;
 }
 
-/** A round number of about a tenth of the pool, so that the first example means something here. */
+/** A round number near a tenth of the pool's hashrate, as a realistic first example. */
 export function exampleRate(poolHashrate: number): { rate: string; unit: string } {
   const tenth = Math.max(1, poolHashrate / 10);
   const power = 10 ** Math.floor(Math.log10(tenth));

@@ -3,7 +3,7 @@ import { formatAmount } from "@/lib/amount";
 import { home, schemes } from "@/lib/messages";
 import { formatBasisPoints } from "@/lib/number";
 
-/** What miners compare pools by. Its space is reserved, so that nothing moves when it arrives. */
+/** The pool's terms. Their space is reserved to avoid a layout shift. */
 export function Terms({ settings }: { settings: Pool["settings"] | undefined }) {
   return (
     <p className="mt-2 min-h-[2lh] max-w-[34rem] text-muted max-sm:min-h-[3lh]">

@@ -41,7 +41,7 @@ function show(own = {}, answers: Answers = {}) {
 
 const goals = async () => (await screen.findAllByText(/^Next tier/)).map((one) => one.textContent);
 
-test("a miner sees the real fee, and what lacks to the bonus and on each way up", async () => {
+test("a miner sees the effective fee and the progress to the bonus and each next tier", async () => {
   show();
   expect(await goals()).toEqual([tiers.next("15%"), tiers.next("20%")]);
   screen.getByText("0.875%");
@@ -52,13 +52,13 @@ test("a miner sees the real fee, and what lacks to the bonus and on each way up"
   screen.getByText("4 days of 5 days: 1 day to go");
 });
 
-test("a tier that gives no more than the operator has set is no goal", async () => {
+test("a tier that is no better than the manual rebate is not shown as a goal", async () => {
   show({ rebate_bps: 2_000 });
   expect(await goals()).toEqual([tiers.next("30%")]);
   screen.getByText(tiers.byOperator);
 });
 
-test("an address that is counted with others says so in place of a standing", async () => {
+test("an address that is counted with others shows a note instead of its metrics", async () => {
   const credit = { ...CREDIT, is_counted_with_others: true, hashrate: null, loyal_days: null };
   show(
     { standing: null, is_counted_with_others: true },
@@ -68,13 +68,13 @@ test("an address that is counted with others says so in place of a standing", as
   await screen.findByText(credits.withOthers);
 });
 
-test("only a rebate that is less than its product says what limited it", async () => {
+test("only a capped rebate explains its limit", async () => {
   const of = (atomic: string) => ({ ...CREDIT, set_aside_atomic: atomic, rebate_atomic: atomic });
   show({}, { [`${OF_OWNED}/credits`]: pageOf(of("125"), of("124")) });
   expect((await screen.findByText(/^capped/)).textContent).toBe(credits.capped("0.00000124"));
 });
 
-test("without incentives, earlier credits stay and nothing else is asked for", async () => {
+test("without incentives, earlier credits stay and nothing else is requested", async () => {
   const asked = show({}, OFF);
   await screen.findByText("0.00001001 × 12.5%");
   expect(asked.filter(({ path }) => path.endsWith("/incentives"))).toEqual([]);

@@ -21,7 +21,7 @@ import { PagedRows } from "@/ui/rows";
 import { Section } from "@/ui/section";
 import { Stat } from "@/ui/stat";
 
-/** The fee that a miner really pays, and what came back of it. */
+/** A miner's effective fee and rebates. */
 export default function FeesTab({ address }: { address: string }) {
   const isOn = useHasIncentives();
   const query = useInfiniteQuery(creditsQuery(address));

@@ -6,7 +6,7 @@ import { State } from "@/ui/badge";
 import { Panel } from "@/ui/panel";
 import { TableHead } from "@/ui/table-head";
 
-/** Refused shares by reason, each with what may be done about it. */
+/** Rejected shares by reason, each with a suggested fix. */
 export function RefusedPanel({ worker }: { worker: WorkerDetail }) {
   const { columns, reasons, advice, none, title } = words.refused;
   const rows = Object.entries(worker.rejects)

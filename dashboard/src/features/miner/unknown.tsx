@@ -2,7 +2,7 @@ import { Link } from "@tanstack/react-router";
 import { miner } from "@/lib/messages";
 import { buttonClass } from "@/ui/button";
 
-/** An address that is right and has not mined here: what to look at, in the order it helps. */
+/** Troubleshooting steps for a valid address that has not mined here, most useful first. */
 export function UnknownMiner({ address }: { address: string }) {
   const { unknown } = miner;
   return (

@@ -16,7 +16,7 @@ const worker = (name: string, more: object) => ({
   ...more,
 });
 
-test("what its owner calls a worker stands beside its name, where there is such a name", async () => {
+test("a worker's label is shown beside its name", async () => {
   const items = [worker("rig1", { label: "Cellar, left" }), worker("rig2", { label: null })];
   // Nodes of a version before labels leave the field out.
   serve({ "/api/v1/miners/": { items: [...items, worker("rig3", {})], next_after: null } });

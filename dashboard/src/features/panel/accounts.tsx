@@ -1,4 +1,4 @@
-// People's accounts by name or address, and one of them.
+// Account search by name or address, and an account's details.
 
 import { Link, useNavigate } from "@tanstack/react-router";
 import { type Read, type Schemas, useList, useRead } from "@/api/panel";

@@ -1,4 +1,4 @@
-// Who did what, and why.
+// The audit log.
 
 import { type Read, useList } from "@/api/panel";
 import { checkAddress } from "@/lib/address";
@@ -100,7 +100,7 @@ function About({ about, change, settings, index, ...row }: Read<"/changes">["ite
   return about && checkAddress(about).ok ? <MinerLink address={about} /> : about;
 }
 
-/** Against the settings before; the first ones whole. */
+/** The difference from the previous settings; the first settings are shown in full. */
 function SettingsChange({ index, after }: { index: number; after: PoolSettings }) {
   const earlier = useList(
     "/changes",

@@ -1,6 +1,6 @@
-// Every change is a button that the role may press, and a dialog that asks for the reason. The dialog
-// keeps what the page showed at the click: a page that refreshes behind it cannot make it mean
-// another payout.
+// Every change is a button, enabled by role, and a dialog that asks for the reason. The dialog
+// captures the page's data at the click, so a background refresh cannot retarget it to another
+// payout.
 
 import { useRouter } from "@tanstack/react-router";
 import { createContext, type ReactNode, useContext, useEffect, useRef, useState } from "react";
@@ -28,7 +28,7 @@ const TOLD_MS = 5_000;
 
 type Props<P extends ChangePath> = {
   path: P;
-  /** What is sent, from the fields by their names. What it throws is shown. */
+  /** Builds the request from the named fields. An error that it throws is displayed. */
   body: (field: (name: string) => string) => Sent<P>;
   label: string;
   title?: string;
@@ -36,11 +36,11 @@ type Props<P extends ChangePath> = {
   /** Label of the button that closes the dialog, for actions where "Cancel" is ambiguous. */
   dismiss?: string;
   text?: string;
-  /** The address or name that it is about. */
+  /** The affected address or name. */
   about?: string;
   kind?: "primary" | "plain" | "danger";
   wide?: boolean;
-  /** Whether miners get to read the reason. */
+  /** Whether miners can see the reason. */
   isPublic?: boolean;
   /** The reason that is recorded if none is typed. Without it, a reason is required. */
   defaultReason?: string;
@@ -113,7 +113,7 @@ export function ChangeButton<P extends ChangePath>(props: Props<P>) {
   );
 }
 
-/** Opens something to read. */
+/** Opens a read-only dialog. */
 export function ShowButton({
   label,
   title,

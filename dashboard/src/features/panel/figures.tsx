@@ -1,4 +1,4 @@
-// How one coin is doing: its miners, its income and its wallet.
+// One coin's figures: miners, income and wallet.
 
 import { type Read, type Schemas, useRead } from "@/api/panel";
 import { formatShortAmount } from "@/lib/amount";

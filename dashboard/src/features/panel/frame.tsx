@@ -1,4 +1,4 @@
-// What stands around every section.
+// The layout around every section.
 
 import { useQuery } from "@tanstack/react-query";
 import { Link, useParams } from "@tanstack/react-router";

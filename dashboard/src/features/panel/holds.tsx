@@ -1,4 +1,4 @@
-// Addresses that are not paid for the time being.
+// Addresses whose payouts are on hold.
 
 import { useList } from "@/api/panel";
 import { columns, payouts as words } from "@/lib/messages/panel";

@@ -11,7 +11,7 @@ const ON = {
   bonus: { period: "month", mark_bps: 1, days_min: 2, fee_part_bps: 3, pot_min_atomic: "4" },
 };
 
-test.each([OFF, ON])("rules that nobody touched are read back as they were", (incentives) => {
+test.each([OFF, ON])("unedited rules round-trip unchanged", (incentives) => {
   const { rules, isWrong } = rulesOf(draftOf({ incentives }));
   expect([rules, isWrong, isOn({ incentives })]).toEqual([incentives, false, incentives === ON]);
 });

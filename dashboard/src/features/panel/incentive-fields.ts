@@ -1,4 +1,4 @@
-// The rules of incentives as rows of texts in people's units, and back.
+// Converts incentive rules to and from form rows in display units.
 
 import { incentives as words } from "@/lib/messages/panel";
 import { edited, type Field, type PoolSettings, shown, type Typed, textOf } from "./setting-fields";
@@ -68,7 +68,7 @@ export function draftOf(settings: PoolSettings): RulesDraft {
   };
 }
 
-/** The rules, and what is wrong in the shape of the draft. */
+/** Parses the draft into rules and format errors. */
 export function rulesOf(draft: RulesDraft): { rules: Rules; errors: RulesDraft; isWrong: boolean } {
   const tiers = draft.tiers.map((row) => edited(TIER, {}, row));
   const addresses = draft.addresses.map((row) => edited(ADDRESS, {}, row));

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { renderPage, serve } from "@/testing/render";
 import { Cost } from "./incentives";
 
-test("the cost is asked for until the node has read all miners", async () => {
+test("the forecast is requested until the node has read all miners", async () => {
   const cost = {
     fees_atomic: "800000000",
     rebates_atomic: "100000000",

@@ -26,7 +26,7 @@ const ADDRESSES = {
   rows_max: 200,
   fresh: { address: "", rebate_bps: "0" },
 };
-/** What the configuration takes when no days are given. */
+/** The configuration's defaults. */
 const USUAL_DAYS: Typed = { week: "5", month: "20" };
 
 export function IncentivesEditor({
@@ -118,7 +118,7 @@ function Rows({
   );
 }
 
-/** Or why the rules would be refused. */
+/** What the rules would have cost, or why they would be rejected. */
 export function Cost({ settings }: { settings: PoolSettings }) {
   const { query, minersRead } = useForecast(settings);
   if (query.error instanceof ApiError && ["refused", "bad_body"].includes(query.error.code))

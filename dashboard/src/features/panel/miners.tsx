@@ -1,4 +1,4 @@
-// Miners by their address, and one of them.
+// Miner search by address, and a miner's details.
 
 import { type Read, useList, useRead } from "@/api/panel";
 import { checkAddress } from "@/lib/address";
@@ -29,7 +29,7 @@ import { Workers } from "./workers";
 
 export function Miners() {
   const { q, id } = usePlace();
-  // An address gets tokens before it has worked, when no search finds it.
+  // An address can get tokens before it has mined, when the search does not find it.
   const whole = checkAddress(q);
   const address = id ?? (whole.ok ? whole.address : undefined);
   return address === undefined ? <Found search={q} /> : <Miner address={address} />;

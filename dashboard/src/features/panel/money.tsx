@@ -33,7 +33,7 @@ const OF_MINERS: Account[] = [
   "selling",
   "sold",
 ];
-/** The books have them below zero, so that the sum of all is zero. */
+/** Their ledger balances are negative, so that all accounts sum to zero. */
 const SOURCES: Account[] = ["income", "expected", "deposits", "reconciled", "debt", "exchanged"];
 const TONES = { safe: "good", low: "warn", exhausted: "bad", stopped: "bad" } as const;
 

@@ -18,7 +18,7 @@ const task = async (text: string) =>
   within((await screen.findByText(text)).closest("li") as HTMLElement);
 const targetOf = async (text: string) => (await task(text)).getByRole("link").getAttribute("href");
 
-test.each(Object.keys(QUIET))("all is not well while %s fails", async (path) => {
+test.each(Object.keys(QUIET))("no all-clear is shown while %s fails", async (path) => {
   let response: unknown = QUIET[path as keyof typeof QUIET];
   const { queryClient } = renderPanel(<Overview />, { ...QUIET, [path]: () => response });
   await screen.findByText("Nothing needs your attention");

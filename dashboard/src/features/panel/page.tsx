@@ -1,4 +1,4 @@
-// The panel: its log-in, or its sections for whoever is logged in.
+// The admin panel: the login form, or the sections once logged in.
 
 import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { useParams } from "@tanstack/react-router";

@@ -1,4 +1,4 @@
-// Small things that several sections show.
+// Small components shared by the sections.
 
 import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { ArrowLeft } from "lucide-react";
@@ -125,7 +125,7 @@ export function Search({ label }: { label: string }) {
   );
 }
 
-/** The choices of a list, from their words by value. */
+/** Options of a select, from a map of values to labels. */
 export function Options({ names }: { names: Record<string, string> }) {
   return Object.entries(names).map(([value, name]) => (
     <option key={value} value={value}>

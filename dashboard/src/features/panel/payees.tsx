@@ -1,4 +1,4 @@
-// Who a payout pays, and where it stands.
+// A payout's payees and state.
 
 import type { Schemas } from "@/api/panel";
 import { columns, payouts as words } from "@/lib/messages/panel";
@@ -15,7 +15,7 @@ const TONES = {
   abandoned: "bad",
 } as const;
 
-/** Largest first, with whole addresses: both ends of one can be imitated. */
+/** Largest first, with full addresses, because an attacker can imitate both ends of one. */
 export function Payees({ transfers }: { transfers: readonly Schemas["Transfer"][] }) {
   const rows = [...transfers].sort((a, b) =>
     Number(BigInt(b.debit_atomic) - BigInt(a.debit_atomic)),

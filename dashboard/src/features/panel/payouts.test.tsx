@@ -31,7 +31,7 @@ function show(debit_atomic = "100000000") {
   return { payout, ...renderPanel(<Payouts />, responses, { operator }) };
 }
 
-test("an approval is of the payout that was shown at the click, also when another is open by then", async () => {
+test("an approval targets the payout shown at the click, even if another is open by then", async () => {
   const { payout, queryClient, posted } = show();
   fireEvent.click(await screen.findByText("Approve"));
   expect(screen.queryByText("Reject")).toBeNull();

@@ -36,7 +36,7 @@ function Block({ text }: { text: string }) {
   );
 }
 
-/** Links lead into the source tree, which is not served: their words stay. */
+/** Links point into the source tree, which is not served, so only their text is kept. */
 export function inline(text: string) {
   const parts = text.replace(/\[([^\]]+)\]\([^)]+\)/g, "$1").matchAll(/`([^`]+)`|[^`]+/g);
   return [...parts].map((part) => (part[1] ? <Code key={part.index}>{part[1]}</Code> : part[0]));

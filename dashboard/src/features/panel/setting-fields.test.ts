@@ -19,7 +19,7 @@ test.each<[Field["input"], string, unknown]>([
   expect(typed(input, text)).toEqual({ after: { it, unknown: 7 }, errors: {} });
 });
 
-test("what is shown is read back as the same number", () => {
+test("a displayed value parses back to the same number", () => {
   for (const digits of [0, 2, 3, 4, 8]) {
     for (const value of [0n, 1n, 1_234n, 12_340n, 123_400_000n, 2n ** 64n - 1n]) {
       expect(scaled(unscaled(value, digits), digits)).toBe(value);
@@ -33,7 +33,7 @@ test.each<[Field["input"], string]>([
   [number(3), "9".repeat(16)],
   [{ kind: "amount" }, "1,000"],
   [{ kind: "amount" }, ""],
-])("%j typed as %j would be rounded or guessed, and is refused", (input, text) => {
+])("%j typed as %j is inexact or ambiguous, and is rejected", (input, text) => {
   expect(typed(input, text)).toMatchObject({
     after: { it: 50 },
     errors: { it: expect.any(String) },

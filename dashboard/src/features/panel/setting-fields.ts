@@ -1,4 +1,4 @@
-// A setting of the pool as a text in people's units, and back. The node says which there are.
+// Converts pool settings to and from text in display units. The node lists the fields.
 
 import type { Schemas } from "@/api/panel";
 import { checkAddress } from "@/lib/address";
@@ -63,7 +63,7 @@ export function textOf(field: Field, settings: PoolSettings): string {
   return input.kind.startsWith("amount") ? unscaled(BigInt(text), coin.decimals) : text;
 }
 
-/** Throws what is wrong with the text. */
+/** Throws if the text is invalid. */
 function read(field: Field, text: string, settings: PoolSettings): unknown {
   const { key, input } = field;
   if (key === CURRENCY) return trimmed(text).toUpperCase();
@@ -99,8 +99,8 @@ function sharesOf(rows: Recipient[]): Record<string, number> {
 }
 
 /**
- * The settings with what was typed; what nobody touched is sent back as it came. Money is read from
- * its text even then, and after the currency: 5.00 USD must become 5 JPY as shown, not 500.
+ * Applies the edits to the settings; untouched values are sent back unchanged. Money is always
+ * parsed from its text, after the currency: 5.00 USD must become 5 JPY as shown, not 500.
  */
 export function edited(fields: Field[], before: PoolSettings, typed: Typed) {
   const after = { ...before };

@@ -27,7 +27,7 @@ export function Inputs({
   onChange,
 }: {
   fields: Field[];
-  /** What is shown where nothing was typed. */
+  /** The values of the fields that were not edited. */
   before?: PoolSettings;
   typed: Typed;
   errors: Typed;

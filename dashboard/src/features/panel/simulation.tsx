@@ -1,4 +1,4 @@
-// What a payout run would do now. It reads every balance, so it is asked for and never refreshed.
+// A dry run of the next payout. It reads every balance, so it runs only on request.
 
 import { useMutation } from "@tanstack/react-query";
 import { type Read, readOnce } from "@/api/panel";

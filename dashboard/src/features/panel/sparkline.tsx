@@ -1,4 +1,4 @@
-/** The trend of a figure that stands beside it in words. The scale includes 0 and `top`. */
+/** The trend of an adjacent figure. The scale includes 0 and `top`. */
 export function Sparkline({ values, top = 0 }: { values: readonly number[]; top?: number }) {
   const [low, high] = [Math.min(0, ...values), Math.max(top, ...values)];
   const last = values.length - 1;

@@ -1,4 +1,4 @@
-// Tables from their columns, and lists in their four states.
+// Tables defined by columns, and lists with loading, error and empty states.
 
 import type { ComponentProps, ReactNode } from "react";
 import { columns as names, frame as words } from "@/lib/messages/panel";

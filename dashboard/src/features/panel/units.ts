@@ -1,12 +1,12 @@
-// Numbers that are typed in one unit and kept as whole ones of a smaller: coins as atomic units,
-// percent as hundredths of one. Nothing is rounded.
+// Exact conversion between display units and integers of a smaller unit: coins to atomic units,
+// percent to basis points.
 
 import { withoutSymbol } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { typed as words } from "@/lib/messages/panel";
 import { trimmed, typedNumber, typedWhole } from "@/lib/typed";
 
-/** What was typed, times ten to the power of `digits`; throws what is wrong with it. */
+/** Parses the input times 10^`digits`; throws if it is invalid. */
 export function scaled(typed: string, digits: number): bigint {
   return scaledBare(typed.replace(/%\s*$/, ""), digits);
 }
@@ -41,7 +41,7 @@ export function fixed(value: bigint, digits: number): string {
   return digits === 0 ? text : `${text.slice(0, -digits)}.${text.slice(-digits)}`;
 }
 
-/** The way back; never with three decimals, which could be read as a group. */
+/** The inverse of `scaled`. Avoids three decimals, which could be read as a digit group. */
 export function unscaled(value: bigint, digits: number): string {
   const one = 10n ** BigInt(digits);
   const fraction = (value % one).toString().padStart(digits, "0").replace(/0+$/, "");
@@ -49,7 +49,7 @@ export function unscaled(value: bigint, digits: number): string {
   return `${value / one}.${fraction}${fraction.length === 3 ? "0" : ""}`;
 }
 
-/** As a number of JSON, which must stay exact. */
+/** Converts to a JSON number, which must be exact. */
 export function exact(value: bigint): number {
   if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw new Error(words.tooLarge);
   return Number(value);
@@ -57,11 +57,11 @@ export function exact(value: bigint): number {
 
 export const atomicOf = (typed: string) => String(scaledBare(withoutSymbol(typed), coin.decimals));
 
-/** Milliseconds of so many hours or days. */
+/** Parses a number of hours or days into milliseconds. */
 export const durationOf = (typed: string, unit_ms: number) =>
   exact(scaled(typed, 2) * BigInt(unit_ms / 100));
 
-/** Hashes per second of so many kH/s, or of a number with another unit. */
+/** Parses a hashrate into hashes per second; the default unit is kH/s. */
 export function hashrateOf(typed: string): string {
   const unit = /([kmgt](h(\/s)?)?|h(\/s)?)\s*$/i;
   const first = unit.exec(typed)?.[0].charAt(0) ?? "k";

@@ -6,7 +6,7 @@ import { formatDuration } from "@/lib/time";
 import { StatSheet } from "@/ui/stat";
 import { useNow, When } from "@/ui/when";
 
-/** When payouts happen and from which balance on. */
+/** The payout schedule and the minimum balance. */
 export function Schedule({ pool }: { pool: Pool | undefined }) {
   const { schedule } = payouts;
   const settings = pool?.settings;

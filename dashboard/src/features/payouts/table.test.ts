@@ -7,7 +7,7 @@ test("confirmations count from the block that executed a payout, and never backw
   expect(confirmationsOf({ topoheight: 100 }, { topoheight: 90 })).toBe(0);
 });
 
-test("what is not confirmed, or by a chain nobody knows, has none", () => {
+test("there are no confirmations for an unconfirmed payout or an unknown chain top", () => {
   expect(confirmationsOf({ topoheight: null }, { topoheight: 9 })).toBeNull();
   expect(confirmationsOf({ topoheight: 9 }, null)).toBeNull();
   expect(confirmationsOf({ topoheight: 9 }, undefined)).toBeNull();

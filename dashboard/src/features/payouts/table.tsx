@@ -15,7 +15,7 @@ export function PayoutsTable({
 }: {
   items: readonly Payout[];
   explorer: (hash: string) => string | null;
-  /** Where the chain's order has come to, as far as a node knows. */
+  /** The chain's top, if a node knows it. */
   top: { topoheight: number } | null | undefined;
 }) {
   const { columns } = payouts;
@@ -66,7 +66,7 @@ export function PayoutsTable({
   );
 }
 
-/** Blocks from the one that executed it to the newest, both counted; null where that is unknown. */
+/** Blocks from the executing one to the newest, inclusive; null if unknown. */
 export function confirmationsOf(
   payout: Pick<Payout, "topoheight">,
   top: { topoheight: number } | null | undefined,

@@ -11,7 +11,7 @@ test("every operation of the document is shown, in a group that has a name", () 
     expect(reference.groups[group], `${path} ${group}`).toBeTruthy();
 });
 
-test("answers name their fields, those of what they are put together from included", () => {
+test("responses list their fields, including those of composed schemas", () => {
   const pool = operations().find(({ path }) => path === "/api/v1/pool");
   const names = pool?.fields.map(({ name }) => name);
   expect(names).toContain("index");

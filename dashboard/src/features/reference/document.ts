@@ -1,5 +1,5 @@
-// The OpenAPI document as the page shows it: operations by group, each with its parameters and the
-// fields of its answer.
+// The OpenAPI document as the page shows it: operations by group, each with its parameters and
+// response fields.
 
 import document from "../../../openapi.json" with { type: "json" };
 
@@ -35,10 +35,10 @@ export type Operation = {
   description: string;
   parameters: Parameter[];
   statuses: string[];
-  /** What is sent; nothing where there is no body. */
+  /** Empty if the operation has no request body. */
   body: Field[];
   fields: Field[];
-  /** Whether only the owner of the address or account may ask. */
+  /** Whether only the owner of the address or account may call it. */
   isForOwners: boolean;
   /** Whether only pools with accounts serve it. */
   isOfAccounts: boolean;
@@ -71,7 +71,6 @@ const raw = document as unknown as {
   components: Record<string, Record<string, unknown>>;
 };
 
-/** What a `$ref` points to. */
 function resolve<T>(reference: string): T | undefined {
   const [, , kind = "", name = ""] = reference.split("/");
   return raw.components[kind]?.[name] as T | undefined;
@@ -120,7 +119,7 @@ function parameterOf(given: RawParameter): Parameter {
   };
 }
 
-/** The fields of an object, those of what it is put together from included. */
+/** An object's fields, including those of the schemas that it is composed of. */
 export function fieldsOf(schema: Schema, depth: number): Field[] {
   if (depth > FIELD_DEPTH_MAX) return [];
   if (schema.$ref) {
@@ -141,7 +140,7 @@ function descriptionOf(schema: Schema): string {
   return target?.description ?? "";
 }
 
-/** A short name of a type: what it holds, and whether it may be missing. */
+/** A short type name that includes whether the value is optional. */
 export function typeName(schema: Schema | undefined): string {
   if (!schema) return "any";
   if (schema.$ref) return schema.$ref.split("/").at(-1) ?? "object";

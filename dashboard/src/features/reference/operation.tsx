@@ -6,7 +6,7 @@ import { Tag } from "@/ui/badge";
 import { CopyLine } from "@/ui/copy";
 import type { Operation } from "./document";
 
-/** One operation: a line that opens. What is inside is only made when it is open. */
+/** A collapsible operation, whose details are rendered only when it is open. */
 export function OperationView({ operation }: { operation: Operation }) {
   const [isOpen, setOpen] = useState(false);
   return (

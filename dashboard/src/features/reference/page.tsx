@@ -13,7 +13,7 @@ import { OperationView } from "./operation";
 import OPERATIONS from "./operations";
 
 const PUBLIC = OPERATIONS.filter(({ isOfAccounts }) => !isOfAccounts);
-/** Those of accounts last, so that nothing moves when they appear. */
+/** Account operations come last, so that nothing moves when they appear. */
 const ALL = [...PUBLIC, ...OPERATIONS.filter(({ isOfAccounts }) => isOfAccounts)];
 
 export default function ReferencePage() {

@@ -6,7 +6,7 @@ import { formatBasisPoints, formatCount, toNumber } from "@/lib/number";
 import { formatDuration } from "@/lib/time";
 import { StatSheet } from "@/ui/stat";
 
-/** The numbers behind the rules, as they are in the books now. */
+/** The current values of the rules. */
 export function InForce({ pool }: { pool: Pool | undefined }) {
   const settings = pool?.settings;
   const fees = settings?.schemes.map((offered) => ({

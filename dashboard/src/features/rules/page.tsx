@@ -22,7 +22,7 @@ export default function RulesPage() {
   return (
     <div className="flex flex-col gap-6">
       <PageTitle title={rules.title} intro={rules.intro} />
-      {/* Without a node to ask, the rules stand without their numbers. */}
+      {/* If no node responds, the rules are shown without their values. */}
       {(pool || error) && !isLoading && !nodes.isPending ? (
         <Rules pool={pool} incentives={incentives} isSingleNode={nodes.data?.items.length === 1} />
       ) : (

@@ -9,7 +9,7 @@ import { CopyButton } from "@/ui/copy";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { TableHead } from "@/ui/table-head";
 
-/** Every port of every node, with what it begins with. */
+/** Every port of every node, with its initial settings. */
 export function EndpointsPanel({ query }: { query: UseQueryResult<Connect> }) {
   const { columns } = start.endpoints;
   return (

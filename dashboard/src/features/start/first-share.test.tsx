@@ -14,7 +14,7 @@ const newsOf = (address: string, shares: number) =>
     workers: [{ name: "rig1", difficulty: "300" }],
   }) as unknown as MinerNews;
 
-/** Until the page has the answer to how many shares there were. */
+/** Waits until the page has the initial share count. */
 const settle = () =>
   waitFor(() => expect(screen.getByRole("status").dataset.state).toBe("waiting"));
 
@@ -43,7 +43,7 @@ test("the first share of a worker with a fixed difficulty offers alerts and show
   await screen.findByRole("link", { name: "Alert me" });
 });
 
-test("a share of somebody else changes nothing", async () => {
+test("another miner's share changes nothing", async () => {
   serve({ "/api/v1/miners/": 404 });
   renderPage(<FirstShare address={ADDRESS} />);
   await screen.findByText("Waiting for your first share…");
@@ -52,7 +52,7 @@ test("a share of somebody else changes nothing", async () => {
   expect(screen.getByRole("status").dataset.state).toBe("waiting");
 });
 
-test("an address that mines already is told so, and still waits for a new share", async () => {
+test("an address that already mines is reported, and a new share is still awaited", async () => {
   serve({ "/api/v1/miners/": { shares: 12, workers: { count: 2 } } });
   renderPage(<FirstShare address={ADDRESS} />);
   expect(await screen.findByText("This address already mines here.")).toBeTruthy();

@@ -17,7 +17,7 @@ import { Panel } from "@/ui/panel";
 import { AlertLink } from "@/ui/pool/alert-link";
 
 const SLOW_AFTER_MS = 90_000;
-/** Beside the live event, in case the stream does not get through. */
+/** Polling backs up the live event, in case the stream is blocked. */
 const ASK_EVERY_MS = 5_000;
 
 /** Waits for a share of an address and turns green when it comes. */
@@ -42,7 +42,7 @@ function Watch({ address }: { address: string }) {
   const isSlow = useLater(SLOW_AFTER_MS);
   const missing = miner.error && isMissing(miner.error) ? 0 : null;
   const answered = miner.data?.shares ?? missing;
-  // What the first answer says was there before; whatever comes on top is new.
+  // The first response is the baseline; any further shares are new.
   useEffect(() => {
     if (asked === null && answered !== null) setAsked(answered);
   }, [asked, answered]);

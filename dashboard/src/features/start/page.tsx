@@ -29,7 +29,7 @@ export default function StartPage() {
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
       <PageTitle title={start.title} intro={start.intro}>
-        {/* Whoever reads this on a phone has it there already. */}
+        {/* A phone does not need the QR code. */}
         <div className="max-sm:hidden">
           <PageQr url={urlOf(setup.login.address, code)} label={start.qr} />
         </div>
@@ -66,7 +66,7 @@ export default function StartPage() {
   );
 }
 
-/** This page with what was typed, so that the phone waits for the same first share. */
+/** This page's URL with the inputs, so that the phone waits for the same first share. */
 function urlOf(address: string | null, code: string | null): string {
   const url = new URL(pageUrl("/start"));
   if (address !== null) url.searchParams.set("address", address);

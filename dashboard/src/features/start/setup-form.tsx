@@ -8,7 +8,7 @@ import { ForeignAddressLink } from "@/ui/pool/foreign-address";
 import { Segmented } from "@/ui/segmented";
 import type { Setup } from "./setup";
 
-/** Who mines, with what, and where to. */
+/** The address, mining program and node. */
 export function SetupForm({ setup }: { setup: Setup }) {
   const { fields, change, errors, foreign } = setup;
   return (
@@ -106,7 +106,7 @@ function Advanced({ setup }: { setup: Setup }) {
   );
 }
 
-/** What a miner may say in its password. */
+/** Options that a miner can pass in its password. */
 function Options({ setup }: { setup: Setup }) {
   const { fields, change, errors } = setup;
   return (

@@ -1,4 +1,4 @@
-// What is filled in on the page for starting, and what follows from it.
+// The start page's inputs and the values derived from them.
 
 import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";

@@ -20,7 +20,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test("what happened is told in words, with why payouts were paused and which payout it was", async () => {
+test("incidents are described with the pause reason and the payout", async () => {
   serve(
     answer([
       incident("payouts_paused", { reason: "the daemon is on a fork" }),
@@ -47,19 +47,19 @@ test("a settings change says what changed", async () => {
   screen.getByText("Rebates, referrals or bonus");
 });
 
-test("a pool without incidents says what never happened", async () => {
+test("a pool without incidents shows an empty state", async () => {
   serve(answer([]));
   renderPage(<IncidentsPanel />);
   expect(await screen.findByText("No events yet")).toBeTruthy();
 });
 
-test("when they cannot be read the panel says so, and offers to try again", async () => {
+test("a failed read shows an error and a retry button", async () => {
   serve({ "/api/v1/incidents": 503 });
   renderPage(<IncidentsPanel />);
   expect(await screen.findByRole("button", { name: /again/i })).toBeTruthy();
 });
 
-test("until they have come, the panel keeps their place", () => {
+test("the panel reserves its space while loading", () => {
   serve({ "/api/v1/incidents": () => new Promise(() => {}) });
   const { container } = renderPage(<IncidentsPanel />);
   expect(container.textContent).not.toContain("No events yet");

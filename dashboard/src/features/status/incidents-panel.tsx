@@ -12,7 +12,7 @@ import { When } from "@/ui/when";
 
 const words = status.incidents;
 
-/** What happened to the pool, as far as the books have it, newest first. */
+/** The incidents that the ledger has recorded, newest first. */
 export function IncidentsPanel() {
   const query = useInfiniteQuery(incidentsQuery);
   return (

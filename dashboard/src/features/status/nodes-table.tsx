@@ -9,7 +9,7 @@ import { TableHead } from "@/ui/table-head";
 import { Since } from "@/ui/when";
 import { pingQuery } from "./ping";
 
-/** Every node as the one that answers sees it. */
+/** Every node, as seen by the responding one. */
 export function NodesTable({ items }: { items: readonly PoolNode[] }) {
   const { nodeId } = useStore(connectionStore);
   const { columns } = status;

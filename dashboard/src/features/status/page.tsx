@@ -41,7 +41,7 @@ function Health({
   health: Nodes["health"] | undefined;
   isDelayed: boolean;
 }) {
-  // While it is not known, the space of the usual answer is kept.
+  // While loading, reserves the space of the usual text.
   const shown = health ?? "healthy";
   const { icon: Icon, className } = LOOKS[shown];
   return (

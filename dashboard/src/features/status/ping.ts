@@ -3,7 +3,9 @@ import { queryOptions, skipToken } from "@tanstack/react-query";
 const TIMEOUT_MS = 4_000;
 const EVERY_MS = 15_000;
 
-/** How long a small request to a node's API takes; null as an address is a node nobody can ask. */
+/**
+ * The latency of a small request to a node's API. `url` is null for a node without a public API.
+ */
 export const pingQuery = (url: string | null) =>
   queryOptions({
     queryKey: ["ping", url],
@@ -13,7 +15,7 @@ export const pingQuery = (url: string | null) =>
         : async () => {
             const ask = () =>
               fetch(`${url}/livez`, { cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MS) });
-            // The first request may have to open a connection, which is not what is measured.
+            // The first request may open a connection, which must not be measured.
             await ask();
             const start = performance.now();
             await ask();

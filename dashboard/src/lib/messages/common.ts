@@ -1,4 +1,4 @@
-// Words that several pages use.
+// Messages shared by several pages.
 
 import { coin } from "@/coins/current";
 

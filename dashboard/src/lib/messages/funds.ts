@@ -1,4 +1,4 @@
-// Apart from the miner page's messages, which accounts do not need.
+// Separate from the miner page's messages, which the account pages do not need.
 
 export const funds = {
   unpaid: "Unpaid",

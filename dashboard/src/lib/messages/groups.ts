@@ -1,4 +1,4 @@
-// Words of an account's groups and workers.
+// An account's groups and workers.
 
 export const groups = {
   title: "Groups",

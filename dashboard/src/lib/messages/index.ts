@@ -1,5 +1,5 @@
-// Every word of the public pages. Those of accounts and the panel are imported from their own files,
-// so that nobody else loads them. Each folder beside this file is a translation.
+// All messages of the public pages. Account and panel messages are imported from their own files,
+// so that other pages do not load them. Each folder beside this file is a translation.
 
 export * from "./blocks";
 export * from "./calculator";

@@ -1,4 +1,4 @@
-// Words of an account's contacts and notices.
+// An account's contacts and notifications.
 
 export const notices = {
   save: "Save",

@@ -1,4 +1,4 @@
-// Words of the admin panel.
+// The admin panel.
 
 import { coin } from "@/coins/current";
 

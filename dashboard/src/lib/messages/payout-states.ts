@@ -1,4 +1,4 @@
-// Apart from the payouts page's messages, which accounts do not need.
+// Separate from the payouts page's messages, which the account pages do not need.
 
 import { byCode } from "../translation";
 

@@ -1,4 +1,4 @@
-// Having a wallet sign a text.
+// Signing a message with a wallet.
 
 export const signing = {
   text_step: "1. Review the message",

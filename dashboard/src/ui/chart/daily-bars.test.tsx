@@ -18,7 +18,7 @@ test("bars are to scale, and a loss hangs below the axis", () => {
   expect(screen.getByText("Jan 3, 1970: −100.00 XEL")).toBeTruthy();
 });
 
-test("days without an amount are no chart", () => {
+test("no chart is drawn if no day has an amount", () => {
   show(0n, 0n);
   expect(screen.queryByRole("figure")).toBeNull();
   expect(screen.getByText("Nothing yet")).toBeTruthy();

@@ -1,5 +1,5 @@
-// The drawing of a time series. uPlot paints on a canvas, which knows no styles: colours are read
-// from the page when it draws, and again when the theme changes.
+// Draws a time series. uPlot paints on a canvas, which has no CSS, so colours are read from the
+// page when it draws and again when the theme changes.
 
 import { useEffect, useRef, useState } from "react";
 import uPlot from "uplot";

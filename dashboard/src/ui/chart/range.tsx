@@ -9,7 +9,6 @@ export function useRange() {
   return { range, ...RANGE_SERIES[range] };
 }
 
-/** How far back a chart looks. */
 export function RangeButtons() {
   const { range } = useRange();
   const navigate = useNavigate();

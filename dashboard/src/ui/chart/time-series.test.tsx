@@ -15,12 +15,12 @@ test("the chart can be read as a table, newest first", () => {
   expect(cells.filter((text) => text?.endsWith("H/s"))).toEqual(["3 H/s", "2 H/s", "1 H/s"]);
 });
 
-test("the chart is named by its sentence", () => {
+test("the chart's accessible name is its summary", () => {
   render(<TimeSeries data={data([1, 2])} summary="Between 1 and 2" empty="none" />);
   expect(screen.getByRole("figure", { name: "Between 1 and 2" })).toBeTruthy();
 });
 
-test("a chart of one point says what is missing instead", () => {
+test("a single point shows the empty state", () => {
   render(<TimeSeries data={data([1])} summary="" empty="It begins later" />);
   expect(screen.getByText("It begins later")).toBeTruthy();
 });

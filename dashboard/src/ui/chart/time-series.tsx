@@ -14,8 +14,8 @@ export const CHART_SPACE = 264;
 const TABLE_ROWS_MAX = 200;
 
 /**
- * A chart of values over time: the drawing, a sentence for screen readers, and the same as a table.
- * `empty` stands in its place, at the same height, while there are too few points to draw.
+ * A time-series chart with a summary for screen readers and a table view. `empty` replaces it, at
+ * the same height, while there are too few points to draw.
  */
 export function TimeSeries({
   data,
@@ -76,7 +76,7 @@ function stretched(data: ChartData): ChartData {
   };
 }
 
-/** The same space without a chart. */
+/** A placeholder of the chart's size. */
 export function ChartSkeleton() {
   return (
     <div style={{ height: CHART_SPACE }} className="flex flex-col justify-end gap-2">

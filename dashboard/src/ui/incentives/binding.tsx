@@ -7,13 +7,13 @@ import { formatDay, formatMoment } from "@/lib/time";
 import { TextField } from "../field";
 import { Form } from "../form";
 
-/** What came of a referral, for the one who was referred. */
+/** Describes a referral to the referred miner. */
 export function describeBinding(binding: NonNullable<OwnReferral["binding"]>): string {
   const say = binding.ends_at_ms > poolNow() ? words.bound : words.wasBound;
   return say(formatDay(binding.last_day), formatShortAmount(binding.commission_atomic));
 }
 
-/** Takes a code as it is typed or pasted; the node reads it, and says what is wrong with it. */
+/** Submits the code as entered; the node parses and validates it. */
 export function BindForm({
   invitation,
   until_ms,

@@ -6,12 +6,12 @@ import { bonus as words } from "@/lib/messages/incentives";
 import { formatDays, formatDuration } from "@/lib/time";
 import { useNow } from "../when";
 
-/** A pot below a hundredth of a coin would attract nobody. */
+/** A bonus pool below 0.01 coins would attract nobody. */
 export function isWorthAdvertising({ pot_atomic }: AnnouncedBonus): boolean {
   return BigInt(pot_atomic) * 100n >= atomicPerCoin();
 }
 
-/** The coming bonus in one line, with its pot and a countdown. */
+/** The next bonus in one line, with its amount and a countdown. */
 export function BonusLink({ bonus, className }: { bonus: AnnouncedBonus; className: string }) {
   const left_ms = bonus.ends_at_ms - useNow();
   const isEnough = BigInt(bonus.pot_atomic) >= BigInt(bonus.rules.pot_min_atomic);

@@ -26,7 +26,7 @@ const COLUMNS: ColumnOf<Credit>[] = [
   },
 ];
 
-/** Columns that most miners have nothing in. */
+/** Columns that are empty for most miners. */
 const RARE = [
   ["commission_atomic", words.commission],
   ["to_referrer_atomic", words.toReferrer],

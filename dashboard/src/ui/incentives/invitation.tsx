@@ -2,7 +2,7 @@ import type { ReactNode } from "react";
 import { referral as words } from "@/lib/messages/incentives";
 import { Button } from "../button";
 
-/** Reminds a visitor of the code they came with; the children say how to go on. */
+/** Reminds a visitor of their referral code; the children explain the next step. */
 export function InvitationNote({
   code,
   onDecline,

@@ -10,14 +10,14 @@ import { BonusLink } from "./bonus-link";
 
 type Tier = Standing["next_tiers"][number];
 
-/** How far one address, or those of an account, are from a better tier and from the bonus. */
+/** The progress of an address or an account towards a better tier and the bonus. */
 export function StandingSections({
   standing,
   rebate_bps,
   incentives,
 }: {
   standing: Standing;
-  /** What is given already, by a tier or by the operator. */
+  /** The current rebate, from a tier or from the operator. */
   rebate_bps: number;
   incentives: Incentives | undefined;
 }) {
@@ -47,7 +47,7 @@ export function StandingSections({
   );
 }
 
-/** Hashrate and loyalty are two ways up: a tier is next unless another is reached before it on both. */
+/** The next tiers: those that no other tier precedes in both hashrate and loyalty. */
 function nearest(all: Tier[]): Tier[] {
   const isAsNear = (one: Tier, other: Tier) =>
     Number(one.hashrate_lacking) <= Number(other.hashrate_lacking) &&

@@ -7,7 +7,7 @@ import { Dialog } from "../dialog";
 
 const words = security.codes;
 
-/** Recovery codes, the one time they are told. */
+/** Recovery codes, which are shown only once. */
 export function CodesDialog({ codes, onDone }: { codes: string[]; onDone: () => void }) {
   const text = `${codes.join("\n")}\n`;
   return (

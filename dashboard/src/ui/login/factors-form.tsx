@@ -9,7 +9,7 @@ import { Button } from "../button";
 import { TextField } from "../field";
 import { Form } from "../form";
 
-/** A first proof in its children, and a second factor once the pool has asked for one. */
+/** The first factor as children, and a second factor once the pool requires one. */
 export function FactorsForm({
   door,
   send,

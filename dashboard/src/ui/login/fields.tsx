@@ -34,7 +34,7 @@ export function PasswordField({ value, onChange }: Typed) {
   );
 }
 
-/** It can be looked at, so that it need not be typed twice. */
+/** The password can be revealed, so it need not be typed twice. */
 export function NewPasswordField({ label, value, onChange, hint }: Typed & { label: string }) {
   const [isShown, setShown] = useState(false);
   return (

@@ -6,7 +6,7 @@ import { Dialog } from "../dialog";
 import { FactorsForm } from "./factors-form";
 import { PasswordField } from "./fields";
 
-/** Asks for a fresh proof while a request waits for one. */
+/** Prompts for step-up authentication while a request waits for it. */
 export function StepUpDialog({ door, request }: { door: Door; request: StepUpRequest | null }) {
   return (
     <Dialog

@@ -13,21 +13,21 @@ async function submit(text: string) {
   return { ...page, field };
 }
 
-test("a good address leads to its page", async () => {
+test("a valid address opens its page", async () => {
   const { router } = await submit(`  ${GOOD} `);
   await waitFor(() =>
     expect(decodeURIComponent(router.state.location.pathname)).toBe(`/miner/${GOOD}`),
   );
 });
 
-test("a mistyped address is named before anything is sent", async () => {
+test("a mistyped address is reported before anything is sent", async () => {
   const { router, field } = await submit(GOOD.replace("vs3", "vs4"));
   expect((await screen.findByRole("alert")).textContent).toContain("checksum");
   expect(field.getAttribute("aria-invalid")).toBe("true");
   expect(router.state.location.pathname).toBe("/");
 });
 
-test("an address of different network is told apart", async () => {
+test("an address of another network is reported as such", async () => {
   await submit("xet:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqt98v9u");
   expect((await screen.findByRole("alert")).textContent).toContain("different network");
 });

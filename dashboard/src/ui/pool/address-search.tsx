@@ -9,7 +9,7 @@ import { forgetAddresses, useRecentAddresses } from "@/lib/recent";
 import { Button } from "../button";
 import { TextField } from "../field";
 
-/** Takes an address to its page, after the browser has checked it; remembers the last five. */
+/** Validates an address and opens its page. Remembers the last five. */
 export function AddressSearch({
   prefix,
   coins = [],

@@ -1,7 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import { shortAddress } from "@/lib/address";
 
-/** A miner's address, short, leading to its page. */
+/** A shortened address that links to the miner's page. */
 export function AddressLink({ address }: { address: string }) {
   return (
     <Link

@@ -2,7 +2,9 @@ import { ExternalLink } from "lucide-react";
 import { hashes } from "@/lib/messages";
 import { CopyButton } from "../copy";
 
-/** A hash of a block or transaction: short, to copy, and where the pool knows an explorer, a link. */
+/**
+ * A shortened block or transaction hash with a copy button, and an explorer link if there is one.
+ */
 export function Hash({
   hash,
   url,

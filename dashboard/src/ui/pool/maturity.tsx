@@ -1,19 +1,19 @@
 import { blocks } from "@/lib/messages";
 import { Progress } from "../bars";
 
-/** What of a node's answer says how far blocks are from being final. */
+/** The part of a node's response that determines block maturity. */
 export type ChainTop = {
   template?: { height: number } | null;
   stability_heights: number;
 };
 
-/** Heights the chain has grown on top of a block, at most what makes it final. */
+/** Heights on top of a block, capped at the depth of finality. */
 export function heightsPassed(height: number, top: ChainTop | undefined): number | null {
   if (!top?.template) return null;
   return Math.min(top.stability_heights, Math.max(0, top.template.height - height - 1));
 }
 
-/** How far a block is from the depth at which the chain cannot take it back. */
+/** A block's progress towards finality. */
 export function Maturity({ height, top }: { height: number; top: ChainTop | undefined }) {
   const passed = heightsPassed(height, top);
   if (passed === null || !top) return <>{blocks.states.maturing}</>;

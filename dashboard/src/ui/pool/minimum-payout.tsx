@@ -11,7 +11,7 @@ import { TextField } from "../field";
 
 const { threshold } = words;
 
-/** The balance at which an owner wants to be paid, with the network fee that this costs. */
+/** The owner's minimum payout, with the network fee that it implies. */
 export function MinimumPayoutForm({
   settings,
   typed,

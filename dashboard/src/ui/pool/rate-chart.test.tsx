@@ -24,7 +24,7 @@ test("a new pool's chart is a line from its first share to now", async () => {
   expect(screen.getByText(/^1(\.0+)? kH\/s on average over 2 min\.$/)).toBeTruthy();
 });
 
-test("without a share nothing is made up", () => {
+test("no line is drawn without a share", () => {
   render(<RateChart items={[]} step_ms={STEP} markers={[]} />);
   expect(screen.getByText("No shares in this period.")).toBeTruthy();
 });

@@ -38,7 +38,7 @@ export function RatePanel({
   );
 }
 
-/** Hashrate over time from spans of work, with what happened meanwhile. */
+/** Hashrate over time, with markers for events. */
 export function RateChart({
   items,
   step_ms,

@@ -59,7 +59,7 @@ export function useWorkerList<T extends ListedWorker>(query: Pages<T>) {
 
 export type WorkerList<T extends ListedWorker> = ReturnType<typeof useWorkerList<T>>;
 
-/** Says so while the order does not cover all workers. */
+/** A note shown while the sort order does not cover all workers. */
 export function PartialOrderNote<T extends ListedWorker>({ list }: { list: WorkerList<T> }) {
   if (!list.isPartial) return null;
   return (

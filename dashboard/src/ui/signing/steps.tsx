@@ -12,7 +12,7 @@ import { RowsSkeleton } from "../panel";
 import { Step } from "../step";
 import { useNow } from "../when";
 
-/** What takes the signature to the pool. */
+/** The mutation that submits the signature. */
 type Proving = {
   run: (signature: string) => void;
   isBusy?: boolean;
@@ -20,7 +20,7 @@ type Proving = {
   reset?: () => void;
 };
 
-/** From a text to its signature, in the ways that the coin's wallets offer. */
+/** The steps from a message to its signature, for the methods that the coin's wallets support. */
 export function SigningSteps({
   challenge,
   action,
@@ -29,13 +29,13 @@ export function SigningSteps({
 }: {
   challenge: { text: string; expires_at_ms: number };
   action: Proving;
-  /** What the button says that sends a pasted signature. */
+  /** The label of the button that submits a pasted signature. */
   submit: string;
-  /** What is to be chosen before signing, in either way. */
+  /** Options to choose before signing, with either method. */
   children?: ReactNode;
 }) {
   const signing = useCoinPart("signing");
-  // A refusal stands where its signature came from.
+  // A rejection is shown beside the method that produced the signature.
   const [way, setWay] = useState<"wallet" | "pasted">("pasted");
   const by = (taken: typeof way) => (signature: string) => {
     setWay(taken);
@@ -65,7 +65,7 @@ export function SigningSteps({
   );
 }
 
-/** How long the text is still good for. */
+/** The challenge's remaining validity. */
 function Holds({ ends_at_ms }: { ends_at_ms: number }) {
   useNow();
   const left_ms = ends_at_ms - poolNow();
@@ -105,7 +105,7 @@ function SignatureForm({
           setLeft(false);
           action.reset?.();
         }}
-        // An empty field is no mistake before somebody wants to send it.
+        // An empty field is not an error until it is submitted.
         onBlur={() => setLeft(typed !== "")}
         spellCheck={false}
         autoComplete="off"

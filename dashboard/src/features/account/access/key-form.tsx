@@ -18,7 +18,7 @@ const DAYS = [
   [365, spans.year],
 ] as const;
 
-/** Makes a token, which only reads unless more is wanted, or a link. */
+/** Creates an API token, which is read-only by default, or a link. */
 export function KeyForm({ kind, onMade }: { kind: KeyKind; onMade: (secret: string) => void }) {
   const [typed, setTyped] = useState("");
   const [days, setDays] = useState(0);

@@ -6,11 +6,11 @@ import { useReferral } from "@/api/referral";
 import { referral as words } from "@/lib/messages/incentives";
 import { InvitationNote } from "@/ui/incentives/invitation";
 
-/** Leads whoever came by a referral link to prove an address, and then to bind it. */
+/** Guides a visitor with a referral code to prove an address and then bind it. */
 export default function Invited() {
   const { referral } = useReferral();
   const { data } = useQuery({ ...accountIncentivesQuery, enabled: referral !== null });
-  // A referrer tries its own link.
+  // Referrers may open their own link.
   if (!referral || !data || referral.code === data.referrer?.code) return null;
   if (data.addresses.length === 0 && referral.appliesAtLogin) {
     return (

@@ -5,7 +5,6 @@ import { followed as words } from "@/lib/messages/account";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { AddressTable } from "./table";
 
-/** The addresses of an account, one by one. */
 export function AddressesPanel() {
   const query = useQuery(addressesQuery);
   const isReadOnly = useIsReadOnly();

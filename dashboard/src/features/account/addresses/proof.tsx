@@ -10,7 +10,7 @@ import { SigningSteps } from "@/ui/signing/steps";
 type Challenge = Awaited<ReturnType<typeof askText>>;
 type Props = { address: string; onDone: () => void };
 
-/** Makes an address that is followed the account's own. */
+/** Proves ownership of a followed address. */
 export default function OwnershipProof({ address, onDone }: Props) {
   const name = useQuery(accountQuery).data?.name ?? "";
   const [challenge, setChallenge] = useState<Challenge | null>(null);

@@ -10,7 +10,7 @@ import { Form } from "@/ui/form";
 import { Section } from "@/ui/section";
 import { LeaveContext } from "../leaving";
 
-/** Taking one's data along, and having it deleted. */
+/** Data export and account deletion. */
 export function DataSections() {
   const name = useQuery(accountQuery).data?.name ?? "";
   const save = useAction(exportAccount, {

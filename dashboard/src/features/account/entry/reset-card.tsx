@@ -10,7 +10,7 @@ import { NewPasswordField } from "@/ui/login/fields";
 import { usePasswordHint } from "../fields";
 import { LoginLink } from "./login";
 
-/** The last step of both ways. `again` leads to a new proof, should this one be refused. */
+/** The last step of both reset methods. `again` offers a new proof if this one is rejected. */
 export function ResetCard({ proof, again }: { proof: ResetProof; again: ReactNode }) {
   const queryClient = useQueryClient();
   const [password, setPassword] = useState("");

@@ -3,7 +3,9 @@ import { entry as words } from "@/lib/messages/account";
 import { Card } from "@/ui/card";
 import { ResetCard } from "./reset-card";
 
-/** Where the link of a mail leads. Opening it uses nothing up: mail scanners open links too. */
+/**
+ * The target of the emailed link. Opening it consumes nothing, because mail scanners open links.
+ */
 export default function ResetPage() {
   const token = useLocation().hash;
   const again = (

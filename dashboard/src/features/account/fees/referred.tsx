@@ -10,7 +10,7 @@ import { Panel } from "@/ui/panel";
 import { AddressLink } from "@/ui/pool/address";
 import { AddressChoice } from "./address-choice";
 
-/** The addresses that are bound to somebody's code, and one form for those that still can be. */
+/** The addresses that are bound to a referrer, and a form for those that can still be bound. */
 export function ReferredPanel({ addresses }: { addresses: Owned[] }) {
   const invitation = useInvitation();
   const [chosen, setChosen] = useState("");

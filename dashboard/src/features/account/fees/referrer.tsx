@@ -38,7 +38,7 @@ const UnsignedDestination = lazy(
 
 type Referrer = NonNullable<AccountIncentives["referrer"]>;
 
-/** The account's own code, where its commissions go, and what they were. */
+/** The account's referral code, its commission address and its commissions. */
 export function ReferrerPanel({ referrer }: { referrer: Referrer | null }) {
   const { incentives, isLoading } = useIncentives();
   const terms = incentives?.referral;
@@ -122,7 +122,7 @@ function Code({ code }: { code: string }) {
 
 function PayeeForm({ payee }: { payee: string | undefined }) {
   const followed = useQuery(accountQuery).data?.addresses ?? [];
-  // An address that is only followed may be a stranger's, so one's own are offered first.
+  // A followed address may belong to someone else, so owned addresses are offered first.
   const owned = followed.filter(({ is_owned }) => is_owned).map(({ address }) => address);
   const all = [...(payee ? [payee] : []), ...owned, ...followed.map(({ address }) => address)];
   const [chosen, setChosen] = useState<string | null>(null);

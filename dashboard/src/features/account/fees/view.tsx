@@ -27,7 +27,7 @@ const COLUMNS: ColumnOf<Owned>[] = [
   { name: tiers.open, isNumber: true, cell: (owned) => <Amount atomic={owned.open_fees_atomic} /> },
 ];
 
-/** What the addresses of an account get back together, and its referrals in both directions. */
+/** The combined rebates of an account's addresses, and its referrals in both directions. */
 export default function FeesView() {
   const query = useQuery(accountIncentivesQuery);
   const isOn = useHasIncentives();

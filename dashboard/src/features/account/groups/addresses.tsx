@@ -9,7 +9,7 @@ export function useAddresses(): string[] {
   return useQuery(accountQuery).data?.addresses.map(({ address }) => address) ?? [];
 }
 
-/** The same as choices of a list. */
+/** The followed addresses as options of a select. */
 export function AddressOptions() {
   return useAddresses().map((address) => (
     <option key={address} value={address} translate="no">

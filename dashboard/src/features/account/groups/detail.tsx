@@ -30,7 +30,7 @@ import { EarningsPanel } from "./earnings-panel";
 import { Working } from "./filter";
 import { GroupForm } from "./group-form";
 
-/** The node adds up every worker's spans: a larger group asks for longer ones. */
+/** The node sums every worker's spans, so a larger group requests longer ones. */
 const FINE_CHART_WORKERS_MAX = 400;
 const COARSER = { ten_minutes: "hour", hour: "day", day: "day" } as const;
 

@@ -22,7 +22,7 @@ function linesOf(group: Group | undefined): Line[] {
   return lines.length > 0 ? lines : [{ place: 1, text: "", address: "" }];
 }
 
-/** An empty line is none, and one with a list is several. */
+/** Skips empty lines, and splits a line with a list into several prefixes. */
 function prefixesOf(lines: Line[]) {
   return lines.flatMap((line) => {
     const texts = line.text.split(/[\s,;]+/).filter(Boolean);
@@ -30,7 +30,7 @@ function prefixesOf(lines: Line[]) {
   });
 }
 
-/** Changes a group, or makes one. */
+/** Edits or creates a group. */
 export function GroupForm({ group, onDone }: { group?: Group; onDone: () => void }) {
   const [name, setName] = useState(group?.name ?? "");
   const [lines, setLines] = useState(() => linesOf(group));

@@ -19,7 +19,7 @@ type Props = {
   onSelect: (workers: AccountWorker[]) => void;
 };
 
-/** What can be done to many workers at once. */
+/** Bulk actions for the selected workers. */
 export function SelectionBar({ workers, selected, groups, onSelect }: Props) {
   const [target, setTarget] = useState("");
   const all = useRef<HTMLInputElement>(null);

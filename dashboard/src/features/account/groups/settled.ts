@@ -2,7 +2,7 @@ import { useEffect, useState } from "react";
 
 const PAUSE_MS = 250;
 
-/** What is being typed, as of the last pause: not every letter is worth a question to the node. */
+/** Debounces an input, so that not every keystroke sends a request. */
 export function useSettled(typed: string): string {
   const [settled, setSettled] = useState(typed);
   useEffect(() => {

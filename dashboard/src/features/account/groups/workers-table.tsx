@@ -32,7 +32,7 @@ export function WorkersTable({
   const [named, setNamed] = useState<AccountWorker | null>(null);
   const canChange = !useIsReadOnly();
   const hasSeveral = useAddresses().length > 1;
-  // What a search has put out of sight is not changed.
+  // Workers that the search hides are not changed.
   const selected = workers.filter((worker) => keys.has(keyOf(worker)));
   const select = (next: AccountWorker[]) => setKeys(new Set(next.map(keyOf)));
   const toggle = (worker: AccountWorker, isOn: boolean) =>

@@ -27,7 +27,7 @@ const words = notices.contacts;
 const STATES = { unconfirmed: "warn", on: "good", off: "off", bounced: "bad" } as const;
 const RESULTS = { sent: "good", failed: "bad", unknown: "busy" } as const;
 
-/** One contact; `added` is what the node answered, if it was added on this page. */
+/** One contact. `added` is the node's response if it was added on this page. */
 export function ContactRow({
   contact,
   added,
@@ -98,7 +98,7 @@ export function ContactRow({
   );
 }
 
-/** What became of a code or a test, in the server's own words. */
+/** The delivery result of a code or a test message, with the server's own text. */
 function Outcome({ sending }: { sending: Sending | null | undefined }) {
   return (
     <div role="status" className="text-sm not-empty:mt-2">

@@ -41,7 +41,7 @@ export function ContactsPanel({ isPrompting }: { isPrompting: boolean }) {
   const [known, setKnown] = useState(channels);
   if (channels !== known) {
     setKnown(channels);
-    // The dialog has served its purpose when a link has connected a chat.
+    // Closes the dialog once a link has connected a chat.
     if (isAdding && known !== undefined && (channels ?? 0) > known) setAdding(false);
   }
   const isFull = data !== undefined && data.items.length >= data.contacts_max;

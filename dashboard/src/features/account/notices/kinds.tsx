@@ -5,13 +5,13 @@ import { SelectField } from "@/ui/field";
 const LOW_WORK_LIMITS = [25, 50, 60, 70, 80, 90];
 const REFUSALS_LIMITS = [1, 2, 5, 10, 25, 50];
 
-/** A newer node may know kinds that this page has no words for. */
+/** A newer node may have kinds for which this page has no message. */
 export const kindName = (kind: NoticeKind): string => words.kinds[kind]?.[0] ?? kind;
 
 export const limitWords = (kind: NoticeKind, percent: number) =>
   kind === "low_work" ? words.switches.below(percent) : words.switches.above(percent);
 
-/** The usual limits, and whichever a program has set. */
+/** The usual limits, plus any other value that was set through the API. */
 export function LimitField({
   kind,
   percent,

@@ -14,7 +14,7 @@ const kinds = [
   { kind: "payout_sent", is_on: true, percent: null, finest: "address" },
 ];
 
-/** Shows the page, and gives the bodies of the changes that it has sent. */
+/** Renders the page and returns the bodies of its mutations. */
 function open(answers: Answers = {}) {
   const asked = serve({
     [BASE]: { addresses: [{ address: "xet:a" }], items: [] },
@@ -32,7 +32,7 @@ const press = async (name: string) =>
 const fill = (label: string, value: string) =>
   fireEvent.change(screen.getByLabelText(label), { target: { value } });
 
-test("a test that fails shows the server's words as text", async () => {
+test("a failed test message shows the server's error as text", async () => {
   open({ [`${BASE}/contacts/3/test`]: { result: "failed", words: "550 <b>who?</b>" } });
   await press("Send test");
   expect((await screen.findByText("550 <b>who?</b>")).parentElement?.textContent).toMatch(
@@ -40,7 +40,7 @@ test("a test that fails shows the server's words as text", async () => {
   );
 });
 
-test("a webhook's secret is shown although its server refused the code", async () => {
+test("a webhook's secret is shown although its server rejected the code", async () => {
   const items: unknown[] = [];
   const sent = open({
     [`${BASE}/contacts`]: () => ({ ...OFFER, items }),
@@ -76,7 +76,7 @@ test("an exception about payouts names the address and no worker", async () => {
   await waitFor(() => expect(sent()).toEqual([{ rules: [rule] }]));
 });
 
-test("the history says of whom a notice told, and why it failed", async () => {
+test("the history shows a notification's subject and why it failed", async () => {
   const subjects = [{ worker: "one", name: "Cellar" }, { worker: "two" }];
   const about = { id: 1, kind: "worker_silent", contact: 9, way: "sms", subjects, more: 4 };
   open({
@@ -88,7 +88,7 @@ test("the history says of whom a notice told, and why it failed", async () => {
   expect(row?.textContent).toMatch(/SMS.*Failed.*2 attempts: barred/);
 });
 
-test("opening the link of a mail stops nothing, its button does", async () => {
+test("an unsubscribe link takes effect only with its button", async () => {
   const asked = serve({ [BASE]: DONE });
   const posts = () => asked.filter(({ method }) => method === "POST").map(({ path }) => path);
   renderPage(<UnsubscribePage />, "/#abc");

@@ -10,7 +10,7 @@ import { RulesPanel } from "./rules-panel";
 import { SwitchesPanel } from "./switches-panel";
 import { NoAddressWarning, TrackPanel } from "./tracking";
 
-/** Where notices go, which ones, when, and what became of them. */
+/** Notification channels, rules, quiet hours and history. */
 export default function NoticesPage() {
   const query = useQuery(noticeSettingsQuery);
   const { track } = useAlertSearch();

@@ -22,7 +22,7 @@ type Subject = {
 };
 type Props = { first: NoticeSwitch; kinds: NoticeSwitch[]; groups: Group[]; onDone: () => void };
 
-/** An exception begins as the opposite of what holds for the account. */
+/** A new exception starts as the opposite of the account's setting. */
 const opposite = (set: NoticeSwitch) => ({ ...set, is_on: !set.is_on });
 
 export function RuleForm({ first, kinds, groups, onDone }: Props) {
@@ -120,7 +120,7 @@ function SubjectFields({ subject, groups, onChange }: Fields & { groups: Group[]
   );
 }
 
-/** An address may have thousands: those that fit what is typed are suggested. */
+/** An address may have thousands of workers, so only those matching the input are suggested. */
 function WorkerField({ subject, onChange }: Fields) {
   const list = useId();
   const search = useSettled(subject.worker);

@@ -17,7 +17,7 @@ import { RuleForm } from "./rule-form";
 
 const words = notices.rules;
 
-/** Kinds that are switched otherwise for an address, a group or a worker. */
+/** Overrides of notification kinds for an address, a group or a worker. */
 export function RulesPanel({ kinds, rules }: { kinds: NoticeSwitch[]; rules: NoticeRule[] }) {
   const [isAdding, setAdding] = useState(false);
   const groups = useQuery({ ...groupsQuery(), refetchInterval: false }).data?.items ?? [];

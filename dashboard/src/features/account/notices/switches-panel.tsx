@@ -8,7 +8,7 @@ import { kindName, LimitField } from "./kinds";
 const words = notices.switches;
 const SCOPES = ["worker", "address", "account"] as const;
 
-/** Every kind of notice, for the account as a whole. */
+/** The account-wide switch of each notification kind. */
 export function SwitchesPanel({ kinds }: { kinds: NoticeSwitch[] }) {
   return (
     <Panel title={words.title}>

@@ -7,7 +7,7 @@ import { Form, Note, Problem } from "@/ui/form";
 
 const words = notices.unsubscribe;
 
-/** Scanners of mails open links and run their scripts: only the button changes anything. */
+/** Mail scanners open links and run scripts, so only the button changes anything. */
 export default function UnsubscribePage() {
   const token = useLocation().hash;
   const stop = useAction(unsubscribe);

@@ -4,7 +4,7 @@ import { State } from "@/ui/badge";
 import { Section } from "@/ui/section";
 import { ConfirmedButton } from "../confirmed-button";
 
-/** Hears of recovery codes that were just made; of none when the old ones stay. */
+/** Receives newly created recovery codes; empty if the old ones are kept. */
 export type OnCodes = (codes: string[]) => void;
 
 const words = allWords.codes;

@@ -62,7 +62,7 @@ function AddForm({ onCodes }: { onCodes: OnCodes }) {
       onCodes(made.recovery_codes);
     },
   });
-  // Checked here, because the device keeps a passkey that the pool then refuses.
+  // Validated here, because the device would keep a passkey that the pool then rejects.
   const label = trimmed(typed) || words.unnamed;
   const problem = textWords(label);
   return (

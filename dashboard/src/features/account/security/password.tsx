@@ -29,7 +29,7 @@ export function PasswordSection() {
         beside={<span role="status">{isChanged && <State tone="good">{words.done}</State>}</span>}
         className="max-w-[26rem]"
       >
-        {/* Tells a password manager which of its entries changes. */}
+        {/* Lets a password manager identify the entry to update. */}
         <input hidden readOnly autoComplete="username" value={name} />
         <NewPasswordField
           label={entry.newPassword}

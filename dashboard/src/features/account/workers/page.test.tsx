@@ -24,7 +24,7 @@ afterEach(() => {
   readOnlyLink.set(null);
 });
 
-/** Shows the page, and gives the bodies of the changes that it has sent. */
+/** Renders the page and returns the bodies of its mutations. */
 function open(path: string, answers: Answers = {}) {
   const asked = serve({
     [BASE]: { addresses: [{ address: "xet:a" }, { address: "xet:b" }] },
@@ -48,7 +48,7 @@ const press = async (name: string) =>
 const fill = (label: string, value: string) =>
   fireEvent.change(screen.getByLabelText(label), { target: { value } });
 
-test("of the selected workers only those that a search still shows are moved", async () => {
+test("only selected workers that match the search are moved", async () => {
   let items = [worker("xet:a", "one"), worker("xet:b", "two")];
   const sent = open("/", { [`${BASE}/workers`]: () => ({ items }) });
   const all = await screen.findByLabelText("Select all shown");
@@ -84,7 +84,7 @@ test("a group filters the one list of workers, and All workers removes the filte
   expect(screen.queryByRole("heading", { name: "North" })).toBeNull();
 });
 
-test("more workers than one request takes are sent in several", async () => {
+test("a large selection is split into several requests", async () => {
   const asked = serve({ [BASE]: DONE });
   await changeWorkers(
     Array<AccountWorker>(1_001).fill({ address: "xet:a", name: "one" } as AccountWorker),
@@ -93,7 +93,7 @@ test("more workers than one request takes are sent in several", async () => {
   expect(asked.map(({ body }) => (body as { workers: [] }).workers.length)).toEqual([1_000, 1]);
 });
 
-test("a list is several prefixes, an empty line none, and a refusal keeps the form", async () => {
+test("prefix lists are split, empty lines skipped, and a rejection keeps the form", async () => {
   const sent = open("/", { [`POST ${BASE}/groups`]: problem(409, "refused", "") });
   await press("New group");
   fill("Name", "North");
@@ -114,7 +114,7 @@ test("renaming keeps a prefix that takes a whole address", async () => {
   );
 });
 
-test("a link sees a group's earnings and what is left out, and nothing to change", async () => {
+test("a read-only link shows a group's earnings and omissions, and no controls", async () => {
   readOnlyLink.set("rpl_x");
   open("/?group=7");
   await screen.findByTitle("1.75000000");

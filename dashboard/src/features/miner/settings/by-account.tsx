@@ -10,7 +10,7 @@ import { buttonClass } from "@/ui/button";
 import { StepUpDialog } from "@/ui/login/step-up";
 import { RowsSkeleton } from "@/ui/panel";
 
-/** The settings for an account that owns the address; the proof for any other. */
+/** The settings if the account owns the address; otherwise the ownership proof. */
 export default function ByAccount({
   address,
   proof,

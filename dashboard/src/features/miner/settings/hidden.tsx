@@ -5,7 +5,7 @@ import { ChangeNote } from "@/ui/change-note";
 import { Section } from "@/ui/section";
 import { Switch } from "@/ui/switch";
 
-/** Whether the address is in public lists, and what no switch takes out of the public. */
+/** Hides the address from public lists, and explains what stays public. */
 export function HiddenSection({ address, settings }: { address: string; settings: MinerSettings }) {
   const change = useChange(address, (is_hidden: boolean) => changeSettings(address, { is_hidden }));
   const { hidden } = words;

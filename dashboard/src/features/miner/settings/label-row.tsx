@@ -8,7 +8,7 @@ import { ChangeNote } from "@/ui/change-note";
 import { cx } from "@/ui/cx";
 import { TextField } from "@/ui/field";
 
-/** One worker and its label, which is edited in its place. */
+/** A worker and its label, which is edited in place. */
 export function LabelRow({
   address,
   worker,
@@ -70,7 +70,7 @@ export function LabelRow({
   );
 }
 
-/** Whoever has edited goes on at the button that began it. */
+/** Returns the focus to the edit button when editing ends. */
 function useFocusBack(isOpen: boolean) {
   const button = useRef<HTMLButtonElement>(null);
   const was = useRef(false);
@@ -104,7 +104,7 @@ function Editor({
         <TextField
           label={words.labels.field(worker)}
           labelHidden
-          // Whoever has asked to edit wants to write.
+          // The user has just chosen to edit.
           autoFocus
           autoComplete="off"
           value={typed}

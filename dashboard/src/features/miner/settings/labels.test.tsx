@@ -31,7 +31,7 @@ async function edit(text: string) {
   return { labels, field };
 }
 
-test("a label is written in its place, and the focus returns to where it was begun", async () => {
+test("a label is edited in place, and the focus returns to its button", async () => {
   const { changes } = shown();
   const { labels, field } = await edit(" Cellar, left ");
   fireEvent.submit(field);
@@ -43,7 +43,7 @@ test("a label is written in its place, and the focus returns to where it was beg
   ]);
 });
 
-test("an empty text takes a label away", async () => {
+test("an empty text removes a label", async () => {
   shown(settingsOf({ labels: [{ worker: "rig1", label: "Cellar" }] }));
   const { labels, field } = await edit("");
   fireEvent.submit(field);
@@ -59,7 +59,7 @@ test("Escape leaves a label as it was", async () => {
   expect(changes()).toEqual([]);
 });
 
-test("a label that is too long is refused beside its field, and not sent", async () => {
+test("a label that is too long is rejected at its field and not sent", async () => {
   const { changes } = shown();
   const { labels, field } = await edit("x".repeat(65));
   expect(labels.getByRole("alert").textContent).toBe("Too long: 65 bytes (maximum 64).");
@@ -67,7 +67,7 @@ test("a label that is too long is refused beside its field, and not sent", async
   expect(changes()).toEqual([]);
 });
 
-test("a refused label stays in its field, with an explanation", async () => {
+test("a rejected label stays in its field, with an explanation", async () => {
   showOwned({ answers: { [`PUT ${LABEL_OF_RIG1}`]: problem(400, "refused", "too many labels") } });
   const { labels, field } = await edit("Cellar");
   fireEvent.submit(field);
@@ -75,7 +75,7 @@ test("a refused label stays in its field, with an explanation", async () => {
   expect(field).toHaveProperty("value", "Cellar");
 });
 
-test("a label of a worker that mines no more can still be taken away", async () => {
+test("the label of an inactive worker can be removed", async () => {
   showOwned({ settings: settingsOf({ labels: [{ worker: "old", label: "Attic" }] }) });
   const labels = await section();
   expect(await labels.findByText("Attic")).toBeTruthy();

@@ -8,7 +8,7 @@ import { Section } from "@/ui/section";
 import { TableHead } from "@/ui/table-head";
 import { LabelRow } from "./label-row";
 
-/** The workers of a miner, each with a name for people. */
+/** A miner's workers and their labels. */
 export function LabelsSection({ address, settings }: { address: string; settings: MinerSettings }) {
   const { labels } = words;
   const query = useInfiniteQuery(workersQuery(address));
@@ -18,7 +18,7 @@ export function LabelsSection({ address, settings }: { address: string; settings
       <Loaded query={query} skeleton={<RowsSkeleton rows={3} cells={2} />}>
         {({ pages }) => {
           const seen = pages.flatMap((page) => page.items.map(({ name }) => name));
-          // Those with a label come even if they stand on a later page, or mine no more.
+          // Includes labelled workers that are on a later page or no longer mine.
           const names = [...new Set([...seen, ...labelOf.keys()])];
           if (names.length === 0) return <Empty title={labels.empty} />;
           return (

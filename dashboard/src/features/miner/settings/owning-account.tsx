@@ -6,7 +6,7 @@ import { Button } from "@/ui/button";
 import { ChangeNote } from "@/ui/change-note";
 import { Section } from "@/ui/section";
 
-/** For whoever has signed with the wallet: the account that owns the address, and its eviction. */
+/** Shows a wallet session the account that owns the address, and offers to evict it. */
 export function OwningAccountSection({ address }: { address: string }) {
   const isOwned = useQuery(settingsQuery(address)).data?.is_owned_by_account;
   const change = useChange(address, (_: null) => evictAccount(address));

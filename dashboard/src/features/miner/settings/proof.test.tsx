@@ -41,7 +41,7 @@ async function askAndPaste(signature: string) {
   return field;
 }
 
-test("a signed text opens the settings, with the session in the header and nowhere else", async () => {
+test("a signed message opens the settings, and the session is sent only in the header", async () => {
   const asked = visit();
   expect(await screen.findByText("Do you own this address?")).toBeTruthy();
   expect(asked.filter(({ path }) => path.endsWith("/settings"))).toEqual([]);
@@ -58,7 +58,7 @@ test("a signed text opens the settings, with the session in the header and nowhe
   expect(JSON.stringify(localStorage)).not.toContain(SECRET);
 });
 
-test("the text and the command that signs it are there to be copied", async () => {
+test("the message and the signing command can be copied", async () => {
   visit();
   fireEvent.click(await screen.findByRole("button", { name: "Get message to sign" }));
   expect(await screen.findByText(TEXT)).toBeTruthy();
@@ -73,7 +73,7 @@ test.each([
   ["", "Paste the signature first."],
   ["nonsense", "A signature can contain only the characters 0–9 and a–f."],
   ["abc", "A signature must have 128 hex digits. This one has 3."],
-])("a signature of “%s” is refused before anything is sent", async (typed, words) => {
+])("a signature of “%s” is rejected before anything is sent", async (typed, words) => {
   const asked = visit();
   const field = await askAndPaste(typed);
   expect((await screen.findByRole("alert")).textContent).toBe(words);
@@ -94,14 +94,14 @@ test("a failed request for a message to sign is explained", async () => {
   expect((await screen.findByRole("alert")).textContent).toContain(errors.codes.not_found);
 });
 
-test("when the answer to the proof is lost, a new text is asked for", async () => {
+test("a new message is requested when the response to the proof is lost", async () => {
   visit({ [`POST ${OF_OWNED}/session`]: () => Promise.reject(new TypeError("connection lost")) });
   await askAndPaste(SIGNATURE);
   expect((await screen.findByRole("alert")).textContent).toContain("Get a new message");
   expect(screen.getByRole("button", { name: "Get new message" })).toBeTruthy();
 });
 
-test("the session lives through a reload of the tab, and is forgotten when its owner ends it", async () => {
+test("the session survives a reload, and is cleared when its owner ends it", async () => {
   const { changes } = showOwned({
     answers: { [`DELETE ${OF_OWNED}/session`]: new Response(null, { status: 204 }) },
   });
@@ -114,7 +114,7 @@ test("the session lives through a reload of the tab, and is forgotten when its o
   expect(changes()[0]).toMatchObject({ method: "DELETE", authorization: `Bearer ${SECRET}` });
 });
 
-test("a session that a node does not know is forgotten, with everything it had shown", async () => {
+test("a session that the node rejects is cleared with all its data", async () => {
   const { queryClient } = showOwned({
     answers: { [`PATCH ${OF_OWNED}/settings`]: problem(401, "session_required", "over") },
   });
@@ -125,7 +125,7 @@ test("a session that a node does not know is forgotten, with everything it had s
   expect(sessionStorage.getItem(`raftpool.session.${OWNED}`)).toBeNull();
 });
 
-test("a session ends by itself, with a word before to those who do not look", async () => {
+test("a session expires, after a warning for screen readers", async () => {
   vi.useFakeTimers({ shouldAdvanceTime: true });
   const { heading } = showOwned({ left_ms: 90_000 });
   await heading();
@@ -137,7 +137,7 @@ test("a session ends by itself, with a word before to those who do not look", as
   expect(sessionOf(OWNED)).toBeNull();
 });
 
-test("whoever signs can end all other sessions with it", async () => {
+test("signing in can end all other sessions", async () => {
   const asked = visit();
   fireEvent.click(await screen.findByRole("button", { name: "Get message to sign" }));
   fireEvent.click(await screen.findByLabelText("End all other sessions for this address"));
@@ -148,7 +148,7 @@ test("whoever signs can end all other sessions with it", async () => {
   expect(proof?.body).toEqual({ text: TEXT, signature: SIGNATURE, end_others: true });
 });
 
-test("all sessions are over only when the pool has said so", async () => {
+test("ending all sessions waits for the pool's confirmation", async () => {
   let isDone = false;
   const { changes } = showOwned({
     answers: {

@@ -9,7 +9,7 @@ import { Button } from "@/ui/button";
 import { CheckField } from "@/ui/field";
 import { SigningSteps } from "@/ui/signing/steps";
 
-/** How the owner of an address proves that it is theirs. */
+/** The ownership proof of an address. */
 export function Proof({ address, ending }: { address: string; ending: Ending | null }) {
   const challenge = useMutation({ mutationFn: () => askChallenge(address) });
   const { proof } = words;
@@ -51,7 +51,7 @@ function Steps({ address, challenge }: { address: string; challenge: Challenge }
   const [isAlone, setAlone] = useState(false);
   const { text } = challenge;
   const { mutate, isPending, error, reset } = useMutation({
-    // Nodes of an older release do not know the wish, and are not told of it without need.
+    // Nodes of an older release do not know this option, so it is sent only when set.
     mutationFn: (signature: string) =>
       proveAddress(address, { text, signature, ...(isAlone && { end_others: true }) }),
   });

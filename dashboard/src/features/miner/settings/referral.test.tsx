@@ -34,13 +34,13 @@ test.each([
   expect(kept()).toBeNull();
 });
 
-test("who comes with a code too late is told so", async () => {
+test("a code that comes too late is explained", async () => {
   noteInvitation(`?ref=${CODE}`);
   showOwned({ answers: { ...ON, [PATH]: { binding: null, can_bind_until_ms: null } } });
   await screen.findByText(referral.tooLate);
 });
 
-test("a referral that is over is still told, also without incentives", async () => {
+test("an expired referral is still shown, also without incentives", async () => {
   showOwned({
     answers: { ...OFF, [PATH]: { ...BOUND, binding: { ...BOUND.binding, ends_at_ms: 1 } } },
   });

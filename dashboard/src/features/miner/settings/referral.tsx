@@ -10,7 +10,7 @@ import { BindForm, describeBinding } from "@/ui/incentives/binding";
 import { Loaded } from "@/ui/panel";
 import { Section } from "@/ui/section";
 
-/** Binds the address to a referral code, and tells afterwards what came of it. */
+/** Binds the address to a referral code, and then shows the referral's status. */
 export function ReferralSection({ address }: { address: string }) {
   const query = useQuery(referralQuery(address));
   const isOffered = Boolean(useIncentives().incentives?.referral);

@@ -10,7 +10,7 @@ import { Confirm } from "@/ui/confirm";
 import { Section } from "@/ui/section";
 import { Switch } from "@/ui/switch";
 
-/** Whether miners need a token, with a warning where that would keep everybody out. */
+/** Whether miners need a token, with a warning if that would lock all of them out. */
 export function RequiredSection({
   address,
   settings,

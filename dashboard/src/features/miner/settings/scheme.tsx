@@ -9,10 +9,10 @@ import { Button } from "@/ui/button";
 import { ChangeNote } from "@/ui/change-note";
 import { Section } from "@/ui/section";
 
-/** One of those offered; null is what the port or the password says. */
+/** An offered scheme; null defers to the port or the password. */
 type Scheme = MinerSettings["scheme"];
 
-/** How the owner is paid where a miner does not say. */
+/** The scheme for miners that do not select one. */
 export function SchemeSection({ address, settings }: { address: string; settings: MinerSettings }) {
   const [chosen, setChosen] = useState<Scheme | undefined>(undefined);
   const change = useChange(

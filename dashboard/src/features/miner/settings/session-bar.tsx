@@ -8,14 +8,14 @@ import { State } from "@/ui/badge";
 import { Button } from "@/ui/button";
 import { useNow } from "@/ui/when";
 
-/** Told to those who do not look only when it is time to finish, not every minute. */
+/** Screen readers are notified only near the end, not every minute. */
 const TOLD_AT_MINUTES = [1, 5];
 
-/** How long the session lasts, and the way out of it. */
+/** The session's remaining time, and the buttons that end it. */
 export function SessionBar({ address, session }: { address: string; session: Session }) {
   const end = useMutation({ mutationFn: () => closeSession(address) });
   const endAll = useMutation({ mutationFn: () => closeAllSessions(address) });
-  // Ticks every second; the session's end is by this browser's clock.
+  // Ticks every second; the session's expiry uses this browser's clock.
   useNow();
   const left_ms = session.ends_at_ms - Date.now();
   const ends =

@@ -33,7 +33,7 @@ test.each([
   ["much", /Enter an amount such as 2\.5/],
   ["", /Enter an amount such as 2\.5/],
   ["1,000", /ambiguous\. Enter 1000 or 1\.0\./],
-])("a threshold of “%s” is refused beside its field", async (typed, words) => {
+])("a threshold of “%s” is rejected at its field", async (typed, words) => {
   const { changes } = showOwned();
   const threshold = await sectionOf("Minimum payout");
   const field = threshold.getByLabelText("Minimum payout (XEL)");
@@ -55,7 +55,7 @@ test("a rejection is explained beside the field, and what was typed stays", asyn
   expect(field).toHaveProperty("value", "9999");
 });
 
-test("what the network takes is told from the newest payout that cost something", async () => {
+test("the network fee is estimated from the newest payout with a fee", async () => {
   const payout = (fee_atomic: string | null) => ({ fee_atomic, payees: 4 });
   showOwned({
     answers: {
@@ -70,13 +70,13 @@ test("what the network takes is told from the newest payout that cost something"
   expect(threshold.getByText(/network fee is about 0\.10% of this amount/)).toBeTruthy();
 });
 
-test("without a payout to go by, nothing is said about the network's fee", async () => {
+test("without a past payout, no network fee is shown", async () => {
   showOwned();
   const threshold = await sectionOf("Minimum payout");
   expect(threshold.queryByText(/the network fee is about/)).toBeNull();
 });
 
-test("a change whose answer is lost is sent once, read again, and told as unknown", async () => {
+test("a change with a lost response is sent once, re-read and reported as unknown", async () => {
   const { asked, changes } = showOwned({ answers: { [`PATCH ${OF_OWNED}/settings`]: lost } });
   const threshold = await sectionOf("Minimum payout");
   const field = threshold.getByLabelText("Minimum payout (XEL)");
@@ -88,11 +88,11 @@ test("a change whose answer is lost is sent once, read again, and told as unknow
   expect(note.textContent).toContain("The settings were reloaded");
   expect(changes()).toHaveLength(1);
   expect(reads().length).toBe(before + 1);
-  // What is shown is what was read.
+  // The field shows the re-read value.
   expect(field).toHaveProperty("value", "0.5");
 });
 
-test("an unknown outcome that had been stored shows what holds", async () => {
+test("an unknown outcome that was applied shows the new value", async () => {
   const stored = settingsOf({ is_hidden: true });
   const { kept } = showOwned({
     answers: {
@@ -108,7 +108,7 @@ test("an unknown outcome that had been stored shows what holds", async () => {
   expect(toggle).toHaveProperty("checked", true);
 });
 
-test("a node too busy to take a change has not made it, and says so", async () => {
+test("a change rejected by a busy node is reported as not applied", async () => {
   showOwned({ answers: { [`PATCH ${OF_OWNED}/settings`]: problem(503, "busy", "try later") } });
   const toggle = await screen.findByLabelText("Hide this address from public lists");
   fireEvent.click(toggle);
@@ -116,7 +116,7 @@ test("a node too busy to take a change has not made it, and says so", async () =
   expect(toggle).toHaveProperty("checked", false);
 });
 
-test("a scheme of one's own is chosen among those offered, and given up again", async () => {
+test("an offered scheme can be selected and cleared", async () => {
   const { changes } = showOwned({ settings: settingsOf({ scheme: "solo" }) });
   const scheme = await sectionOf("Reward scheme");
   expect(scheme.getAllByRole("radio")).toHaveLength(3);
@@ -139,7 +139,7 @@ test("hiding says what stays public", async () => {
   expect(changes().map(({ body }) => body)).toEqual([{ is_hidden: true }]);
 });
 
-test("requiring a token without one asks first", async () => {
+test("requiring a token when none exists needs confirmation", async () => {
   const { changes } = showOwned();
   const required = await sectionOf("Mining access");
   expect(required.getByText(/You have no valid token/)).toBeTruthy();
@@ -154,7 +154,7 @@ test("requiring a token without one asks first", async () => {
   );
 });
 
-test("a read that fails keeps what is shown; one that never worked can be tried again", async () => {
+test("a failed refetch keeps the data, and a failed first read can be retried", async () => {
   const { heading, queryClient } = showOwned({
     answers: { [`GET ${OF_OWNED}/settings`]: 500 },
   });

@@ -23,11 +23,11 @@ import { TokensSection } from "./tokens";
 
 const ByAccount = lazy(preloadable(() => import("./by-account")));
 
-/** What only the owner of an address may set, after a proof that it is theirs. */
+/** The owner's settings, shown after an ownership proof. */
 export default function SettingsTab({ address }: { address: string }) {
   const state = useSessionState(address);
   const session = typeof state === "object" ? state : null;
-  // Here, because it is shown only once, and the session may end while it is looked at.
+  // Kept here, because the token is shown only once and the session may end while it is displayed.
   const [made, setMade] = useState<(MadeToken & { worker: string | null }) | null>(null);
   const isLoggedIn = useQuery(serviceQuery).data?.is_logged_in;
   const queryClient = useQueryClient();
@@ -69,7 +69,7 @@ export default function SettingsTab({ address }: { address: string }) {
 
 export type Ending = Extract<SessionState, string>;
 
-/** Whoever had the focus in what is gone goes on here, and not at the top of the page. */
+/** When the focused element is removed, moves the focus here instead of to the top of the page. */
 function useFocusKept(isOwner: boolean) {
   const element = useRef<HTMLDivElement>(null);
   const was = useRef(isOwner);

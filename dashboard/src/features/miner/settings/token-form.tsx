@@ -14,7 +14,7 @@ const LASTS_DAYS = { never: null, month: 30, quarter: 90, year: 365 } as const;
 type Lasts = keyof typeof LASTS_DAYS;
 const BLANK = { label: "", worker: "", lasts: "never" as Lasts };
 
-/** Makes a token; what comes of it is shown by whoever is told. */
+/** Creates a token and passes it to the parent to display. */
 export function TokenForm({
   address,
   onMade,

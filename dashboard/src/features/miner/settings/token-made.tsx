@@ -6,7 +6,7 @@ import { CopyLine } from "@/ui/copy";
 import { Dialog } from "@/ui/dialog";
 import { Step } from "@/ui/step";
 
-/** A token that was just made, the one time it is told. */
+/** A newly created token, which is shown only once. */
 export function TokenMade({
   made,
   onDone,

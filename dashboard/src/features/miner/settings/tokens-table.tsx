@@ -6,7 +6,7 @@ import { Button } from "@/ui/button";
 import { TableHead } from "@/ui/table-head";
 import { useNow, When } from "@/ui/when";
 
-/** What a token is called: its note, or else how it ends. */
+/** A token's display name: its label, or else its last characters. */
 export const nameOf = ({ label, ending }: OwnToken) => label || `…${ending}`;
 
 export function TokensTable({

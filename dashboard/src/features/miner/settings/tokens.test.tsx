@@ -31,7 +31,7 @@ async function make(fields: Record<string, string>) {
   return tokens;
 }
 
-/** A node that makes tokens. */
+/** A mock node that creates tokens. */
 function shown() {
   const view = showOwned({
     answers: {
@@ -45,7 +45,7 @@ function shown() {
   return view;
 }
 
-test("a token that is made is shown once, as a password and for the official miner", async () => {
+test("a new token is shown once, as a password and for the official miner", async () => {
   const { changes } = shown();
   const tokens = await section();
   expect(tokens.getByText("No tokens yet")).toBeTruthy();
@@ -72,7 +72,7 @@ test("a token outlives the session on the page until it is copied", async () => 
   expect(screen.getByText(MADE)).toBeTruthy();
 });
 
-test("a token with an end is asked for with its time", async () => {
+test("a token is requested with its expiry", async () => {
   const { changes } = shown();
   const before_ms = poolNow();
   await make({ Expiry: "month" });
@@ -93,7 +93,7 @@ test.each([
   expect(changes()).toEqual([]);
 });
 
-test("a token is revoked after a question, and nothing happens before", async () => {
+test("a token is revoked only after confirmation", async () => {
   const view = showOwned({
     settings: settingsOf({ tokens: [token()] }),
     answers: {
@@ -115,7 +115,7 @@ test("a token is revoked after a question, and nothing happens before", async ()
   ]);
 });
 
-test("a token that may have been made says what to do about it", async () => {
+test("an unknown outcome of creating a token explains what to do", async () => {
   showOwned({
     answers: { [`POST ${OF_OWNED}/tokens`]: problem(503, "outcome_unknown", "no answer in time") },
   });
@@ -123,7 +123,7 @@ test("a token that may have been made says what to do about it", async () => {
   expect(await tokens.findByText(/If a new token appears in the list, revoke it/)).toBeTruthy();
 });
 
-test("a refused token says why, and what was typed stays", async () => {
+test("a rejected token shows the reason and keeps the input", async () => {
   showOwned({
     answers: { [`POST ${OF_OWNED}/tokens`]: problem(409, "refused", "32 tokens at most") },
   });
@@ -132,14 +132,14 @@ test("a refused token says why, and what was typed stays", async () => {
   expect(tokens.getByLabelText("Token name")).toHaveProperty("value", "garage");
 });
 
-test("an expired token is told as such, and does not count as one", async () => {
+test("an expired token is marked and not counted", async () => {
   showOwned({ settings: settingsOf({ tokens: [token({ expires_at_ms: poolNow() - 1 })] }) });
   const tokens = await section();
   expect(tokens.getByText("Expired")).toBeTruthy();
   expect(screen.getByText(/You have no valid token/)).toBeTruthy();
 });
 
-test("a token that a restored backup has brought back says so", async () => {
+test("a token restored from a backup is marked", async () => {
   const back = token({ id: "11", label: "old rig", is_restored: true });
   showOwned({ settings: settingsOf({ tokens: [token(), back] }) });
   const tokens = await section();

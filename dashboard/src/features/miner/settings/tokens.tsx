@@ -9,7 +9,7 @@ import { Section } from "@/ui/section";
 import { TokenForm } from "./token-form";
 import { nameOf, TokensTable } from "./tokens-table";
 
-/** The tokens of an address: seen, made and revoked. */
+/** Lists, creates and revokes an address's tokens. */
 export function TokensSection({
   address,
   settings,
