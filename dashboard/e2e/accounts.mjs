@@ -4,7 +4,9 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { groupSteps } from "./groups.mjs";
-import { look } from "./look.mjs";
+import { inspectPage } from "./inspect.mjs";
+import { json, startMiner, until } from "./pool.mjs";
+import { totp } from "./totp.mjs";
 import {
   button,
   dialog,
@@ -18,41 +20,42 @@ import {
   sendPassword,
   takeCodes,
   visit,
-} from "./person.mjs";
-import { json, startMiner, until } from "./pool.mjs";
-import { totp } from "./totp.mjs";
+} from "./user.mjs";
 import { offerWallet, signWith } from "./wallet.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const IDLE = "xet:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqt98v9u";
 const NEW_PASSWORD = "walnut ferry candle ninety";
 
-export function loginTests(world) {
-  const story = (name, steps) => test(name, () => visit(world, steps));
-  story("a passkey alone logs in and passes step-up authentication", passkey);
-  story("a changed password ends the session on another node", changePassword);
-  story("a session outlives its node, and the second factor opens a new one", outlive);
+export function loginTests(fixture) {
+  const scenario = (name, steps) => test(name, () => visit(fixture, steps));
+  scenario("a passkey alone logs in and passes step-up authentication", passkey);
+  scenario("a changed password ends the session on another node", changePassword);
+  scenario("a session outlives its node, and the second factor opens a new one", outlive);
 }
 
-export function accountTests(world) {
-  const story = (name, steps, options) => test(name, () => visit(world, steps, options));
-  story("a miner registers, follows an address, groups workers and chooses notifications", begin);
-  story("links and tokens read the account until they are revoked", share);
-  story("a wallet proves ownership and resets the password, but not 2FA", own);
-  story("on a phone: an email resets the password; the account is exported and deleted", leave, {
+export function accountTests(fixture) {
+  const scenario = (name, steps, options) => test(name, () => visit(fixture, steps, options));
+  scenario(
+    "a miner registers, follows an address, groups workers and chooses notifications",
+    begin,
+  );
+  scenario("links and tokens read the account until they are revoked", share);
+  scenario("a wallet proves ownership and resets the password, but not 2FA", own);
+  scenario("on a phone: an email resets the password; the account is exported and deleted", leave, {
     view: "phone",
   });
 }
 
-const minerAt = (world, address) => json(`${world.pool.api(2)}/api/v1/miners/${address}`);
-const hasWorked = (world, address) =>
-  until(`a share of ${address}`, async () => (await minerAt(world, address))?.shares > 0);
+const minerAt = (fixture, address) => json(`${fixture.pool.api(2)}/api/v1/miners/${address}`);
+const hasWorked = (fixture, address) =>
+  until(`a share of ${address}`, async () => (await minerAt(fixture, address))?.shares > 0);
 
-async function begin(page, world) {
-  await page.goto(world.balancer.url);
+async function begin(page, fixture) {
+  await page.goto(fixture.balancer.url);
   await link(page, "Log in").click();
   await button(page, "Log in").waitFor();
-  await look(page, "account_login");
+  await inspectPage(page, "account_login");
   await link(page, "Create an account").click();
   await button(page, "Create account").waitFor();
   await field(page, "Username").fill("farm");
@@ -62,49 +65,50 @@ async function begin(page, world) {
     .getByRole("alert")
     .getByText(/another password/)
     .waitFor();
-  await look(page, "account_register");
-  await register(page, world, " Farm ");
+  await inspectPage(page, "account_register");
+  await register(page, fixture, " Farm ");
   await page.getByText("No addresses yet").waitFor();
   assert.equal(await page.evaluate(() => document.cookie), "", "scripts can read the session");
 
   await field(page, "XELIS address").fill(IDLE);
   await button(page, "Track").click();
   await page.getByRole("alert").waitFor();
-  await hasWorked(world, ALICE);
+  await hasWorked(fixture, ALICE);
   await field(page, "XELIS address").fill(` ${ALICE} `);
   await button(page, "Track").click();
   await page.getByRole("cell", { name: "Tracked" }).waitFor();
-  await look(page, "account_overview");
+  await inspectPage(page, "account_overview");
   // On a slow machine, the authentication from registering expires in the meantime.
-  await page.addLocatorHandler(field(dialog(page), "Password"), async (asked) => {
-    await asked.fill(PASSWORD);
-    await asked.press("Enter");
+  await page.addLocatorHandler(field(dialog(page), "Password"), async (requests) => {
+    await requests.fill(PASSWORD);
+    await requests.press("Enter");
   });
-  await groupSteps({ page, world, address: ALICE, look });
+  await groupSteps({ page, fixture, address: ALICE, inspectPage });
 }
 
-async function share(page, world) {
-  await hasWorked(world, ALICE);
-  await register(page, world, "sharing", ALICE);
+async function share(page, fixture) {
+  await hasWorked(fixture, ALICE);
+  await register(page, fixture, "sharing", ALICE);
   await link(page, "Settings").click();
-  const token = await makeKey(page, "Token name", "monitoring");
-  const url = await makeKey(page, "Link name", "<b>caretaker</b>");
-  await look(page, "account_access");
+  const token = await createKey(page, "Token name", "monitoring");
+  const url = await createKey(page, "Link name", "<b>caretaker</b>");
+  await inspectPage(page, "account_access");
   const statusOf = async (method, path) => {
     const headers = { authorization: `Bearer ${token}` };
-    return (await fetch(`${world.pool.api(3)}/api/v1/account${path}`, { method, headers })).status;
+    return (await fetch(`${fixture.pool.api(3)}/api/v1/account${path}`, { method, headers }))
+      .status;
   };
   assert.equal(await statusOf("GET", "/addresses"), 200);
   assert.equal(await statusOf("DELETE", `/addresses/${ALICE}`), 403);
   await confirm(page, "Revoke", "monitoring");
   assert.equal(await statusOf("GET", "/addresses"), 401);
-  await visit(world, async (guest) => {
+  await visit(fixture, async (guest) => {
     await guest.goto(url);
     await guest.getByRole("cell", { name: "Tracked" }).waitFor();
     const addresses = guest.getByRole("region", { name: "Addresses", exact: true });
     assert.equal(await addresses.getByRole("button").count(), 0);
     assert.equal(await button(guest, "Track").count(), 0);
-    await look(guest, "account_shared");
+    await inspectPage(guest, "account_shared");
     await link(guest, "Workers").click();
     await guest.getByText("garage").first().waitFor();
     await confirm(page, "Revoke", "<b>caretaker</b>");
@@ -113,7 +117,7 @@ async function share(page, world) {
   });
 }
 
-async function makeKey(page, label, name) {
+async function createKey(page, label, name) {
   await field(page, label).fill(name);
   await page.keyboard.press("Enter");
   const secret = await dialog(page).locator("code").first().textContent();
@@ -129,7 +133,7 @@ async function confirm(page, act, name) {
   await field(page, `${act} ${name}`).waitFor({ state: "detached" });
 }
 
-async function passkey(page, world) {
+async function passkey(page, fixture) {
   const devtools = await page.context().newCDPSession(page);
   await devtools.send("WebAuthn.enable");
   await devtools.send("WebAuthn.addVirtualAuthenticator", {
@@ -141,44 +145,44 @@ async function passkey(page, world) {
       isUserVerified: true,
     },
   });
-  await register(page, world, "passkey");
+  await register(page, fixture, "passkey");
   await link(page, "Settings").click();
   await field(page, "Device name").fill("Laptop");
   await button(page, "Add passkey").click();
   await takeCodes(page);
   await button(page, "Remove Laptop").waitFor();
-  await look(page, "account_security");
+  await inspectPage(page, "account_security");
   await button(page, "Add passkey").click();
   await page.getByText("This device already has a passkey for your account.").waitFor();
   await logOut(page);
   await button(page, "Use a passkey").click();
 
   // Authentication lasts five minutes, so this rejection is mocked; everything after it is real.
-  const refusal = { status: 403, json: { code: "step_up_required" } };
-  await page.route("**/account/passkeys/*", (route) => route.fulfill(refusal), { times: 1 });
+  const rejection = { status: 403, json: { code: "step_up_required" } };
+  await page.route("**/account/passkeys/*", (route) => route.fulfill(rejection), { times: 1 });
   await button(page, "Remove Laptop").click();
   await button(dialog(page), "Remove").click();
   await field(dialog(page), "Password").fill(PASSWORD);
   await button(page, "Confirm").click();
   await field(page, "Code").waitFor();
-  await look(page, "account_step_up");
+  await inspectPage(page, "account_step_up");
   await button(page, "Use a passkey").click();
   await page.getByText("You receive recovery codes when you set up 2FA.").waitFor();
 }
 
-async function own(page, world) {
-  const wallet = world.pool.wallet();
+async function own(page, fixture) {
+  const wallet = fixture.pool.wallet();
   const { address } = wallet;
-  await hasWorked(world, address).finally(startMiner(world.pool.stratum(2), address, "owned"));
+  await hasWorked(fixture, address).finally(startMiner(fixture.pool.stratum(2), address, "owned"));
   await offerWallet(page, signWith(wallet));
-  await register(page, world, "owning", address);
+  await register(page, fixture, "owning", address);
   // Before the wallet: afterwards a reset would ignore a new factor for two days.
   const { codes } = await setUpApp(page);
   await link(page, "Overview").click();
   await page.getByRole("button", { name: "Prove ownership" }).click();
   await button(page, "Get message to sign").click();
   await button(page, "Sign with wallet").waitFor();
-  await look(page, "account_proof");
+  await inspectPage(page, "account_proof");
   await button(page, "Sign with wallet").click();
   await page.getByRole("cell", { name: "Owned" }).waitFor();
   await link(page.locator("main"), "Payouts").click();
@@ -187,14 +191,14 @@ async function own(page, world) {
   await until(
     "the threshold on another node",
     async () =>
-      (await minerAt(world, address))?.preferences.own_threshold_atomic === "600000000000",
+      (await minerAt(fixture, address))?.preferences.own_threshold_atomic === "600000000000",
   );
   await logOut(page);
 
   await link(page, "Forgot your password?").click();
   await field(page, "Address owned by the account").fill(address);
   await field(page, "Username").fill("Owning");
-  await look(page, "account_forgot");
+  await inspectPage(page, "account_forgot");
   await button(page, "Get message to sign").click();
   await button(page, "Sign with wallet").click();
   await field(page, "New password").fill(NEW_PASSWORD);
@@ -209,23 +213,23 @@ async function own(page, world) {
   await page.getByText("8 codes left").waitFor();
 }
 
-async function setUpApp(page, lookAt = () => {}) {
+async function setUpApp(page, inspect = () => {}) {
   await link(page, "Settings").click();
   await button(page, "Set up app").click();
   const secret = await dialog(page).locator("code").textContent();
-  await lookAt(page, "account_totp");
+  await inspect(page, "account_totp");
   await field(page, "Code from the app").fill(totp(secret).replace(/^.../, "$& "));
   await button(page, "Turn on").click();
   await button(page, "I have saved them").waitFor();
-  await lookAt(page, "account_codes");
+  await inspect(page, "account_codes");
   return { secret, codes: await takeCodes(page) };
 }
 
-async function leave(page, world) {
+async function leave(page, fixture) {
   const to = "leaving@example.org";
-  await register(page, world, "leaving");
+  await register(page, fixture, "leaving");
   const { id } = await change(page, "POST", "/contacts", { way: "mail", to });
-  const code = await world.mailbox.find(to, /\b[0-9A-Z]{4}-[0-9A-Z]{4}\b/);
+  const code = await fixture.mailbox.find(to, /\b[0-9A-Z]{4}-[0-9A-Z]{4}\b/);
   await change(page, "PUT", `/contacts/${id}/confirmation`, { code });
   await logOut(page);
   await link(page, "Forgot your password?").click();
@@ -233,9 +237,9 @@ async function leave(page, world) {
   await field(page, "Username").fill("leaving");
   await button(page, "Send reset link").click();
   await page.getByText("a reset link has been sent").waitFor();
-  await page.goto(await world.mailbox.find(to, /http\S+\/account\/reset#\S+/));
+  await page.goto(await fixture.mailbox.find(to, /http\S+\/account\/reset#\S+/));
   await field(page, "New password").fill(NEW_PASSWORD);
-  await look(page, "account_reset");
+  await inspectPage(page, "account_reset");
   await button(page, "Set password").click();
   await link(page, "Go to login").click();
   await sendPassword(page, "leaving", NEW_PASSWORD);
@@ -247,7 +251,7 @@ async function leave(page, world) {
   ]);
   const exported = JSON.stringify(JSON.parse(readFileSync(await file.path(), "utf8")));
   assert.ok(exported.includes('"leaving"') && !exported.includes(to), exported);
-  await look(page, "account_data");
+  await inspectPage(page, "account_data");
   await field(page, "Type “leaving” to confirm").fill("leaving");
   await button(page, "Delete permanently").click();
   await page.getByText("Your account has been deleted.").waitFor();
@@ -272,10 +276,10 @@ function change(page, method, path, body) {
   );
 }
 
-async function changePassword(page, world) {
-  await register(page, world, "changing");
-  await visit(world, async (other) => {
-    await other.goto(`${world.pool.api(3)}/account/security`);
+async function changePassword(page, fixture) {
+  await register(page, fixture, "changing");
+  await visit(fixture, async (other) => {
+    await other.goto(`${fixture.pool.api(3)}/account/security`);
     await sendPassword(other, "changing");
     await button(other, "End all other sessions").waitFor();
     await field(other, "New password").fill(NEW_PASSWORD);
@@ -290,25 +294,25 @@ async function changePassword(page, world) {
   await page.goto(new URL("/account/security", page.url()).href);
   await button(page, "Secure account").click();
   await field(page, "New password").last().fill(PASSWORD);
-  await look(page, "account-secure");
+  await inspectPage(page, "account-secure");
   await button(page, "Secure and log out").click();
   await page.getByText("Your account has been secured.").waitFor();
   await sendPassword(page, "changing");
   await loggedIn(page);
 }
 
-async function outlive(page, world) {
+async function outlive(page, fixture) {
   const servingNode = () =>
     page.evaluate(async () => (await (await fetch("/api/v1/pool")).json()).node.id);
-  await register(page, world, "outliving");
-  const { secret } = await setUpApp(page, look);
+  await register(page, fixture, "outliving");
+  const { secret } = await setUpApp(page, inspectPage);
   assert.equal(await servingNode(), 1);
-  await world.pool.withoutNode(1, () =>
+  await fixture.pool.withoutNode(1, () =>
     until("another node", async () => (await servingNode().catch(() => 1)) !== 1),
   );
   // The killed node may have been the leader, and shares are accepted only once there is a new one.
-  const before = await until("the miner", () => minerAt(world, ALICE));
-  await until("a share", async () => (await minerAt(world, ALICE))?.shares > before.shares);
+  const before = await until("the miner", () => minerAt(fixture, ALICE));
+  await until("a share", async () => (await minerAt(fixture, ALICE))?.shares > before.shares);
 
   await link(page, "Overview").click();
   await field(page, "XELIS address").fill(ALICE);

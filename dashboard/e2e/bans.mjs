@@ -1,24 +1,24 @@
 // A worker that is connected to one node is found and banned in another node's panel.
 import { test } from "node:test";
-import { look } from "./look.mjs";
+import { inspectPage } from "./inspect.mjs";
 import { change, confirm, enter, region, row } from "./panel.mjs";
-import { button, dialog, field, visit } from "./person.mjs";
 import { json, startMiner, until } from "./pool.mjs";
+import { button, dialog, field, visit } from "./user.mjs";
 
 /** An address that no other test uses. */
 const MINER = "xet:6eadzwf5xdacts6fs4y3csmnsmy4mcxewqt3xyygwfx0hm0tm32sqxdy9zk";
 
-export function banTests(world) {
+export function banTests(fixture) {
   test("an operator sees a worker's IP address and node, and bans its address and a network", () =>
-    visit(world, async function bans(page) {
-      await enter(page, world, 1);
-      await lookUpUnknown(page, world);
-      const stop = startMiner(world.pool.stratum(2), MINER, "attic");
+    visit(fixture, async function bans(page) {
+      await enter(page, fixture, 1);
+      await lookUpUnknown(page, fixture);
+      const stop = startMiner(fixture.pool.stratum(2), MINER, "attic");
       try {
         // Before that, a ban would end with a warning that the address has never mined.
-        await until("a first share", () => json(`${world.pool.api(1)}/api/v1/miners/${MINER}`));
-        await banAddress(page, world);
-        await banNetwork(page, world);
+        await until("a first share", () => json(`${fixture.pool.api(1)}/api/v1/miners/${MINER}`));
+        await banAddress(page, fixture);
+        await banNetwork(page, fixture);
       } finally {
         stop();
       }
@@ -26,14 +26,14 @@ export function banTests(world) {
 }
 
 /** The error quotes the address, which is wider than a phone. */
-async function lookUpUnknown(page, world) {
-  await page.goto(`${world.pool.panel(1)}/panel/miners?id=${MINER}`);
+async function lookUpUnknown(page, fixture) {
+  await page.goto(`${fixture.pool.panel(1)}/panel/miners?id=${MINER}`);
   await page.getByRole("alert").getByText("has no accepted shares").waitFor();
-  await look(page, "panel-miner-unknown");
+  await inspectPage(page, "panel-miner-unknown");
 }
 
-async function banAddress(page, world) {
-  await page.goto(`${world.pool.panel(1)}/panel/miners?id=${MINER}`);
+async function banAddress(page, fixture) {
+  await page.goto(`${fixture.pool.panel(1)}/panel/miners?id=${MINER}`);
   const attic = row(region(page, "Workers"), "attic");
   await attic.getByText("127.0.0.1", { exact: true }).waitFor();
   await attic.getByText("Node 2", { exact: true }).waitFor();
@@ -41,12 +41,12 @@ async function banAddress(page, world) {
   await dialog(page).getByLabel("Apply to").selectOption("address");
   await confirm(page, { "Duration (hours)": "1" });
   await attic.getByText("127.0.0.1", { exact: true }).waitFor({ state: "detached" });
-  await look(page, "panel-miner-banned");
+  await inspectPage(page, "panel-miner-banned");
   await change(page, "Lift ban", {}, row(region(page, "Bans"), "All workers"));
 }
 
-async function banNetwork(page, world) {
-  await page.goto(`${world.pool.panel(1)}/panel/miners`);
+async function banNetwork(page, fixture) {
+  await page.goto(`${fixture.pool.panel(1)}/panel/miners`);
   await region(page, "Top miners").getByRole("link").first().waitFor();
   await button(page, "Ban an IP address").click();
   await field(dialog(page), "IP address or network").fill("203.0.113.7/24");

@@ -2,31 +2,31 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { measures, settled } from "./browser.mjs";
-import { look } from "./look.mjs";
+import { inspectPage } from "./inspect.mjs";
 import { SHIFT_MAX } from "./pages.mjs";
-import { button, dialog, field, link, loggedIn, sendPassword, visit } from "./person.mjs";
 import { json, until } from "./pool.mjs";
+import { button, dialog, field, link, loggedIn, sendPassword, visit } from "./user.mjs";
 
 const NAME = "Acme <Hash>";
 const ANNOUNCEMENT = "</script><b>Maintenance</b> on Friday at 10:00 UTC. Mining continues.";
 const PIXEL =
   "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==";
 
-export function brandingTests(world) {
+export function brandingTests(fixture) {
   test("an owner brands the site, and visitors see it from the first paint", async () => {
     try {
-      await visit(world, publish);
-      await visit(world, seeBranding, { view: "phone" });
+      await visit(fixture, publish);
+      await visit(fixture, seeBranding, { view: "phone" });
     } finally {
       const clear = "--clear=name,logo,accent-colour,announcement,links,terms";
-      await world.pool.run(["branding", "set", world.pool.config(1), clear]);
+      await fixture.pool.run(["branding", "set", fixture.pool.config(1), clear]);
     }
   });
 }
 
-async function publish(page, world) {
-  const { name, password } = world.pool.operator();
-  await page.goto(`${world.pool.panel(1)}/panel/branding`);
+async function publish(page, fixture) {
+  const { name, password } = fixture.pool.operator();
+  await page.goto(`${fixture.pool.panel(1)}/panel/branding`);
   await sendPassword(page, name, password);
   await loggedIn(page);
   await field(page, "Pool name").fill(NAME);
@@ -44,11 +44,11 @@ async function publish(page, world) {
   await field(dialog(page), "Reason").fill("a test");
   await field(dialog(page), "Reason").press("Enter");
   await button(page, "Discard changes").waitFor({ state: "detached" });
-  await look(page, "panel-branding");
+  await inspectPage(page, "panel-branding");
 }
 
-async function seeBranding(page, world) {
-  const site = world.pool.api(2);
+async function seeBranding(page, fixture) {
+  const site = fixture.pool.api(2);
   await until("the branding", async () => (await json(`${site}/api/v1/branding`))?.name === NAME);
   await page.goto(site);
   await settled(page);
@@ -59,7 +59,7 @@ async function seeBranding(page, world) {
   assert.equal(await link(page, "Support").getAttribute("href"), "mailto:help@acme.example");
   const { shift, moved } = await measures(page);
   assert.ok(shift <= SHIFT_MAX, `things moved by ${shift}:\n${moved.join("\n")}`);
-  await look(page, "home-branded");
+  await inspectPage(page, "home-branded");
   await link(page, "Terms of service").click();
   await page.getByText("First rule. Second rule.", { exact: true }).waitFor();
 }

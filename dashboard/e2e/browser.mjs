@@ -44,13 +44,13 @@ function observe() {
       seen.moved.push(`${entry.value.toFixed(4)}:`, ...entry.sources.map(describe));
     }
   }).observe({ type: "layout-shift", buffered: true });
-  const look = () => {
+  const poll = () => {
     const main = document.querySelector("main");
     if (seen.dataAt_ms === null && main?.querySelector("h1") && !main.querySelector(".skeleton")) {
       seen.dataAt_ms = performance.now();
     }
   };
-  new MutationObserver(look).observe(document, { childList: true, subtree: true });
+  new MutationObserver(poll).observe(document, { childList: true, subtree: true });
 }
 
 /** Opens a page in a new context and collects its errors. */
@@ -66,13 +66,13 @@ export async function openPage(
   });
   context.setDefaultTimeout(DEADLINE_MS);
   const page = await context.newPage();
-  const complaints = [];
+  const browserErrors = [];
   page.on("console", (message) => {
-    if (message.type() === "error") complaints.push(message.text());
+    if (message.type() === "error") browserErrors.push(message.text());
   });
-  page.on("pageerror", (error) => complaints.push(error.message));
+  page.on("pageerror", (error) => browserErrors.push(error.message));
   await page.addInitScript(observe);
-  return { page, complaints, close: () => context.close() };
+  return { page, browserErrors, close: () => context.close() };
 }
 
 /** Waits until the page has loaded all its data. */

@@ -4,31 +4,31 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { launch, measures, settled } from "./browser.mjs";
-import { look, violations } from "./look.mjs";
+import { inspectPage, violations } from "./inspect.mjs";
 import { PAGES, SHIFT_MAX } from "./pages.mjs";
-import { button, visit } from "./person.mjs";
+import { button, visit } from "./user.mjs";
 
 if (!URL.canParse(process.argv[2])) {
   console.error("usage: node e2e/coins.mjs URL_OF_THE_POOL [--quick]");
   process.exit(2);
 }
 const isQuick = process.argv[3] === "--quick";
-const inspect = isQuick ? settled : look;
+const inspect = isQuick ? settled : inspectPage;
 const { origin } = new URL(process.argv[2]);
 const { coins } = await (await fetch(`${origin}/api/v1/coins`)).json();
 assert.ok(coins.length > 1, "the pool has only one coin");
 const [first, second] = coins;
-const world = { browser: null };
+const fixture = { browser: null };
 
 before(async () => {
-  world.browser = await launch();
+  fixture.browser = await launch();
 });
-after(() => world.browser?.close());
+after(() => fixture.browser?.close());
 
 const PATHS = { home: PAGES.home, start: "/start", blocks: PAGES.blocks, payouts: PAGES.payouts };
 for (const [name, path] of Object.entries(isQuick ? { payouts: PATHS.payouts } : PATHS)) {
   test(`${name} switches to ${second.name} and back`, () =>
-    visit(world, async function switchCoins(page) {
+    visit(fixture, async function switchCoins(page) {
       await page.goto(origin + path);
       await arrive(page, first, second);
       await inspect(page, `coins_${name}_${first.name}`);
@@ -40,7 +40,7 @@ for (const [name, path] of Object.entries(isQuick ? { payouts: PATHS.payouts } :
 }
 
 test("an unknown coin lists the pool's coins", () =>
-  visit(world, async function unknownCoin(page) {
+  visit(fixture, async function unknownCoin(page) {
     await page.goto(`${origin}/coins/nothing/blocks`);
     await linkTo(page.getByRole("main"), second).waitFor();
     await inspect(page, "coins_unknown");

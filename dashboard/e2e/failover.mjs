@@ -9,34 +9,39 @@ const CHANGES = ["blocks", "payouts"];
 
 /** Runs before the page's scripts. Records every stream event with its position. */
 function record() {
-  const heard = [];
-  Object.assign(window, { raftpoolHeard: heard });
+  const received = [];
+  Object.assign(window, { raftpoolHeard: received });
   window.EventSource = class extends EventSource {
     constructor(url, options) {
       super(url, options);
       for (const name of ["hello", "miner", "blocks", "payouts", "reset"]) {
         this.addEventListener(name, ({ data, lastEventId }) => {
-          heard.push({ name, data: JSON.parse(data), id: lastEventId, position: heard.length });
+          received.push({
+            name,
+            data: JSON.parse(data),
+            id: lastEventId,
+            position: received.length,
+          });
         });
       }
     }
   };
 }
 
-export function failoverTests(world) {
+export function failoverTests(fixture) {
   test("the page fails over when its node is killed, without lost or duplicate events", async () => {
-    const { page, close } = await openPage(world.browser);
+    const { page, close } = await openPage(fixture.browser);
     try {
       await page.addInitScript(record);
-      await page.goto(`${world.pool.api(1)}/miner/${ALICE}`);
+      await page.goto(`${fixture.pool.api(1)}/miner/${ALICE}`);
       await settled(page);
       await page.waitForFunction(() => performance.getEntriesByName("preloaded").length > 0);
-      await world.pool.withEasyBlocks(async () => {
+      await fixture.pool.withEasyBlocks(async () => {
         await nextEvent(page, ["miner"], 0);
         // One change before the kill and one after; none may be missing in between.
         await nextEvent(page, CHANGES, 0);
-        const killedAt = (await heardBy(page)).length;
-        await world.pool.withoutNode(1, () => recover(page, world, killedAt));
+        const killedAt = (await receivedBy(page)).length;
+        await fixture.pool.withoutNode(1, () => recover(page, fixture, killedAt));
       });
     } finally {
       await close();
@@ -44,16 +49,16 @@ export function failoverTests(world) {
   });
 }
 
-const heardBy = (page) => page.evaluate(() => window.raftpoolHeard);
+const receivedBy = (page) => page.evaluate(() => window.raftpoolHeard);
 
 /** Waits for an event with one of these names, at position `from` or later. */
 function nextEvent(page, names, from) {
   return until(`an event of ${names.join(" or ")}`, async () =>
-    (await heardBy(page)).slice(from).find(({ name }) => names.includes(name)),
+    (await receivedBy(page)).slice(from).find(({ name }) => names.includes(name)),
   );
 }
 
-async function recover(page, world, killedAt) {
+async function recover(page, fixture, killedAt) {
   const hello = await nextEvent(page, ["hello"], killedAt);
   assert.notEqual(hello.data.node_id, 1);
   assert.equal(await page.locator("main .skeleton").count(), 0, "data went away");
@@ -62,7 +67,7 @@ async function recover(page, world, killedAt) {
   await nextEvent(page, ["miner"], hello.position);
   await screenshot(page, "failover");
   await nextEvent(page, CHANGES, hello.position);
-  await onceEach(world.pool.api(hello.data.node_id), await heardBy(page));
+  await onceEach(fixture.pool.api(hello.data.node_id), await receivedBy(page));
   // A page that was not opened before.
   await page.locator('header a[href="/blocks"]').first().click();
   await page.getByRole("heading", { level: 1, name: "Blocks" }).waitFor();
@@ -70,8 +75,8 @@ async function recover(page, world, killedAt) {
 }
 
 /** Asserts that each block and payout change in the received range arrived exactly once. */
-async function onceEach(api, heard) {
-  const changes = heard
+async function onceEach(api, received) {
+  const changes = received
     .filter(({ name }) => CHANGES.includes(name))
     .flatMap(({ data }) => data.items)
     .map(({ index, change }) => `${index} ${change}`);

@@ -2,15 +2,15 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { look } from "./look.mjs";
+import { inspectPage } from "./inspect.mjs";
 import { region, tab, unfold } from "./panel.mjs";
-import { button, dialog, field, link, loggedIn, sendPassword, visit } from "./person.mjs";
+import { button, dialog, field, link, loggedIn, sendPassword, visit } from "./user.mjs";
 
 const OWNER = "xet:gpw20kcesg7dfpxwvwtrmj7ygumysq92xv3wl4fpr7327yhcaywqqjdh97c";
 
-export function financeTests(world) {
+export function financeTests(fixture) {
   test("an owner is warned of a mistyped fee, exports income, sets a price and withdraws fees", () =>
-    visit(world, finance));
+    visit(fixture, finance));
 }
 
 const open = (page, section) => link(page.getByRole("navigation"), section).click();
@@ -21,9 +21,9 @@ async function confirm(page, reason) {
   await field(dialog(page), "Reason").waitFor({ state: "detached" });
 }
 
-async function finance(page, world) {
-  const { name, password } = world.pool.operator();
-  await page.goto(`${world.pool.panel(1)}/panel`);
+async function finance(page, fixture) {
+  const { name, password } = fixture.pool.operator();
+  await page.goto(`${fixture.pool.panel(1)}/panel`);
   await sendPassword(page, name, password);
   await loggedIn(page);
 
@@ -40,14 +40,14 @@ async function finance(page, world) {
   await button(page, "Review").click();
   await dialog(page).getByText("check the decimal point").waitFor();
   await dialog(page).getByText("0.25 USD", { exact: true }).waitFor();
-  await look(page, "panel-review-warnings");
+  await inspectPage(page, "panel-review-warnings");
   await button(dialog(page), "Cancel").click();
   await open(page, "Finance");
   await button(dialog(page), "Discard and leave").click();
 
   await unfold(page, "Daily figures");
   await page.getByRole("columnheader", { name: "Block rewards", exact: true }).waitFor();
-  await look(page, "panel-income");
+  await inspectPage(page, "panel-income");
   const download = page.waitForEvent("download");
   await button(page, "Export CSV").click();
   const csv = readFileSync(await (await download).path(), "utf8");

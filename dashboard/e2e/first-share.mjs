@@ -4,26 +4,26 @@ import { test } from "node:test";
 import { openPage, screenshot, settled } from "./browser.mjs";
 import { startMiner } from "./pool.mjs";
 
-const NEWCOMER = "xet:sfvczzkh9ma8pm6y0r0krxvrmycvnftevxepshc2x747wjzhd48sq66yh5r";
+const NEW_MINER = "xet:sfvczzkh9ma8pm6y0r0krxvrmycvnftevxepshc2x747wjzhd48sq66yh5r";
 const WORKER = "browser-test";
 
-export function firstShareTests(world) {
+export function firstShareTests(fixture) {
   test("the first share turns the page green when the miner uses another node", async () => {
-    const { page, close } = await openPage(world.browser);
+    const { page, close } = await openPage(fixture.browser);
     let stopMiner = () => {};
     try {
-      await page.goto(`${world.pool.api(1)}/start`);
+      await page.goto(`${fixture.pool.api(1)}/start`);
       await settled(page);
-      await page.getByLabel("Your XELIS address").fill(NEWCOMER);
+      await page.getByLabel("Your XELIS address").fill(NEW_MINER);
       await page.getByText("Advanced", { exact: true }).click();
       await page.getByLabel("Worker name").fill(WORKER);
       await page.getByText("Waiting for your first share").waitFor();
-      const line = await page.locator("code", { hasText: NEWCOMER }).textContent();
+      const line = await page.locator("code", { hasText: NEW_MINER }).textContent();
       assert.ok(line.includes(WORKER), line);
-      stopMiner = startMiner(world.pool.stratum(2), NEWCOMER, WORKER);
+      stopMiner = startMiner(fixture.pool.stratum(2), NEW_MINER, WORKER);
       await page.locator('[data-state="arrived"]').waitFor();
-      const words = await page.locator('[data-state="arrived"]').textContent();
-      assert.match(words, /Share accepted!/);
+      const messages = await page.locator('[data-state="arrived"]').textContent();
+      assert.match(messages, /Share accepted!/);
       await screenshot(page, "first-share");
       await page.getByRole("link", { name: "Open your miner page" }).click();
       await page.getByRole("link", { name: WORKER }).waitFor();

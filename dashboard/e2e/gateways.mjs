@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
-import { violations } from "./look.mjs";
-import { button, field, link, register, visit } from "./person.mjs";
+import { violations } from "./inspect.mjs";
 import { json, startMiner, startWallet, until } from "./pool.mjs";
 import { checkStatement } from "./statement.mjs";
+import { button, field, link, register, visit } from "./user.mjs";
 import { offerWallet, signWith } from "./wallet.mjs";
 
 const EMAIL = "seller@example.org";
@@ -16,20 +16,20 @@ fee_minor = 25
 approval_above_minor = 10000
 `;
 
-export function gatewayTests(world) {
+export function gatewayTests(fixture) {
   let wallet;
   before(async () => {
-    await world.replacePool(["--gateway"]);
-    await until("all nodes", () => world.pool.areReady([1, 2, 3]));
-    wallet = await startWallet(world.pool, "seller");
-    await offerPayPal(world, wallet);
+    await fixture.replacePool(["--gateway"]);
+    await until("all nodes", () => fixture.pool.areReady([1, 2, 3]));
+    wallet = await startWallet(fixture.pool, "seller");
+    await offerPayPal(fixture, wallet);
   });
   after(() => wallet?.stop());
   test("a miner chooses PayPal and gets a receipt", () =>
     visit(
-      world,
+      fixture,
       function sale(page) {
-        return sell(page, world, wallet);
+        return sell(page, fixture, wallet);
       },
       { view: "phone" },
     ));
@@ -44,15 +44,15 @@ async function offerPayPal({ pool }, { address }) {
   await Promise.all([operate("pool", "apply", "--yes"), operate("price", "set", "100")]);
 }
 
-async function sell(page, world, wallet) {
-  const { pool } = world;
+async function sell(page, fixture, wallet) {
+  const { pool } = fixture;
   const fact = (name) => page.locator(`dt:text-is("${name}") + dd`).textContent();
   const signed = [];
   await offerWallet(page, (text) => {
     signed.push(text);
     return signWith(wallet)(text);
   });
-  await register(page, world, "seller", wallet.address);
+  await register(page, fixture, "seller", wallet.address);
   await page.getByRole("button", { name: "Prove ownership" }).click();
   await button(page, "Get message to sign").click();
   await button(page, "Sign with wallet").click();
@@ -95,7 +95,7 @@ async function sell(page, world, wallet) {
   assert.ok(!csv.includes(EMAIL));
 
   await page.emulateMedia({ media: "screen" });
-  const rows = await checkStatement(page, world, wallet.address);
+  const rows = await checkStatement(page, fixture, wallet.address);
   const sale = rows.filter(({ entry }) => entry.startsWith("PayPal payment #1 "));
   assert.equal(sale.length, 1);
   assert.ok(sale[0].amount < 0n);

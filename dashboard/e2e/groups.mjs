@@ -1,7 +1,7 @@
 // A user who follows an address groups its workers and receives notifications by email.
 import assert from "node:assert/strict";
-import { button, dialog, field, link, logOut, sendPassword } from "./person.mjs";
 import { json, until } from "./pool.mjs";
+import { button, dialog, field, link, logOut, sendPassword } from "./user.mjs";
 
 const MAILBOX = "farm@example.org";
 
@@ -10,16 +10,16 @@ const row = (page, panel, hasText) => region(page, panel).getByRole("row").filte
 const choice = (within, name) => within.getByRole("combobox", { name, exact: true });
 
 /** `page` is logged in as "farm", which follows `address` with the workers garage and cellar. */
-export async function groupSteps({ page, world, address, look }) {
-  const workers = () => json(`${world.pool.api(1)}/api/v1/miners/${address}/workers`);
+export async function groupSteps({ page, fixture, address, inspectPage }) {
+  const workers = () => json(`${fixture.pool.api(1)}/api/v1/miners/${address}/workers`);
   await until("both workers", async () => (await workers())?.items.length >= 2);
-  await groupWorkers(page, look);
+  await groupWorkers(page, inspectPage);
   assert.ok(!JSON.stringify(await workers()).includes("boiler"), "a private name is public");
-  await addMailbox(page, world);
-  await chooseNotices(page);
-  await hearOfLogIn(page, world);
-  await look(page, "account_notices");
-  await unsubscribe(page, world);
+  await addMailbox(page, fixture);
+  await chooseNotifications(page);
+  await receiveLoginEmail(page, fixture);
+  await inspectPage(page, "account_notices");
+  await unsubscribe(page, fixture);
 }
 
 async function submit(page, name) {
@@ -27,7 +27,7 @@ async function submit(page, name) {
   await dialog(page).waitFor({ state: "hidden" });
 }
 
-async function groupWorkers(page, look) {
+async function groupWorkers(page, inspectPage) {
   await link(page, "Workers").click();
   await button(page, "New group").click();
   await field(page, "Name").fill("Home");
@@ -40,31 +40,31 @@ async function groupWorkers(page, look) {
   await submit(page, "Save");
   await field(page, "Select cellar").check();
   await choice(page, "Move to").selectOption({ label: "Home" });
-  await look(page, "account_groups");
+  await inspectPage(page, "account_groups");
   await button(page, "Move").click();
   await row(page, "Workers", "By the <b>boiler</b>").getByText("Home").waitFor();
 
   await page.getByRole("link", { name: /^Home 2 of 2/ }).click();
   await region(page, "Earnings").getByText("Total").waitFor();
-  await look(page, "account_group");
+  await inspectPage(page, "account_group");
 }
 
-async function addMailbox(page, world) {
+async function addMailbox(page, fixture) {
   await link(page, "Alerts").click();
   await button(page, "Add channel").click();
   await choice(page, "Channel type").selectOption("mail");
   await field(page, "Email address").fill(` ${MAILBOX} `);
   await submit(page, "Send code");
   await field(page, "Verification code").fill(
-    await world.mailbox.find(MAILBOX, /\d{4}-\d{4}(?= is)/),
+    await fixture.mailbox.find(MAILBOX, /\d{4}-\d{4}(?= is)/),
   );
   await button(page, "Verify").click();
   await button(page, "Send test").click();
-  await world.mailbox.find(MAILBOX, /This is a test/);
+  await fixture.mailbox.find(MAILBOX, /This is a test/);
   await region(page, "Channels").getByText("Sent", { exact: true }).waitFor();
 }
 
-async function chooseNotices(page) {
+async function chooseNotifications(page) {
   await field(page, "Low hashrate").click();
   await choice(page, "Low hashrate threshold").waitFor();
   await button(page, "Add exception").click();
@@ -76,11 +76,11 @@ async function chooseNotices(page) {
   await region(page, "Schedule").getByText("Saved").waitFor();
 }
 
-async function hearOfLogIn(page, world) {
+async function receiveLoginEmail(page, fixture) {
   await logOut(page);
   await sendPassword(page, "farm");
   await link(page, "Alerts").click();
-  await world.mailbox.find(MAILBOX, /account\/security/);
+  await fixture.mailbox.find(MAILBOX, /account\/security/);
   // Emails from earlier releases link to the former URL.
   await page.goto(new URL("/account/notices", page.url()).href);
   await page.waitForURL("**/account/notifications");
@@ -91,8 +91,12 @@ async function hearOfLogIn(page, world) {
   assert.ok(await field(page, "Low hashrate").isChecked());
 }
 
-async function unsubscribe(page, world) {
-  const path = await world.mailbox.find(MAILBOX, /\/api\/v1\/account\/unsubscribe\/[\w-]+/, "head");
+async function unsubscribe(page, fixture) {
+  const path = await fixture.mailbox.find(
+    MAILBOX,
+    /\/api\/v1\/account\/unsubscribe\/[\w-]+/,
+    "head",
+  );
   await page.goto(new URL(path, page.url()).href);
   await button(page, "Unsubscribe").click();
   await page.getByRole("heading", { name: "You are unsubscribed" }).waitFor();

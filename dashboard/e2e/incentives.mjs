@@ -4,10 +4,10 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { before, test } from "node:test";
 import { measures, settled } from "./browser.mjs";
-import { look } from "./look.mjs";
+import { inspectPage } from "./inspect.mjs";
 import { SHIFT_MAX } from "./pages.mjs";
-import { button, field, link, register, sendPassword, visit } from "./person.mjs";
 import { json, startMiner, until } from "./pool.mjs";
+import { button, field, link, register, sendPassword, visit } from "./user.mjs";
 import { offerWallet, signWith } from "./wallet.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
@@ -27,20 +27,20 @@ tiers = [
 bonus = { period = "week", mark_bps = 100, days_min = 1, fee_part_bps = 1000 }
 `;
 
-export function incentiveTests(world) {
-  const story = (name, steps, options) => test(name, () => visit(world, steps, options));
-  before(() => announce(world));
-  story("the home page announces the bonus, and the rules show each tier's fee", read, {
+export function incentiveTests(fixture) {
+  const scenario = (name, steps, options) => test(name, () => visit(fixture, steps, options));
+  before(() => announce(fixture));
+  scenario("the home page announces the bonus, and the rules show each tier's fee", read, {
     view: "phone",
   });
-  story("a referrer's link leads a new miner to bind the code", refer);
+  scenario("a referrer's link leads a new miner to bind the code", refer);
   test("the daily run credits rebates, commissions and the bonus after midnight", () =>
-    passMidnight(world));
-  story("a miner's rebate and bonus can be computed from what the pages show", recompute);
-  story("referrer and miner see the same commission, but not each other", compare);
+    passMidnight(fixture));
+  scenario("a miner's rebate and bonus can be computed from what the pages show", recompute);
+  scenario("referrer and miner see the same commission, but not each other", compare);
 }
 
-const api = (world, path) => json(`${world.pool.api(1)}/api/v1${path}`);
+const api = (fixture, path) => json(`${fixture.pool.api(1)}/api/v1${path}`);
 const region = (page, name) => page.getByRole("region", { name, exact: true });
 const cell = (within, label) => within.locator(`td[data-label="${label}"]`).first().textContent();
 
@@ -63,31 +63,31 @@ async function announce({ pool }) {
   await operate("move", "--from=deposits", "--to=bonus", "--amount=5 XEL", "--force");
 }
 
-async function read(page, world) {
-  await page.goto(world.balancer.url);
+async function read(page, fixture) {
+  await page.goto(fixture.balancer.url);
   await page.getByRole("link", { name: /^Weekly bonus: 5\.\d\d XEL, paid in \d+\smin$/ }).waitFor();
   await settled(page);
   const { shift, moved } = await measures(page);
   assert.ok(shift <= SHIFT_MAX, moved.join("\n"));
-  await look(page, "incentives_home");
-  await page.goto(`${world.balancer.url}/rules`);
+  await inspectPage(page, "incentives_home");
+  await page.goto(`${fixture.balancer.url}/rules`);
   await region(page, "Rebates and rewards").waitFor();
   const fees = await page.locator('td[data-label="PPS fee"]').allTextContents();
   assert.deepEqual(fees, ["1.5%", "1.4%", "1.2%"]);
-  await look(page, "incentives_rules");
+  await inspectPage(page, "incentives_rules");
 }
 
-function hasPaidFee(world, address) {
-  const fees = async () => (await api(world, `/miners/${address}/incentives`))?.open_fees_atomic;
+function hasPaidFee(fixture, address) {
+  const fees = async () => (await api(fixture, `/miners/${address}/incentives`))?.open_fees_atomic;
   return until(`a fee of ${address}`, async () => Number(await fees()) > 1_000);
 }
 
-async function refer(page, world) {
-  const { address } = world.pool.wallet();
-  const stopMiner = startMiner(world.pool.stratum(2), address, "newcomer");
-  await Promise.all([address, ALICE].map((one) => hasPaidFee(world, one))).finally(stopMiner);
+async function refer(page, fixture) {
+  const { address } = fixture.pool.wallet();
+  const stopMiner = startMiner(fixture.pool.stratum(2), address, "newcomer");
+  await Promise.all([address, ALICE].map((one) => hasPaidFee(fixture, one))).finally(stopMiner);
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
-  await register(page, world, "referring", ALICE);
+  await register(page, fixture, "referring", ALICE);
   await link(page.locator("main"), "Payouts").click();
   await page.getByText("Fees and referrals", { exact: true }).click();
   await button(page, "Create referral code").click();
@@ -100,19 +100,19 @@ async function refer(page, world) {
   await page.getByTitle("Your link").click();
   await page.waitForFunction(() => window.raftpoolCopied);
   const url = await page.evaluate(() => navigator.clipboard.readText());
-  await visit(world, (guest) => arrive(guest, world, url));
+  await visit(fixture, (guest) => arrive(guest, fixture, url));
 }
 
-async function arrive(page, world, url) {
-  const wallet = world.pool.wallet();
+async function arrive(page, fixture, url) {
+  const wallet = fixture.pool.wallet();
   const code = new URL(url).searchParams.get("ref");
   await offerWallet(page, signWith(wallet));
   await page.goto(url);
   await page.getByText(`You were referred with the code ${code}`).waitFor();
   await region(page, "Command").getByText(`ref=${code}`).waitFor();
-  await look(page, "incentives_start");
+  await inspectPage(page, "incentives_start");
 
-  await register(page, world, "referred", wallet.address);
+  await register(page, fixture, "referred", wallet.address);
   await page.getByRole("button", { name: "Prove ownership" }).click();
   await sign(page);
   await link(page, "Apply it to your address").click();
@@ -122,12 +122,12 @@ async function arrive(page, world, url) {
   await page.getByRole("alert").getByText(/code/).waitFor();
 
   await page.context().clearCookies();
-  await page.goto(`${world.balancer.url}/miner/${wallet.address}`);
+  await page.goto(`${fixture.balancer.url}/miner/${wallet.address}`);
   await page.getByRole("tab", { name: "Settings" }).click();
   await page.getByText("You were referred").waitFor();
   await sign(page);
   assert.equal(await field(page, "Referral code or link").inputValue(), code);
-  await look(page, "incentives_bind");
+  await inspectPage(page, "incentives_bind");
   await field(page, "Referral code or link").fill(` ${url} `);
   await button(page, "Apply code").click();
   await page.getByText(/^Referral active until/).waitFor();
@@ -139,15 +139,15 @@ async function sign(page) {
   await button(page, "Sign with wallet").click();
 }
 
-async function passMidnight(world) {
-  await world.pool.advanceClock(2 * HOUR_MS);
+async function passMidnight(fixture) {
+  await fixture.pool.advanceClock(2 * HOUR_MS);
   await until("the bonus", async () =>
-    Number((await api(world, "/bonuses"))?.items[0]?.paid_atomic),
+    Number((await api(fixture, "/bonuses"))?.items[0]?.paid_atomic),
   );
 }
 
-async function recompute(page, world) {
-  await page.goto(`${world.balancer.url}/miner/${ALICE}`);
+async function recompute(page, fixture) {
+  await page.goto(`${fixture.balancer.url}/miner/${ALICE}`);
   await link(region(page, "Earned in 24 h"), "1.5%").click();
   await page.getByText(/of 30 days: 2\d days to go/).waitFor();
   const product = await cell(page, "Fees × rebate rate");
@@ -166,32 +166,32 @@ async function recompute(page, world) {
   const line = (name) => page.getByRole("row", { name }).first();
   assert.equal(atomic((await cell(line(/^Rebate/), "Amount")).slice(1)), rebate);
   assert.equal(atomic((await cell(line(/^Bonus/), "Amount")).slice(1)), part);
-  await look(page, "incentives_statement");
+  await inspectPage(page, "incentives_statement");
   await page.getByRole("tabpanel").getByText("Fees", { exact: true }).click();
   await region(page, "Bonuses").waitFor();
-  await look(page, "incentives_miner");
+  await inspectPage(page, "incentives_miner");
 
   await region(page, "Bonuses").getByRole("link").first().click();
   const own = region(page, "Calculation")
     .getByRole("row")
     .filter({ has: page.getByTitle(ALICE) });
   assert.equal(atomic(await cell(own, "Amount")), part);
-  await look(page, "incentives_proof");
+  await inspectPage(page, "incentives_proof");
   await link(page, "Current and past bonuses").click();
   assert.equal(atomic(await cell(page, "Bonus pool")), atomic(pot));
-  await look(page, "incentives_bonus");
+  await inspectPage(page, "incentives_bonus");
 }
 
-async function compare(page, world) {
+async function compare(page, fixture) {
   const open = async (name) => {
     await page.context().clearCookies();
-    await page.goto(`${world.balancer.url}/account/fees`);
+    await page.goto(`${fixture.balancer.url}/account/fees`);
     await sendPassword(page, name);
     await region(page, "Refer other miners").waitFor();
-    await look(page, `incentives_${name}`);
+    await inspectPage(page, `incentives_${name}`);
     return page.content();
   };
-  assert.ok(!(await open("referring")).includes(world.pool.wallet().address));
+  assert.ok(!(await open("referring")).includes(fixture.pool.wallet().address));
   await page.getByText("Referrals1").waitFor();
   const commission = atomic(await cell(page, "Commission"));
   assert.ok(commission > 0n);

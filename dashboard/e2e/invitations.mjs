@@ -1,6 +1,7 @@
 // An owner invites an operator, who accepts on a phone through another node.
 import { test } from "node:test";
-import { look } from "./look.mjs";
+import { inspectPage } from "./inspect.mjs";
+import { totp } from "./totp.mjs";
 import {
   button,
   dialog,
@@ -10,13 +11,12 @@ import {
   sendPassword,
   takeCodes,
   visit,
-} from "./person.mjs";
-import { totp } from "./totp.mjs";
+} from "./user.mjs";
 
 const NAME = "invitee";
 
-export function invitationTests(world) {
-  test("an invitation creates one operator, who sets up 2FA", () => visit(world, invite));
+export function invitationTests(fixture) {
+  test("an invitation creates one operator, who sets up 2FA", () => visit(fixture, invite));
 }
 
 async function confirm(page) {
@@ -25,9 +25,9 @@ async function confirm(page) {
   await field(dialog(page), "Reason").waitFor({ state: "detached" });
 }
 
-async function invite(page, world) {
-  const { name, password } = world.pool.operator();
-  await page.goto(`${world.pool.panel(1)}/panel/accounts`);
+async function invite(page, fixture) {
+  const { name, password } = fixture.pool.operator();
+  await page.goto(`${fixture.pool.panel(1)}/panel/accounts`);
   await sendPassword(page, name, password);
   await button(page, "Invite operator").click();
   await field(dialog(page), "Username").fill(NAME);
@@ -35,12 +35,12 @@ async function invite(page, world) {
   const { hash } = new URL(await dialog(page).locator("code").textContent());
   await page.keyboard.press("Escape");
   await button(page, "Revoke").waitFor();
-  await look(page, "panel-invitations");
+  await inspectPage(page, "panel-invitations");
 
-  const url = `${world.pool.panel(2)}/panel/invitation${hash}`;
-  await visit(world, (guest) => accept(guest, url), { view: "phone" });
+  const url = `${fixture.pool.panel(2)}/panel/invitation${hash}`;
+  await visit(fixture, (guest) => accept(guest, url), { view: "phone" });
 
-  await page.goto(`${world.pool.panel(1)}/panel/accounts?id=${NAME}`);
+  await page.goto(`${fixture.pool.panel(1)}/panel/accounts?id=${NAME}`);
   await button(page, "Delete").click();
   await confirm(page);
 }
@@ -48,7 +48,7 @@ async function invite(page, world) {
 async function accept(page, url) {
   await page.goto(url);
   await field(page, "Password").fill(PASSWORD);
-  await look(page, "panel-invitee");
+  await inspectPage(page, "panel-invitee");
   await button(page, "Create account").click();
   await button(page, "Set up 2FA").click();
   const uri = await page.locator('a[href^="otpauth:"]').getAttribute("href");

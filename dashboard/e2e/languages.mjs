@@ -2,37 +2,37 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { measures, settled } from "./browser.mjs";
-import { look } from "./look.mjs";
+import { inspectPage } from "./inspect.mjs";
 import { PAGES, SHIFT_MAX } from "./pages.mjs";
-import { button, field, visit } from "./person.mjs";
+import { button, field, visit } from "./user.mjs";
 
-export function languageTests(world) {
+export function languageTests(fixture) {
   test("a Chinese browser gets Chinese, until its visitor chooses English", () =>
-    visit(world, inChinese, { locale: "zh-CN" }));
+    visit(fixture, inChinese, { locale: "zh-CN" }));
   test("a phone switches to Russian in the menu, and keeps it", () =>
-    visit(world, inRussian, { view: "phone" }));
+    visit(fixture, inRussian, { view: "phone" }));
   test("English is shown if a translation cannot be loaded", () =>
-    visit(world, withoutTranslation, { locale: "ru-RU" }));
+    visit(fixture, withoutTranslation, { locale: "ru-RU" }));
 }
 
 const speaks = (page, tag) => page.locator(`html[lang="${tag}"] main h1`).waitFor();
 const heading = (page, name) => page.getByRole("heading", { level: 1, name, exact: true });
 
-async function open(page, world, path) {
-  await page.goto(world.balancer.url + path);
+async function open(page, fixture, path) {
+  await page.goto(fixture.balancer.url + path);
   await settled(page);
   const { shift, moved } = await measures(page);
   assert.ok(shift <= SHIFT_MAX, `things on ${path} moved by ${shift}:\n${moved.join("\n")}`);
 }
 
-async function inChinese(page, world) {
-  await open(page, world, PAGES.blocks);
+async function inChinese(page, fixture) {
+  await open(page, fixture, PAGES.blocks);
   await speaks(page, "zh-CN");
   await heading(page, "区块").waitFor();
   assert.match(await page.locator("main tbody time").first().innerText(), /前$|现在/);
   const footer = page.getByRole("contentinfo");
   await footer.getByText("本译文由语言模型生成").waitFor();
-  await look(page, "zh-blocks");
+  await inspectPage(page, "zh-blocks");
 
   await button(page, "语言与主题").click();
   await field(page, "语言").selectOption("en");
@@ -41,26 +41,26 @@ async function inChinese(page, world) {
   assert.match(await page.locator("main tbody time").first().innerText(), /ago$|now/);
 }
 
-async function inRussian(page, world) {
-  await page.goto(`${world.balancer.url}/account`);
+async function inRussian(page, fixture) {
+  await page.goto(`${fixture.balancer.url}/account`);
   await button(page, "Language and theme").click();
   await field(page, "Language").selectOption("ru");
   await speaks(page, "ru");
   await heading(page, "Вход").waitFor();
 
-  await open(page, world, PAGES.miner);
+  await open(page, fixture, PAGES.miner);
   await page.getByRole("tab", { name: "Воркеры", exact: true }).waitFor();
   assert.match(await page.locator("main").innerText(), /\d,\d{2,}\s*XEL/);
-  await look(page, "ru-miner");
-  await open(page, world, PAGES.home);
-  await look(page, "ru-home");
+  await inspectPage(page, "ru-miner");
+  await open(page, fixture, PAGES.home);
+  await inspectPage(page, "ru-home");
 }
 
-async function withoutTranslation(page, world) {
-  await page.goto(world.balancer.url + PAGES.rules);
+async function withoutTranslation(page, fixture) {
+  await page.goto(fixture.balancer.url + PAGES.rules);
   await speaks(page, "ru");
   const entry = await page.locator("script[type=module]").getAttribute("src");
-  await page.route(world.balancer.url + entry, (route) => route.abort());
+  await page.route(fixture.balancer.url + entry, (route) => route.abort());
   await page.reload();
   await speaks(page, "en");
   await heading(page, "FAQ and rules").waitFor();

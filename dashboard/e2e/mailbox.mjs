@@ -47,7 +47,7 @@ export async function startMailbox() {
 
 function receive(socket, mails) {
   let lines = null;
-  const say = (line) => socket.write(`${line}\r\n`);
+  const send = (line) => socket.write(`${line}\r\n`);
   // Nodes are killed while they are connected.
   socket.on("error", () => {});
   const reader = createInterface({ input: socket, crlfDelay: Infinity }).on("error", () => {});
@@ -55,9 +55,9 @@ function receive(socket, mails) {
     if (lines !== null && line !== ".") return lines.push(line.replace(/^\./, ""));
     if (lines !== null) mails.push(mailOf(lines));
     lines = line === "DATA" ? [] : null;
-    say({ DATA: "354 go on", QUIT: "221 bye" }[line] ?? "250 ok");
+    send({ DATA: "354 go on", QUIT: "221 bye" }[line] ?? "250 ok");
   });
-  say("220 localhost");
+  send("220 localhost");
 }
 
 function mailOf(lines) {

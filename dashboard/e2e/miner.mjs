@@ -2,25 +2,25 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
 import { measures, settled } from "./browser.mjs";
-import { look } from "./look.mjs";
+import { inspectPage } from "./inspect.mjs";
 import { SHIFT_MAX } from "./pages.mjs";
-import { visit } from "./person.mjs";
 import { json, startMiner, until } from "./pool.mjs";
+import { visit } from "./user.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const WORKER = "loft";
 /** Longer than the pool waits for the slowest worker. */
-const SILENCE_MS = 30 * 60_000;
+const OFFLINE_AFTER_MS = 30 * 60_000;
 const SCREENS = { desktop: { width: 1366, height: 768 }, phone: { width: 390, height: 844 } };
 
-export function minerTests(world) {
-  before(() => stopWorker(world));
+export function minerTests(fixture) {
+  before(() => stopWorker(fixture));
   for (const [view, size] of Object.entries(SCREENS)) {
-    const firstScreen = (page) => checkFirstScreen(page, world, size);
+    const firstScreen = (page) => checkFirstScreen(page, fixture, size);
     test(`an offline worker and the unpaid balance need no scrolling on a ${view}`, () =>
-      visit(world, firstScreen, { view }));
+      visit(fixture, firstScreen, { view }));
   }
-  test("a banned worker's page gives the reason and the end", () => visit(world, followBan));
+  test("a banned worker's page gives the reason and the end", () => visit(fixture, followBan));
 }
 
 async function stopWorker({ pool }) {
@@ -29,7 +29,7 @@ async function stopWorker({ pool }) {
   const stop = startMiner(pool.stratum(1), ALICE, WORKER);
   await until("a share", async () => (await worker())?.shares > 0).finally(stop);
   await until("the disconnection", async () => (await worker())?.sessions.length === 0);
-  await pool.advanceClock(SILENCE_MS);
+  await pool.advanceClock(OFFLINE_AFTER_MS);
   await until("an offline worker beside two that are online", async () => {
     return (await worker())?.state === "offline" && (await api(""))?.workers.active >= 2;
   });
@@ -42,9 +42,9 @@ function isInView(element) {
   return scrollY === 0 && right <= innerWidth && isOnTop(top + 2) && isOnTop(bottom - 2);
 }
 
-async function checkFirstScreen(page, world, size) {
+async function checkFirstScreen(page, fixture, size) {
   await page.setViewportSize(size);
-  await page.goto(`${world.balancer.url}/miner/${ALICE}`);
+  await page.goto(`${fixture.balancer.url}/miner/${ALICE}`);
   await settled(page);
   const unpaid = page.getByRole("region", { name: "Unpaid", exact: true });
   const wanted = {
@@ -57,14 +57,14 @@ async function checkFirstScreen(page, world, size) {
   }
   const { shift, moved } = await measures(page);
   assert.ok(shift <= SHIFT_MAX, `things moved by ${shift}:\n${moved.join("\n")}`);
-  await look(page, "miner_offline");
+  await inspectPage(page, "miner_offline");
 }
 
-async function followBan(page, world) {
-  const { pool } = world;
+async function followBan(page, fixture) {
+  const { pool } = fixture;
   await pool.run(["ban", "add", pool.config(1), ALICE, WORKER, "--reason=Suspected botnet"]);
   await page.goto(`${pool.api(1)}/miner/${ALICE}`);
   await page.getByRole("link", { name: `${WORKER} is banned until` }).click();
   await page.getByText(/^This worker is banned until .*\d\. Reason: Suspected botnet$/).waitFor();
-  await look(page, "worker_banned");
+  await inspectPage(page, "worker_banned");
 }

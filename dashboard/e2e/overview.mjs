@@ -1,30 +1,30 @@
 // On a phone: an account's overview and workers, and a flight sheet on the start page.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { look } from "./look.mjs";
-import { button, link, register, visit } from "./person.mjs";
+import { inspectPage } from "./inspect.mjs";
 import { json, until } from "./pool.mjs";
+import { button, link, register, visit } from "./user.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const ROW_HEIGHT_MAX = 90;
 const TABS_HEIGHT_MAX = 60;
 
-export function overviewTests(world) {
-  const story = (name, steps) => test(name, () => visit(world, steps, { view: "phone" }));
-  story("an account shows its totals, and its workers in compact, sortable rows", overview);
-  story("the start page gives a HiveOS flight sheet", flightSheet);
+export function overviewTests(fixture) {
+  const scenario = (name, steps) => test(name, () => visit(fixture, steps, { view: "phone" }));
+  scenario("an account shows its totals, and its workers in compact, sortable rows", overview);
+  scenario("the start page gives a HiveOS flight sheet", flightSheet);
 }
 
 const region = (page, name) => page.getByRole("region", { name, exact: true });
 
-async function overview(page, world) {
-  const workers = () => json(`${world.pool.api(1)}/api/v1/miners/${ALICE}/workers`);
+async function overview(page, fixture) {
+  const workers = () => json(`${fixture.pool.api(1)}/api/v1/miners/${ALICE}/workers`);
   await until("both workers", async () => (await workers())?.items.length >= 2);
   const denied = [];
   page.on("response", (response) => response.status() === 401 && denied.push(response.url()));
-  await page.goto(`${world.balancer.url}/account`);
+  await page.goto(`${fixture.balancer.url}/account`);
   await button(page, "Log in").waitFor();
-  await register(page, world, "overview", ALICE);
+  await register(page, fixture, "overview", ALICE);
   await region(page, "Earnings").getByText("Total").waitFor();
   await region(page, "Recent payouts").locator("[aria-busy]").waitFor({ state: "detached" });
   assert.deepEqual(await page.locator("main").getByRole("alert").allTextContents(), []);
@@ -40,15 +40,15 @@ async function overview(page, world) {
   assert.deepEqual(await rows.getByRole("link").allTextContents(), ascending.toReversed());
   const { height } = await rows.first().boundingBox();
   assert.ok(height <= ROW_HEIGHT_MAX, `a worker takes ${height} px`);
-  await look(page, "account_workers");
+  await inspectPage(page, "account_workers");
   assert.deepEqual(denied, []);
 }
 
-async function flightSheet(page, world) {
-  await page.goto(`${world.balancer.url}/start?address=${ALICE}`);
+async function flightSheet(page, fixture) {
+  await page.goto(`${fixture.balancer.url}/start?address=${ALICE}`);
   await page.getByText("HiveOS", { exact: true }).click();
   await region(page, "Flight sheet")
     .locator("code", { hasText: "--wallet %WAL%.%WORKER_NAME%" })
     .waitFor();
-  await look(page, "start_hiveos");
+  await inspectPage(page, "start_hiveos");
 }

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openPage, screenshot, settled } from "./browser.mjs";
-import { violations } from "./look.mjs";
+import { violations } from "./inspect.mjs";
 import { json, startMiner, until } from "./pool.mjs";
 import { offerWallet, signWith } from "./wallet.mjs";
 
@@ -12,16 +12,16 @@ const LABEL = "Cellar, left";
 /** More than the test earns, because a payout from the pool to itself would interfere. */
 const THRESHOLD = { typed: "5000", atomic: "500000000000" };
 
-export function ownershipTests(world) {
+export function ownershipTests(fixture) {
   test("an owner proves an address, and the settings apply on another node", async () => {
-    const wallet = world.pool.wallet();
+    const wallet = fixture.pool.wallet();
     const { address } = wallet;
-    const api = (path) => json(`${world.pool.api(2)}/api/v1/miners/${address}${path}`);
-    const stopMiner = startMiner(world.pool.stratum(2), address, WORKER);
-    const { page, complaints, close } = await openPage(world.browser);
+    const api = (path) => json(`${fixture.pool.api(2)}/api/v1/miners/${address}${path}`);
+    const stopMiner = startMiner(fixture.pool.stratum(2), address, WORKER);
+    const { page, browserErrors, close } = await openPage(fixture.browser);
     try {
       await until("a share of the owner", async () => (await api(""))?.shares > 0);
-      await page.goto(`${world.pool.api(1)}/miner/${address}?tab=settings`);
+      await page.goto(`${fixture.pool.api(1)}/miner/${address}?tab=settings`);
       await settled(page);
       await prove(page, signWith(wallet));
       assert.equal(await secretsLeftBehind(page), 0, "the session is in what outlives the tab");
@@ -36,7 +36,7 @@ export function ownershipTests(world) {
         "the label on another node",
         async () => (await api(`/workers/${WORKER}`))?.label === LABEL,
       );
-      const token = await makeToken(page);
+      const token = await createToken(page);
       await screenshot(page, "ownership", { fullPage: true });
       assert.deepEqual(await violations(page), []);
       await revokeToken(page);
@@ -48,7 +48,7 @@ export function ownershipTests(world) {
       await page.getByText("You have ended the session.").waitFor();
       await page.reload();
       await page.getByRole("button", { name: "Get message to sign" }).waitFor();
-      assert.deepEqual(complaints, []);
+      assert.deepEqual(browserErrors, []);
     } finally {
       stopMiner();
       await close();
@@ -56,14 +56,16 @@ export function ownershipTests(world) {
   });
 
   test("a wallet on the same machine signs over XSWD, once its user agrees", async () => {
-    const wallet = world.pool.wallet();
-    const { page, complaints, close } = await openPage(world.browser);
+    const wallet = fixture.pool.wallet();
+    const { page, browserErrors, close } = await openPage(fixture.browser);
     try {
       const user = await offerWallet(page, signWith(wallet));
-      const answer = await page.goto(`${world.pool.api(1)}/miner/${wallet.address}?tab=settings`);
+      const response = await page.goto(
+        `${fixture.pool.api(1)}/miner/${wallet.address}?tab=settings`,
+      );
       // The content security policy does not apply to a connection that the test mocks.
       assert.match(
-        answer.headers()["content-security-policy"],
+        response.headers()["content-security-policy"],
         /connect-src[^;]* ws:\/\/127\.0\.0\.1:44325/,
       );
       await page.getByRole("button", { name: "Get message to sign" }).click();
@@ -73,17 +75,17 @@ export function ownershipTests(world) {
       user.agrees = true;
       await page.getByRole("button", { name: "Sign with wallet" }).click();
       await page.getByRole("region", { name: "Minimum payout" }).waitFor();
-      assert.deepEqual(complaints, []);
+      assert.deepEqual(browserErrors, []);
     } finally {
       await close();
     }
   });
 
   test("a signature of another message is rejected", async () => {
-    const wallet = world.pool.wallet();
-    const { page, close } = await openPage(world.browser);
+    const wallet = fixture.pool.wallet();
+    const { page, close } = await openPage(fixture.browser);
     try {
-      await page.goto(`${world.pool.api(1)}/miner/${wallet.address}?tab=settings`);
+      await page.goto(`${fixture.pool.api(1)}/miner/${wallet.address}?tab=settings`);
       await settled(page);
       await page.getByRole("button", { name: "Get message to sign" }).click();
       await page.getByText("Sign on the command line", { exact: true }).click();
@@ -92,7 +94,7 @@ export function ownershipTests(world) {
       await page.getByRole("alert").waitFor();
       assert.equal(await page.getByText("Minimum payout").count(), 0);
       const status = await fetch(
-        `${world.pool.api(1)}/api/v1/miners/${wallet.address}/settings`,
+        `${fixture.pool.api(1)}/api/v1/miners/${wallet.address}/settings`,
       ).then((response) => response.status);
       assert.equal(status, 401, "settings without a session");
     } finally {
@@ -141,7 +143,7 @@ async function nameWorker(page) {
   await section.getByText(LABEL).waitFor();
 }
 
-async function makeToken(page) {
+async function createToken(page) {
   const section = page.getByRole("region", { name: "Tokens" });
   await section.getByLabel("Token name").fill("browser test");
   await section.getByRole("button", { name: "Create token" }).click();

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { measures, openPage, settled } from "./browser.mjs";
-import { checkThemes, look as lookInEveryView } from "./look.mjs";
+import { checkThemes, inspectPage as inspectEveryView } from "./inspect.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 /** Google's guidance calls 0.1 good; these pages should have almost none. */
@@ -28,41 +28,42 @@ export const PAGES = {
   not_found: "/nothing/here",
 };
 /** These pages request a missing resource, which the browser logs. */
-const ASKS_FOR_MISSING = new Set(["unknown_miner"]);
+const EXPECTS_NOT_FOUND = new Set(["unknown_miner"]);
 /** A page loads in this theme and then switches, because a theme does not affect the layout. */
 const FIRST_THEMES = { desktop: "light", phone: "dark" };
 
-export function pageTests(world) {
-  test("a new pool has a chart", () => drawChart(world));
-  test("the start page stays still when the list of nodes arrives last", () => lateNodes(world));
+export function pageTests(fixture) {
+  test("a new pool has a chart", () => drawChart(fixture));
+  test("the start page stays still when the list of nodes arrives last", () => lateNodes(fixture));
   for (const [name, path] of Object.entries(PAGES)) {
     for (const [view, theme] of Object.entries(FIRST_THEMES)) {
-      test(`${name} on a ${view}, in both themes`, () => look(world, { name, path, view, theme }));
+      test(`${name} on a ${view}, in both themes`, () =>
+        checkPage(fixture, { name, path, view, theme }));
     }
   }
 }
 
-async function drawChart(world) {
-  const { page, complaints, close } = await openPage(world.browser);
+async function drawChart(fixture) {
+  const { page, browserErrors, close } = await openPage(fixture.browser);
   try {
-    await page.goto(world.pool.api(1));
+    await page.goto(fixture.pool.api(1));
     await page.locator("main canvas").waitFor();
-    await lookInEveryView(page, "chart");
-    assert.deepEqual(complaints, []);
+    await inspectEveryView(page, "chart");
+    assert.deepEqual(browserErrors, []);
   } finally {
     await close();
   }
 }
 
-async function lateNodes(world) {
-  const { page, close } = await openPage(world.browser);
+async function lateNodes(fixture) {
+  const { page, close } = await openPage(fixture.browser);
   try {
     await page.route("**/api/v1/connect", async (route) => {
       await page.locator("main h1").waitFor();
       await page.locator("header >> text=Live").waitFor();
       await route.continue();
     });
-    await page.goto(world.pool.api(1) + PAGES.start);
+    await page.goto(fixture.pool.api(1) + PAGES.start);
     await settled(page);
     await page.locator("main [data-state=waiting], main [data-state=arrived]").waitFor();
     const { shift, moved } = await measures(page);
@@ -81,11 +82,11 @@ function ignoreNewRows() {
   };
 }
 
-async function look(world, { name, path, view, theme }) {
-  const { page, complaints, close } = await openPage(world.browser, { view, theme });
+async function checkPage(fixture, { name, path, view, theme }) {
+  const { page, browserErrors, close } = await openPage(fixture.browser, { view, theme });
   try {
     await page.addInitScript(ignoreNewRows);
-    await page.goto(world.pool.api(1) + path, { waitUntil: "load" });
+    await page.goto(fixture.pool.api(1) + path, { waitUntil: "load" });
     await settled(page);
     // Phones hide the indicator while the data is live.
     await page.locator("header >> text=Live").waitFor({ state: "attached" });
@@ -98,7 +99,9 @@ async function look(world, { name, path, view, theme }) {
     assert.ok(seen.overflow <= 0, `scrolls sideways by ${seen.overflow} px`);
     assert.ok(seen.shift <= SHIFT_MAX, `things moved by ${seen.shift}:\n${seen.moved.join("\n")}`);
     await checkThemes(page, `${name}-${view}`);
-    const wrong = complaints.filter((text) => !(ASKS_FOR_MISSING.has(name) && /404/.test(text)));
+    const wrong = browserErrors.filter(
+      (text) => !(EXPECTS_NOT_FOUND.has(name) && /404/.test(text)),
+    );
     assert.deepEqual(wrong, []);
   } finally {
     await close();

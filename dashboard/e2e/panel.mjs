@@ -3,20 +3,22 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { look } from "./look.mjs";
-import { button, dialog, field, link, loggedIn, PASSWORD, sendPassword, visit } from "./person.mjs";
+import { inspectPage } from "./inspect.mjs";
 import { json, until } from "./pool.mjs";
+import { button, dialog, field, link, loggedIn, PASSWORD, sendPassword, visit } from "./user.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const TELLER = { name: "teller", password: PASSWORD };
 
-export function panelTests(world) {
-  const story = (name, steps, options) => test(name, () => visit(world, steps, options));
-  story("an owner previews, sets, funds and ends incentives", offer);
-  story("an owner reviews and enables two approvals, and funds the reserve", setUp);
-  story("an owner promotes a viewer, who had no buttons, to cashier", promote);
-  story("on a phone: a miner is found, held, banned and given a token", support, { view: "phone" });
-  story("two operators approve a payout on two nodes while the leader is killed", approve);
+export function panelTests(fixture) {
+  const scenario = (name, steps, options) => test(name, () => visit(fixture, steps, options));
+  scenario("an owner previews, sets, funds and ends incentives", offer);
+  scenario("an owner reviews and enables two approvals, and funds the reserve", setUp);
+  scenario("an owner promotes a viewer, who had no buttons, to cashier", promote);
+  scenario("on a phone: a miner is found, held, banned and given a token", support, {
+    view: "phone",
+  });
+  scenario("two operators approve a payout on two nodes while the leader is killed", approve);
 }
 
 const open = (page, section) => link(page.getByRole("navigation"), section).click();
@@ -26,13 +28,13 @@ export const region = (page, name) => page.getByRole("region", { name, exact: tr
 export const row = (within, hasText) => within.getByRole("row").filter({ hasText });
 
 /** Logs in, and re-enters the password whenever authentication expires on a slow machine. */
-export async function enter(page, world, node, { name, password } = world.pool.operator()) {
-  await page.goto(`${world.pool.panel(node)}/panel`);
+export async function enter(page, fixture, node, { name, password } = fixture.pool.operator()) {
+  await page.goto(`${fixture.pool.panel(node)}/panel`);
   await sendPassword(page, name, password);
   await loggedIn(page);
-  await page.addLocatorHandler(field(dialog(page), "Password"), async (asked) => {
-    await asked.fill(password);
-    await asked.press("Enter");
+  await page.addLocatorHandler(field(dialog(page), "Password"), async (requests) => {
+    await requests.fill(password);
+    await requests.press("Enter");
   });
 }
 
@@ -59,10 +61,10 @@ async function search(page, text) {
   await button(page, "Search").click();
 }
 
-async function setUp(page, world) {
-  await page.goto(`${world.pool.api(1)}/panel`);
+async function setUp(page, fixture) {
+  await page.goto(`${fixture.pool.api(1)}/panel`);
   await page.getByText("is served at a separate address").waitFor();
-  await enter(page, world, 1);
+  await enter(page, fixture, 1);
   await region(page, "Active miners")
     .getByText(/\d+ workers?/)
     .waitFor();
@@ -74,7 +76,7 @@ async function setUp(page, world) {
   await page.getByText("This number is ambiguous").waitFor();
   await field(page, "Approval above (XEL)").fill("0");
   await field(page, "Approvals needed").selectOption("Two operators");
-  await look(page, "panel-settings");
+  await inspectPage(page, "panel-settings");
   await button(page, "Review").click();
   const difference = [
     "Approval above (XEL)",
@@ -89,7 +91,7 @@ async function setUp(page, world) {
     return dialog(page).locator("td").allTextContents();
   };
   assert.deepEqual(await cells(), difference);
-  await look(page, "panel-review");
+  await inspectPage(page, "panel-review");
   await confirm(page, { Reason: "<b>four eyes</b>" });
   await open(page, "Finance");
   await button(page, "Move funds").click();
@@ -102,7 +104,7 @@ async function setUp(page, world) {
   await confirm(page, { "Amount (XEL)": "0,00000005" });
   await page.getByText("Risk of ruin").waitFor();
   await page.getByText("change it with “raftpool price”").waitFor();
-  await look(page, "panel-money");
+  await inspectPage(page, "panel-money");
   await open(page, "Settings");
   await field(page, "PPLNS fee (%)").fill("9");
   await page.getByRole("alert").getByText("only on the command line").waitFor();
@@ -114,9 +116,9 @@ async function setUp(page, world) {
   assert.deepEqual(await cells(), difference);
 }
 
-async function offer(page, world) {
+async function offer(page, fixture) {
   const group = (name) => page.getByRole("group", { name, exact: true });
-  await enter(page, world, 2);
+  await enter(page, fixture, 2);
   await open(page, "Settings");
   await tab(page, "Incentives");
   await button(page, "Add tier").click();
@@ -133,14 +135,14 @@ async function offer(page, world) {
   await page.getByRole("alert").getByText("could exceed fee income").waitFor();
   assert.ok(await button(page, "Review").isDisabled());
   await field(page, "Referral commission (%)").fill("10");
-  await look(page, "panel-incentives");
+  await inspectPage(page, "panel-incentives");
   await button(page, "Review").click();
   await row(dialog(page), "12.5% rebate from 1500 kH/s").waitFor();
   // The text depends on whether the pool has run past midnight.
   await dialog(page)
     .getByText(/collected no fees|Fees collected/)
     .waitFor();
-  await look(page, "panel-incentives-review");
+  await inspectPage(page, "panel-incentives-review");
   await confirm(page);
   const { settings } = await page.evaluate(async () => (await fetch("/admin/v1/settings")).json());
   assert.deepEqual(settings.incentives, {
@@ -170,46 +172,46 @@ async function offer(page, world) {
   await row(dialog(page), ALICE).getByText("Not set").waitFor();
 }
 
-async function promote(page, world) {
-  const file = join(world.pool.directory, "teller-password");
+async function promote(page, fixture) {
+  const file = join(fixture.pool.directory, "teller-password");
   writeFileSync(file, PASSWORD, { mode: 0o600 });
-  await world.pool.run([
+  await fixture.pool.run([
     "account",
     "create",
-    world.pool.config(1),
+    fixture.pool.config(1),
     TELLER.name,
     "--role=viewer",
     "--reason=a test",
     `--password-file=${file}`,
   ]);
-  await enter(page, world, 2, TELLER);
+  await enter(page, fixture, 2, TELLER);
   await open(page, "Payouts");
   await page.getByText("Payouts are running").waitFor();
   assert.equal(await button(page, "Pause").count(), 0);
-  await visit(world, async function owner(other) {
-    await enter(other, world, 3);
+  await visit(fixture, async function owner(other) {
+    await enter(other, fixture, 3);
     await open(other, "Accounts");
     await link(other, TELLER.name).waitFor();
-    await look(other, "panel-accounts");
+    await inspectPage(other, "panel-accounts");
     await link(other, TELLER.name).click();
     await button(other, "Change role").click();
     await field(other, "Role").selectOption("Cashier");
     await confirm(other);
-    await look(other, "panel-account");
+    await inspectPage(other, "panel-account");
     await button(page, "Pause").waitFor();
     await change(other, "End sessions");
     await button(other, "Log out").click();
     await button(other, "Log in").waitFor();
   });
   await button(page, "Log in").waitFor();
-  await look(page, "panel-login");
+  await inspectPage(page, "panel-login");
 }
 
-async function support(page, world) {
-  await enter(page, world, 3, TELLER);
+async function support(page, fixture) {
+  await enter(page, fixture, 3, TELLER);
   await open(page, "Miners");
   await page.getByTitle(ALICE).first().waitFor();
-  await look(page, "panel-miners");
+  await inspectPage(page, "panel-miners");
   await search(page, ` ${ALICE.slice(-8).toUpperCase()}`);
   await region(page, "Bans").waitFor({ state: "detached" });
   await page.getByTitle(ALICE).click();
@@ -224,7 +226,7 @@ async function support(page, world) {
   await page.keyboard.press("Escape");
   const token = row(page, "cellar").filter({ has: button(page, "Revoke") });
   await token.waitFor();
-  await look(page, "panel-miner");
+  await inspectPage(page, "panel-miner");
   await change(page, "Revoke", {}, token);
   await change(page, "Lift ban", {}, row(page, "spare"));
   await open(page, "Payouts");
@@ -238,32 +240,32 @@ async function support(page, world) {
     .first()
     .waitFor({ state: "detached" });
   await row(page, "Worker banned").waitFor();
-  await look(page, "panel-audit");
+  await inspectPage(page, "panel-audit");
 }
 
-async function approve(page, world) {
-  const read = (node, path) => json(`${world.pool.api(node)}/api/v1${path}`);
+async function approve(page, fixture) {
+  const read = (node, path) => json(`${fixture.pool.api(node)}/api/v1${path}`);
   const waiting = async () => (await read(1, "/payouts"))?.items.find((one) => one.awaits_approval);
-  if (!(await waiting())) await world.pool.findBlock();
-  const { id } = await world.pool.untilStable("a payout that waits", waiting);
+  if (!(await waiting())) await fixture.pool.findBlock();
+  const { id } = await fixture.pool.untilStable("a payout that waits", waiting);
   const leader = await until("a leader", async () => (await read(1, "/nodes"))?.leader_id);
   const [first, second] = [1, 2, 3].filter((node) => node !== leader);
   const payout = (within) => region(within, `Payout ${id}`);
-  await visit(world, async function cashier(other) {
-    await enter(other, world, first, TELLER);
+  await visit(fixture, async function cashier(other) {
+    await enter(other, fixture, first, TELLER);
     await open(other, "Payouts");
     await button(other, "Approve").click();
     await send(other, { Reason: "payees checked" });
     await dialog(other).getByText("until the role is confirmed").waitFor();
-    await world.pool.run(["account", "role", world.pool.config(first), TELLER.name, "cashier"]);
+    await fixture.pool.run(["account", "role", fixture.pool.config(first), TELLER.name, "cashier"]);
     await confirm(other, { Reason: "payees checked" });
     await other.getByText("A second operator must also approve").waitFor();
     assert.equal(await button(other, "Approve").count(), 0);
   });
 
   // The session is opened on the node that is killed; cookies apply to every port of a host.
-  await enter(page, world, leader);
-  await page.goto(`${world.pool.panel(second)}/panel/payouts`);
+  await enter(page, fixture, leader);
+  await page.goto(`${fixture.pool.panel(second)}/panel/payouts`);
   await payout(page).getByText("1 of 2 approvals").waitFor();
   const before = await read(second, `/payouts/${id}`);
   assert.deepEqual([before.status, before.variants], ["reserved", []]);
@@ -271,28 +273,28 @@ async function approve(page, world) {
   await tab(page, "Next payout");
   await button(page, "Simulate").click();
   await page.getByText("Simulated").waitFor();
-  await look(page, "panel-payouts");
-  await page.goto(`${world.pool.panel(second)}/panel/health`);
+  await inspectPage(page, "panel-payouts");
+  await page.goto(`${fixture.pool.panel(second)}/panel/health`);
   await page.waitForURL(/\/panel$/);
   const task = page.getByRole("listitem").filter({ hasText: `Payout ${id} needs approval` });
   await button(task, "Runbook").click();
   await dialog(page).getByText("raftpool payout approve").first().waitFor();
-  await look(page, "panel-runbook");
+  await inspectPage(page, "panel-runbook");
   await page.keyboard.press("Escape");
-  await look(page, "panel-overview");
+  await inspectPage(page, "panel-overview");
   await link(task, "Review").click();
 
   await button(page, "Approve").click();
-  await world.pool.kill(leader);
+  await fixture.pool.kill(leader);
   await sendThroughElection(page);
-  await world.pool.untilStable(
+  await fixture.pool.untilStable(
     "the payout to be confirmed",
     async () => (await read(first, `/payouts/${id}`))?.status === "confirmed",
     first,
   );
   await row(
     page.getByRole("tabpanel", { name: "History" }),
-    `teller, ${world.pool.operator().name}`,
+    `teller, ${fixture.pool.operator().name}`,
   )
     .getByText("Confirmed")
     .waitFor();
@@ -311,12 +313,12 @@ async function sendThroughElection(page) {
     dialog(page).locator("[aria-busy=true]").first().waitFor({ state: "detached" });
   await field(dialog(page), "Reason").fill("sum checked");
   await until("the approval", async () => {
-    const answered = page.waitForResponse(
-      (answer) => answer.url().endsWith("/approve") && answer.status() !== 403,
+    const responded = page.waitForResponse(
+      (response) => response.url().endsWith("/approve") && response.status() !== 403,
     );
     await button(dialog(page), "Approve").click();
     await idle();
-    const status = (await answered).status();
+    const status = (await responded).status();
     // The first wait can end before the form is busy, and a busy form ignores the next click.
     await idle();
     return status < 500;

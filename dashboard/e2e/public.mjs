@@ -2,20 +2,20 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { settled } from "./browser.mjs";
-import { look } from "./look.mjs";
-import { visit } from "./person.mjs";
+import { inspectPage } from "./inspect.mjs";
 import { json } from "./pool.mjs";
+import { visit } from "./user.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const SCREENS = { desktop: { width: 1366, height: 768 }, phone: { width: 390, height: 844 } };
 
-export function publicTests(world) {
+export function publicTests(fixture) {
   for (const [view, size] of Object.entries(SCREENS)) {
     test(`Home shows the pool's address without scrolling at ${size.width} x ${size.height}`, () =>
-      visit(world, (page) => seeAddress(page, world, size), { view }));
+      visit(fixture, (page) => seeAddress(page, fixture, size), { view }));
   }
   test("a real block's row matches what the ledger credited, and a tampered one does not", () =>
-    visit(world, verifyBlock));
+    visit(fixture, verifyBlock));
 }
 
 const region = (page, name) => page.getByRole("region", { name, exact: true });
@@ -51,9 +51,9 @@ async function creditedLine({ pool }) {
   return pool.withEasyBlocks(() => pool.untilStable("a credited block", find));
 }
 
-async function verifyBlock(page, world) {
-  const { block_hash, own_amounts } = await creditedLine(world);
-  await page.goto(`${world.pool.api(1)}/blocks?state=settled`);
+async function verifyBlock(page, fixture) {
+  const { block_hash, own_amounts } = await creditedLine(fixture);
+  await page.goto(`${fixture.pool.api(1)}/blocks?state=settled`);
   await page.locator(`main a[href="/blocks/${block_hash}"]`).click();
   const own = region(page, "Your reward");
   await own.getByLabel("Miner address").fill(ALICE);
@@ -63,7 +63,7 @@ async function verifyBlock(page, world) {
   const computed = await own.locator("dt:text('Computed in your browser') + dd").innerText();
   assert.match(computed, /\.\d{8} XEL$/);
   assert.equal(BigInt(computed.replace(/\D/g, "")), BigInt(own_amounts.mature));
-  await look(page, "block");
+  await inspectPage(page, "block");
 
   await page.route("**/proof?*", async (route) => {
     const proof = await json(route.request().url());
@@ -72,5 +72,5 @@ async function verifyBlock(page, world) {
   });
   await page.reload();
   await own.getByText("Does not match", { exact: true }).waitFor();
-  await look(page, "block_mismatch");
+  await inspectPage(page, "block_mismatch");
 }

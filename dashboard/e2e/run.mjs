@@ -69,24 +69,24 @@ if (unknown) {
   process.exit(2);
 }
 
-const world = { browser: null, pool: null, balancer: null, mailbox: null, replacePool };
+const fixture = { browser: null, pool: null, balancer: null, mailbox: null, replacePool };
 let apis = [];
 
 /** Replaces the current pool with a new one that has these demo options. */
 async function replacePool(options) {
-  await world.pool?.stop();
-  world.pool = null;
+  await fixture.pool?.stop();
+  fixture.pool = null;
   const env = {
-    ...world.mailbox.env,
-    RAFTPOOL__ACCOUNTS__URL: world.balancer.url,
+    ...fixture.mailbox.env,
+    RAFTPOOL__ACCOUNTS__URL: fixture.balancer.url,
     // All test visitors share one IP address, and open about one page per second.
     RAFTPOOL__API__REQUESTS_PER_MINUTE_PER_IP_MAX: "12000",
     // A node that the browser starves of processor time must not look like a lost leader. A killed
     // leader is still replaced at once, because its port refuses connections.
     RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS: "2000",
   };
-  world.pool = await startPool(env, options);
-  apis = [1, 2, 3].map(world.pool.api);
+  fixture.pool = await startPool(env, options);
+  apis = [1, 2, 3].map(fixture.pool.api);
 }
 
 /** Gives the pages a settled block, fees and a confirmed payout to show. */
@@ -101,24 +101,24 @@ async function payOnce(pool) {
 describe("dashboard", { concurrency: false }, () => {
   before(async () => {
     if (wanted.length === 0) rmSync(shots, { recursive: true, force: true });
-    world.balancer = await startBalancer(() => apis);
-    world.mailbox = await startMailbox();
-    await world.replacePool();
-    world.browser = await launch();
-    await payOnce(world.pool);
+    fixture.balancer = await startBalancer(() => apis);
+    fixture.mailbox = await startMailbox();
+    await fixture.replacePool();
+    fixture.browser = await launch();
+    await payOnce(fixture.pool);
   });
   after(async () => {
-    await world.browser?.close();
-    await world.pool?.stop();
-    world.balancer?.stop();
-    world.mailbox?.stop();
+    await fixture.browser?.close();
+    await fixture.pool?.stop();
+    fixture.balancer?.stop();
+    fixture.mailbox?.stop();
   });
   for (const [name, tests] of Object.entries(PARTS)) {
     if (wanted.length > 0 && !wanted.includes(name)) continue;
     describe(name, () => {
       // The demo restarts any node that the previous part killed.
-      before(() => until("all nodes", () => world.pool.areReady([1, 2, 3])));
-      tests(world);
+      before(() => until("all nodes", () => fixture.pool.areReady([1, 2, 3])));
+      tests(fixture);
     });
   }
 });

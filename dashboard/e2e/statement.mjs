@@ -1,27 +1,27 @@
 // A miner's statement, added up from what the browser shows.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { look } from "./look.mjs";
-import { button, visit } from "./person.mjs";
+import { inspectPage } from "./inspect.mjs";
 import { json, until } from "./pool.mjs";
+import { button, visit } from "./user.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 
-export function statementTests(world) {
+export function statementTests(fixture) {
   test("a statement's rows add up to the balance, and link to their blocks", () =>
-    visit(world, addUp));
+    visit(fixture, addUp));
 }
 
-async function addUp(page, world) {
-  const { pool } = world;
+async function addUp(page, fixture) {
+  const { pool } = fixture;
   const isPaid = async () => Number((await minerOf(pool, ALICE))?.paid_atomic) > 0;
   if (!(await isPaid())) await pool.withEasyBlocks(() => pool.untilStable("a payout", isPaid));
-  const rows = await checkStatement(page, world, ALICE);
+  const rows = await checkStatement(page, fixture, ALICE);
   const payouts = rows.flatMap(({ entry }) => /^Payout #\d+/.exec(entry) ?? []);
   assert.equal(new Set(payouts).size, payouts.length, `a payout has two rows: ${payouts}`);
   const paid = rows.filter(({ entry }) => /^Payout #\d+\s*Paid$/.test(entry));
   assert.ok(paid.length > 0 && paid.every(({ amount }) => amount < 0n));
-  await look(page, "miner_statement");
+  await inspectPage(page, "miner_statement");
 
   const block = page.locator('main tbody a[href^="/blocks/"]').last();
   const height = await block.textContent();

@@ -6,7 +6,7 @@ import { until } from "./pool.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 /** The number of updated and retranslated texts after which a page counts as live. */
-const NEWS = 20;
+const UPDATES_MIN = 20;
 
 /**
  * Imitates Chromium's translator: replaces every translatable text node, including later ones, with
@@ -41,20 +41,21 @@ function translate() {
   document.documentElement.classList.add("translated-ltr");
 }
 
-export function translationTests(world) {
+export function translationTests(fixture) {
   test("translated pages keep updating and navigating", async () => {
-    const { page, complaints, close } = await openPage(world.browser);
-    const api = world.pool.api(1);
+    const { page, browserErrors, close } = await openPage(fixture.browser);
+    const api = fixture.pool.api(1);
     const text = () => page.locator("main").innerText();
     const isAlive = async () => {
       const before = await page.evaluate(() => window.raftpoolTranslated.texts);
       // A block leads to a settlement and a payout, so that every page gets updates.
-      await world.pool.findBlock();
-      await world.pool.untilStable(
-        `${NEWS} new texts on ${page.url()}`,
-        async () => (await page.evaluate(() => window.raftpoolTranslated.texts)) >= before + NEWS,
+      await fixture.pool.findBlock();
+      await fixture.pool.untilStable(
+        `${UPDATES_MIN} new texts on ${page.url()}`,
+        async () =>
+          (await page.evaluate(() => window.raftpoolTranslated.texts)) >= before + UPDATES_MIN,
       );
-      assert.deepEqual(complaints, []);
+      assert.deepEqual(browserErrors, []);
     };
     try {
       await page.goto(`${api}/`, { waitUntil: "load" });
@@ -70,8 +71,8 @@ export function translationTests(world) {
       await settled(page);
       const hashes = async () => new Set((await text()).match(/[0-9a-f]{8}…[0-9a-f]{6}/g));
       const before = await hashes();
-      const hasNews = async () => [...(await hashes())].some((hash) => !before.has(hash));
-      await world.pool.withEasyBlocks(() => until("another block on the page", hasNews));
+      const hasUpdates = async () => [...(await hashes())].some((hash) => !before.has(hash));
+      await fixture.pool.withEasyBlocks(() => until("another block on the page", hasUpdates));
       await screenshot(page, "translated");
       await page.goto(`${api}/miner/${ALICE}`, { waitUntil: "load" });
       await settled(page);

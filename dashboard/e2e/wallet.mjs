@@ -26,22 +26,22 @@ export async function offerWallet(page, sign) {
   const user = { agrees: true };
   await page.routeWebSocket("ws://127.0.0.1:44325/xswd", (socket) => {
     let application = null;
-    const answer = (id, rest) => socket.send(JSON.stringify({ jsonrpc: "2.0", id, ...rest }));
-    const refuse = (id, kind) => answer(id, { error: { code: -32004, kind, message: kind } });
+    const response = (id, rest) => socket.send(JSON.stringify({ jsonrpc: "2.0", id, ...rest }));
+    const reject = (id, kind) => response(id, { error: { code: -32004, kind, message: kind } });
     socket.onMessage(async (text) => {
       const message = JSON.parse(text);
       if (application === null) {
-        if (!isApplication(message)) return refuse(null, "INVALID_APPLICATION_DATA");
+        if (!isApplication(message)) return reject(null, "INVALID_APPLICATION_DATA");
         application = message;
-        return answer(message.id, {
+        return response(message.id, {
           result: { message: "Application has been registered", success: true },
         });
       }
       const { jsonrpc, id, method, params } = message;
-      if (jsonrpc !== "2.0" || method !== "wallet.sign_data") return refuse(id, "METHOD_NOT_FOUND");
-      if (!application.permissions.includes("sign_data")) return refuse(id, "PERMISSION_UNKNOWN");
-      if (!user.agrees) return refuse(id, "PERMISSION_DENIED");
-      answer(id, { result: await sign(params) });
+      if (jsonrpc !== "2.0" || method !== "wallet.sign_data") return reject(id, "METHOD_NOT_FOUND");
+      if (!application.permissions.includes("sign_data")) return reject(id, "PERMISSION_UNKNOWN");
+      if (!user.agrees) return reject(id, "PERMISSION_DENIED");
+      response(id, { result: await sign(params) });
     });
   });
   return user;

@@ -2,12 +2,12 @@ import { QueryClientProvider } from "@tanstack/react-query";
 import { RouterProvider } from "@tanstack/react-router";
 import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";
-import { noteInvitation } from "./api/invitation";
+import { captureInvitation } from "./api/invitation";
 import { LiveProvider } from "./app/live-provider";
 import { openCoin } from "./app/open-coin";
 import { isOfPanel } from "./app/pages";
-import { makeQueryClient } from "./app/query-client";
-import { makeRouter } from "./app/router";
+import { createQueryClient } from "./app/query-client";
+import { createAppRouter } from "./app/router";
 import { surviveTranslation } from "./app/translated";
 import { language } from "./lib/messages";
 import { preloadScripts } from "./lib/preload";
@@ -18,8 +18,8 @@ import "./app/styles.css";
 const PRELOAD_AFTER_MS = 2_000;
 
 document.documentElement.lang = language.tag;
-noteInvitation(location.search);
-const queryClient = makeQueryClient();
+captureInvitation(location.search);
+const queryClient = createQueryClient();
 const container = document.getElementById("root");
 if (container) {
   surviveTranslation(document.body);
@@ -31,7 +31,7 @@ if (container) {
           <StrictMode>
             <QueryClientProvider client={queryClient}>
               <LiveProvider>
-                <RouterProvider router={makeRouter(queryClient, basepath)} />
+                <RouterProvider router={createAppRouter(queryClient, basepath)} />
               </LiveProvider>
             </QueryClientProvider>
           </StrictMode>,

@@ -43,22 +43,22 @@ function resolved(file: string, target: string): string {
   return new URL(target, base).pathname.replace(/^\/src\//, "");
 }
 
-const place = (path: string) => path.replace(/^\.\//, "").split("/");
+const segmentsOf = (path: string) => path.replace(/^\.\//, "").split("/");
 
-function offences(files: Record<string, string>): string[] {
+function violations(files: Record<string, string>): string[] {
   const code = Object.entries(files).filter(
     ([file]) => !/\.test\.|\/testing\/|main\.tsx/.test(file),
   );
   return code
     .flatMap(([file, text]) => importsOf(file, text))
     .filter(({ from, to, isType }) => {
-      const [part = "", feature] = place(from);
-      const [target = "", other] = place(to);
+      const [part = "", feature] = segmentsOf(from);
+      const [target = "", other] = segmentsOf(to);
       if (to === "" || to.startsWith("/") || !(part in ALLOWED)) return false;
       if (from === "./lib/coin.ts" && /^coins(\/types|\/current)?$/.test(to)) return false;
       if (from.startsWith("./lib/messages/") && to === "coins/current") return false;
       if (target === "coins" && part === "coins") {
-        return place(from).length > 2 && other !== feature && other !== "types";
+        return segmentsOf(from).length > 2 && other !== feature && other !== "types";
       }
       if (target === part) return part === "features" && feature !== other;
       if (ALLOWED[part]?.includes(target)) return false;
@@ -69,19 +69,19 @@ function offences(files: Record<string, string>): string[] {
 
 test("imports respect the layering", () => {
   expect(Object.keys(sources).length).toBeGreaterThan(50);
-  expect(offences(sources)).toEqual([]);
+  expect(violations(sources)).toEqual([]);
 });
 
 test("an import of another feature or a higher layer is detected", () => {
   expect(
-    offences({ "./features/home/a.ts": 'import { x } from "@/features/miner/b";' }),
+    violations({ "./features/home/a.ts": 'import { x } from "@/features/miner/b";' }),
   ).toHaveLength(1);
-  expect(offences({ "./features/home/a.ts": 'import { x } from "../miner/b";' })).toHaveLength(1);
-  expect(offences({ "./ui/a.ts": 'import { x } from "@/coins/xelis/b";' })).toHaveLength(1);
-  expect(offences({ "./coins/b/a.ts": 'import { x } from "../xelis/b";' })).toHaveLength(1);
-  expect(offences({ "./lib/a.ts": 'import { x } from "@/api/b";' })).toHaveLength(1);
-  expect(offences({ "./ui/a.ts": 'import { x } from "@/api/b";' })).toHaveLength(1);
-  expect(offences({ "./ui/a.ts": 'import type { X } from "@/api/b";' })).toHaveLength(0);
+  expect(violations({ "./features/home/a.ts": 'import { x } from "../miner/b";' })).toHaveLength(1);
+  expect(violations({ "./ui/a.ts": 'import { x } from "@/coins/xelis/b";' })).toHaveLength(1);
+  expect(violations({ "./coins/b/a.ts": 'import { x } from "../xelis/b";' })).toHaveLength(1);
+  expect(violations({ "./lib/a.ts": 'import { x } from "@/api/b";' })).toHaveLength(1);
+  expect(violations({ "./ui/a.ts": 'import { x } from "@/api/b";' })).toHaveLength(1);
+  expect(violations({ "./ui/a.ts": 'import type { X } from "@/api/b";' })).toHaveLength(0);
 });
 
 /** A file and its transitive static dependencies. */
@@ -98,7 +98,8 @@ function loadedWith(file: string, loaded = new Set<string>()): Set<string> {
 
 test("accounts and the panel are loaded only where they are opened", () => {
   const ofPanel = /^\.\/(features|api|lib\/messages)\/panel/;
-  const ofAccounts = /^\.\/(features|api|ui|lib\/messages)\/(account|groups|notices|login|private)/;
+  const ofAccounts =
+    /^\.\/(features|api|ui|lib\/messages)\/(account|groups|notifications|login|private)/;
   const pages = Object.keys(sources).filter((file) => /(main|page|frame|tab)\.tsx$/.test(file));
   const loading = (part: RegExp) =>
     pages.filter((page) => [...loadedWith(page)].some((file) => part.test(file)));

@@ -3,12 +3,12 @@
 import { queryOptions } from "@tanstack/react-query";
 import { dataOf, doneOf } from "./client";
 import { privateClient as client } from "./private";
-import { pagesBack } from "./queries";
-import type { AnswerOf } from "./types";
+import { historyQuery } from "./queries";
+import type { ResponseOf } from "./types";
 
 const ACCOUNT = "/api/v1/account";
 
-export type AccountIncentives = AnswerOf<typeof accountIncentivesQuery>;
+export type AccountIncentives = ResponseOf<typeof accountIncentivesQuery>;
 export type Owned = AccountIncentives["addresses"][number];
 
 export const accountIncentivesQuery = queryOptions({
@@ -16,12 +16,12 @@ export const accountIncentivesQuery = queryOptions({
   queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/incentives`, { signal })),
 });
 
-export const commissionsQuery = pagesBack(["account", "commissions"], (query, signal) =>
+export const commissionsQuery = historyQuery(["account", "commissions"], (query, signal) =>
   dataOf(client.GET(`${ACCOUNT}/commissions`, { params: { query }, signal })),
 );
 
 export const fullCreditsQuery = (address: string) =>
-  pagesBack(["account", "credits", address], (query, signal) => {
+  historyQuery(["account", "credits", address], (query, signal) => {
     const params = { path: { address }, query };
     return dataOf(client.GET(`${ACCOUNT}/addresses/{address}/credits`, { params, signal }));
   });

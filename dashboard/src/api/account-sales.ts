@@ -3,7 +3,7 @@
 import { queryOptions } from "@tanstack/react-query";
 import { dataOf, doneOf } from "./client";
 import { privateClient as client } from "./private";
-import { pagesBack } from "./queries";
+import { historyQuery } from "./queries";
 import type { components } from "./schema";
 
 const ACCOUNT = "/api/v1/account";
@@ -22,7 +22,7 @@ export const payoutMethodsQuery = queryOptions({
 });
 
 export const salesQuery = (address: string) => ({
-  ...pagesBack(["account", "sales", address], (query, signal) =>
+  ...historyQuery(["account", "sales", address], (query, signal) =>
     dataOf(client.GET(`${ADDRESS}/sales`, { params: { path: { address }, query }, signal })),
   ),
   refetchInterval: REFRESH_MS,

@@ -1,14 +1,14 @@
 // An account's credentials: password, second factors, sessions, tokens and read-only links.
 
 import { queryOptions } from "@tanstack/react-query";
-import { makePasskey } from "@/lib/passkey";
+import { createPasskey } from "@/lib/passkey";
 import { dataOf, doneOf } from "./client";
 import { privateClient as client } from "./private";
-import type { AnswerOf } from "./types";
+import type { ResponseOf } from "./types";
 
 const ACCOUNT = "/api/v1/account";
 
-export type Security = AnswerOf<typeof securityQuery>;
+export type Security = ResponseOf<typeof securityQuery>;
 export type Key = Security["tokens"][number];
 export type KeyKind = "tokens" | "links";
 export type NewKey = { label: string; expires_at_ms?: number; is_read_only?: boolean };
@@ -49,8 +49,8 @@ export function replaceRecoveryCodes() {
 }
 
 export async function addPasskey(label: string) {
-  const made = await makePasskey(await dataOf(client.POST(`${ACCOUNT}/passkey-options`)));
-  return dataOf(client.POST(`${ACCOUNT}/passkeys`, { body: { label, ...made } }));
+  const created = await createPasskey(await dataOf(client.POST(`${ACCOUNT}/passkey-options`)));
+  return dataOf(client.POST(`${ACCOUNT}/passkeys`, { body: { label, ...created } }));
 }
 
 export function removePasskey(id: string) {
@@ -66,7 +66,7 @@ export function endOtherSessions() {
 }
 
 /** Creates a token or a link. Its secret appears only in this response. */
-export function makeKey(kind: KeyKind, body: NewKey) {
+export function createKey(kind: KeyKind, body: NewKey) {
   return dataOf(client.POST(`${ACCOUNT}/${kind}`, { body }));
 }
 

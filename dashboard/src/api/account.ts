@@ -1,16 +1,16 @@
 // Registration, recovery and deletion of an account, and its addresses.
 
 import { type QueryClient, queryOptions } from "@tanstack/react-query";
+import { authResultOf, type SecondFactor } from "./auth";
 import { dataOf, doneOf } from "./client";
-import { type SecondFactor, verdictOf } from "./door";
 import { privateClient as client, isLoggedOut } from "./private";
 import { serviceQuery } from "./service";
-import type { AnswerOf } from "./types";
+import type { ResponseOf } from "./types";
 
 const ACCOUNT = "/api/v1/account";
 const ADDRESS = `${ACCOUNT}/addresses/{address}`;
 
-export type FollowedAddress = AnswerOf<typeof addressesQuery>["items"][number];
+export type FollowedAddress = ResponseOf<typeof addressesQuery>["items"][number];
 type Signed = { text: string; signature: string };
 /** Authorizes a password reset: an emailed link or a wallet signature. */
 export type ResetProof = { token: string } | { wallet: Signed & { name: string; address: string } };
@@ -31,14 +31,14 @@ export const addressesQuery = queryOptions({
 });
 
 /** Discards data that was read before the session began. */
-export async function noteLoggedIn(queryClient: QueryClient): Promise<void> {
-  noteSession(queryClient, true);
+export async function handleLogin(queryClient: QueryClient): Promise<void> {
+  updateSession(queryClient, true);
   await queryClient.resetQueries({ queryKey: ["account"] });
 }
 
 /** Clears the session's data, so that the next user of this machine cannot see it. */
-export function noteLoggedOut(queryClient: QueryClient): void {
-  noteSession(queryClient, false);
+export function handleLogout(queryClient: QueryClient): void {
+  updateSession(queryClient, false);
   queryClient.setQueryData(accountQuery.queryKey, null);
   queryClient.removeQueries({
     predicate: ({ queryKey: [subject, part] }) =>
@@ -46,7 +46,7 @@ export function noteLoggedOut(queryClient: QueryClient): void {
   });
 }
 
-function noteSession(queryClient: QueryClient, is_logged_in: boolean): void {
+function updateSession(queryClient: QueryClient, is_logged_in: boolean): void {
   queryClient.setQueryData(serviceQuery.queryKey, (old) => old && { ...old, is_logged_in });
 }
 
@@ -64,7 +64,11 @@ export function removeAddress(address: string) {
 }
 
 /** Requests a message to sign, which names the account and the purpose. */
-export function askText(body: { purpose: "own" | "reset"; name: string; address: string }) {
+export function requestChallenge(body: {
+  purpose: "own" | "reset";
+  name: string;
+  address: string;
+}) {
   return dataOf(client.POST(`${ACCOUNT}/challenge`, { body }));
 }
 
@@ -72,12 +76,12 @@ export function ownAddress(address: string, body: Signed) {
   return doneOf(client.PUT(`${ADDRESS}/ownership`, { params: { path: { address } }, body }));
 }
 
-export function askResetMail(name: string) {
+export function requestResetEmail(name: string) {
   return doneOf(client.POST(`${ACCOUNT}/reset-mail`, { body: { name } }));
 }
 
 export function resetPassword(body: ResetProof & SecondFactor & { password: string }) {
-  return verdictOf(doneOf(client.POST(`${ACCOUNT}/reset`, { body })));
+  return authResultOf(doneOf(client.POST(`${ACCOUNT}/reset`, { body })));
 }
 
 /** Returns text, so that no number is rounded. */

@@ -19,7 +19,7 @@ const isUnknown = (error: Error) => error instanceof ApiError && isOutcomeUnknow
 
 export function useAction<V = void, R = unknown>(
   send: (value: V) => Promise<R>,
-  { onDone, refresh = ["account"] }: { onDone?: (answer: R) => void; refresh?: QueryKey } = {},
+  { onDone, refresh = ["account"] }: { onDone?: (response: R) => void; refresh?: QueryKey } = {},
 ): Action<V> {
   const queryClient = useQueryClient();
   const readAgain = () => queryClient.invalidateQueries({ queryKey: refresh });
@@ -27,8 +27,8 @@ export function useAction<V = void, R = unknown>(
     mutationFn: (value: V) => send(value),
     // Passwords and new secrets are not kept beyond their form.
     gcTime: 0,
-    onSuccess: (answer) => {
-      onDone?.(answer);
+    onSuccess: (response) => {
+      onDone?.(response);
       return readAgain();
     },
     onError: (failure) => {

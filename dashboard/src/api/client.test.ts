@@ -2,19 +2,19 @@ import { beforeEach, expect, test, vi } from "vitest";
 import { errors } from "@/lib/messages/errors";
 import api from "../../openapi.json";
 import { ApiError, dataOf, fetchFromAnyNode, isMissing, problemOf } from "./client";
-import { currentBase, forgetNodes, learnBases } from "./nodes";
-import { ask } from "./private";
+import { currentBase, learnBases, resetNodes } from "./nodes";
+import { panelRequest } from "./private";
 
-const asked: string[] = [];
-type Answer = (url: string, method: string) => Response | Promise<Response>;
-let answer: Answer = () => new Response("{}");
+const requests: string[] = [];
+type Reply = (url: string, method: string) => Response | Promise<Response>;
+let result: Reply = () => new Response("{}");
 
 beforeEach(() => {
-  forgetNodes();
-  asked.length = 0;
+  resetNodes();
+  requests.length = 0;
   vi.stubGlobal("fetch", async (url: string, init: RequestInit) => {
-    asked.push(url);
-    return answer(url, init.method ?? "GET");
+    requests.push(url);
+    return result(url, init.method ?? "GET");
   });
 });
 
@@ -25,11 +25,11 @@ const dead = () => Promise.reject(new TypeError("connection refused"));
 
 test("the client fails over to another node and stays on it", async () => {
   learnBases(["http://b.example", "http://c.example"]);
-  answer = (url) => (url.startsWith("/") ? dead() : at(7));
+  result = (url) => (url.startsWith("/") ? dead() : at(7));
   expect((await get("/api/v1/pool")).status).toBe(200);
   expect(currentBase.get()).toBe("http://b.example");
   await get("/api/v1/pool");
-  expect(asked).toEqual([
+  expect(requests).toEqual([
     "/api/v1/pool",
     "http://b.example/api/v1/pool",
     "http://b.example/api/v1/pool",
@@ -38,39 +38,39 @@ test("the client fails over to another node and stays on it", async () => {
 
 test("an unavailable node causes a failover, but a rejection does not", async () => {
   learnBases(["http://b.example"]);
-  answer = (url) => (url.startsWith("/") ? new Response("{}", { status: 503 }) : at(1));
+  result = (url) => (url.startsWith("/") ? new Response("{}", { status: 503 }) : at(1));
   expect((await get("/api/v1/pool")).status).toBe(200);
-  answer = () => new Response("{}", { status: 404 });
+  result = () => new Response("{}", { status: 404 });
   expect((await get("/api/v1/blocks/x")).status).toBe(404);
-  expect(asked).toHaveLength(3);
+  expect(requests).toHaveLength(3);
 });
 
 test("a failover requires data at least as new as the last response", async () => {
   learnBases(["http://b.example"]);
-  answer = () => at(42);
+  result = () => at(42);
   await get("/api/v1/pool");
-  answer = (url) => (url.startsWith("/") ? dead() : at(43));
+  result = (url) => (url.startsWith("/") ? dead() : at(43));
   await get("/api/v1/pool?limit=1");
-  expect(asked.at(-1)).toBe("http://b.example/api/v1/pool?limit=1&min_index=42");
+  expect(requests.at(-1)).toBe("http://b.example/api/v1/pool?limit=1&min_index=42");
   await get("/api/v1/pool");
-  expect(asked.at(-1)).toBe("http://b.example/api/v1/pool");
+  expect(requests.at(-1)).toBe("http://b.example/api/v1/pool");
 });
 
 test("the error reports that no node responded", async () => {
   learnBases(["http://b.example"]);
-  answer = dead;
+  result = dead;
   const failure = await get("/api/v1/pool").catch((error: unknown) => error);
   expect(failure).toBeInstanceOf(ApiError);
   expect((failure as ApiError).code).toBe("no_answer");
-  expect(asked).toHaveLength(2);
+  expect(requests).toHaveLength(2);
 });
 
 test("a mutation is sent once", async () => {
   learnBases(["http://b.example"]);
-  answer = dead;
+  result = dead;
   const request = new Request(`${location.origin}/api/v1/sessions`, { method: "POST", body: "{}" });
   await expect(fetchFromAnyNode(request)).rejects.toBeInstanceOf(ApiError);
-  expect(asked).toHaveLength(1);
+  expect(requests).toHaveLength(1);
 });
 
 test("a problem document becomes an error with its code, and keeps the detail apart", async () => {
@@ -102,15 +102,17 @@ test("a rejection names its reason or its field when the API does", () => {
 test("operators read why a request was rejected, but no internal failure", async () => {
   const reply = (status: number, code: string, detail: string) => () =>
     Response.json({ code, detail }, { status });
-  answer = reply(409, "refused", "payouts are paused");
-  await expect(ask("POST", "/admin/v1/payouts/run")).rejects.toThrow("payouts are paused");
-  answer = reply(503, "not_accepted", INTERNAL);
-  await expect(ask("POST", "/admin/v1/payouts/run")).rejects.toThrow(errors.codes.not_accepted);
+  result = reply(409, "refused", "payouts are paused");
+  await expect(panelRequest("POST", "/admin/v1/payouts/run")).rejects.toThrow("payouts are paused");
+  result = reply(503, "not_accepted", INTERNAL);
+  await expect(panelRequest("POST", "/admin/v1/payouts/run")).rejects.toThrow(
+    errors.codes.not_accepted,
+  );
 });
 
 test("invalid URLs and script schemes are not accepted as nodes", async () => {
   learnBases(["javascript:alert(1)", "nonsense", "ftp://x.example"]);
-  answer = dead;
+  result = dead;
   await get("/api/v1/pool").catch(() => {});
-  expect(asked).toEqual(["/api/v1/pool"]);
+  expect(requests).toEqual(["/api/v1/pool"]);
 });

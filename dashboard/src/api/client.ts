@@ -5,14 +5,14 @@ import createClient from "openapi-fetch";
 import { forCoin } from "@/lib/coin";
 import { common } from "@/lib/messages";
 import { errors } from "@/lib/messages/errors";
-import { currentBase, knownBases, leaveBase, minIndexFor, noteIndex } from "./nodes";
+import { currentBase, knownBases, leaveBase, minIndexFor, recordIndex } from "./nodes";
 import type { components, paths } from "./schema";
 
-const ANSWER_TIMEOUT_MS = 8_000;
+const RESPONSE_TIMEOUT_MS = 8_000;
 /** These statuses mean that the node is up but cannot serve; another one might. */
-const ELSEWHERE = new Set([502, 503, 504]);
+const FAILOVER_STATUSES = new Set([502, 503, 504]);
 const UNKNOWN_CODES = new Set(["no_answer", "outcome_unknown", "unknown"]);
-const FROM_BETWEEN = new Set([502, 504]);
+const PROXY_ERRORS = new Set([502, 504]);
 
 type Schemas = components["schemas"];
 
@@ -46,7 +46,7 @@ export function isOutcomeUnknown(error: unknown): boolean {
   if (!(error instanceof ApiError)) return true;
   const { status, code } = error;
   if (status >= 400 && status < 500) return false;
-  return UNKNOWN_CODES.has(code) || FROM_BETWEEN.has(status) || status < 400;
+  return UNKNOWN_CODES.has(code) || PROXY_ERRORS.has(status) || status < 400;
 }
 
 /** Tries the current node, and then each of the others at most once until one responds. */
@@ -63,8 +63,8 @@ export async function fetchFromAnyNode(request: Request): Promise<Response> {
         body: request.method === "GET" ? null : (await request.clone().text()) || null,
         signal: withTimeout(request.signal),
       });
-      if (!ELSEWHERE.has(response.status) || attempt >= attempts) {
-        noteIndex(Number(response.headers.get("x-raftpool-index") ?? 0), base);
+      if (!FAILOVER_STATUSES.has(response.status) || attempt >= attempts) {
+        recordIndex(Number(response.headers.get("x-raftpool-index") ?? 0), base);
         return response;
       }
     } catch (error) {
@@ -98,7 +98,7 @@ function addressAt(base: string, request: Request): string {
 
 /** A hung node accepts connections and never responds. */
 function withTimeout(signal: AbortSignal): AbortSignal {
-  return AbortSignal.any([signal, AbortSignal.timeout(ANSWER_TIMEOUT_MS)]);
+  return AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]);
 }
 
 export const client = createClient<paths>({
@@ -108,16 +108,16 @@ export const client = createClient<paths>({
 
 /** Returns a response's data, or throws its error. */
 export async function dataOf<T>(
-  answer: Promise<{ data?: T; error?: unknown; response: Response }>,
+  reply: Promise<{ data?: T; error?: unknown; response: Response }>,
 ): Promise<T> {
-  const { data, error, response } = await answer;
+  const { data, error, response } = await reply;
   if (data !== undefined) return data;
   throw problemOf(response.status, error);
 }
 
 /** Like `dataOf`, for responses without data. */
-export async function doneOf(answer: Promise<{ error?: unknown; response: Response }>) {
-  const { error, response } = await answer;
+export async function doneOf(reply: Promise<{ error?: unknown; response: Response }>) {
+  const { error, response } = await reply;
   if (!response.ok) throw problemOf(response.status, error);
 }
 

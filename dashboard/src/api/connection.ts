@@ -9,7 +9,7 @@ export type Connection = {
   /** The node the stream comes from. */
   nodeId: number | null;
   /** When the newest data arrived, by this browser's clock. */
-  heardAt_ms: number;
+  receivedAt_ms: number;
   /** Whether the nodes now run a different version from the one that served this page. */
   isOutdated: boolean;
 };
@@ -17,7 +17,7 @@ export type Connection = {
 export const connectionStore = createStore<Connection>({
   state: "connecting",
   nodeId: null,
-  heardAt_ms: Date.now(),
+  receivedAt_ms: Date.now(),
   isOutdated: false,
 });
 

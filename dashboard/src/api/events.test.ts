@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { changeConnection, connectionStore } from "./connection";
 import { EventStream } from "./events";
-import { forgetNodes, learnBases } from "./nodes";
+import { learnBases, resetNodes } from "./nodes";
 
 class FakeSource extends EventTarget {
   static opened: FakeSource[] = [];
@@ -21,7 +21,7 @@ class FakeSource extends EventTarget {
   }
 }
 
-const heard: [string, unknown][] = [];
+const received: [string, unknown][] = [];
 let stream: EventStream;
 const newest = () => {
   const source = FakeSource.opened.at(-1);
@@ -33,11 +33,11 @@ beforeEach(() => {
   vi.useFakeTimers();
   vi.stubGlobal("EventSource", FakeSource);
   FakeSource.opened = [];
-  heard.length = 0;
-  forgetNodes();
+  received.length = 0;
+  resetNodes();
   changeConnection({ state: "connecting" });
   stream = new EventStream(
-    (name, data) => heard.push([name, data]),
+    (name, data) => received.push([name, data]),
     () => 0.5,
   );
 });
@@ -47,9 +47,9 @@ afterEach(() => {
 });
 
 test("one stream carries all topics, each once", () => {
-  stream.want("pool");
-  stream.want("blocks");
-  stream.want("pool");
+  stream.subscribe("pool");
+  stream.subscribe("blocks");
+  stream.subscribe("pool");
   vi.advanceTimersByTime(50);
   expect(FakeSource.opened.map((source) => source.url)).toEqual([
     "/api/v1/events?topics=blocks%2Cpool",
@@ -57,14 +57,14 @@ test("one stream carries all topics, each once", () => {
 });
 
 test("unsubscribed topics are dropped, and an unchanged set does not reconnect", () => {
-  stream.want("pool");
-  const unwant = stream.want("miner:x");
-  const again = stream.want("miner:x");
+  stream.subscribe("pool");
+  const unsubscribers = stream.subscribe("miner:x");
+  const again = stream.subscribe("miner:x");
   vi.advanceTimersByTime(50);
   again();
   vi.advanceTimersByTime(50);
   expect(FakeSource.opened).toHaveLength(1);
-  unwant();
+  unsubscribers();
   vi.advanceTimersByTime(50);
   expect(newest().url).toBe("/api/v1/events?topics=pool");
   expect(FakeSource.opened[0]?.isClosed).toBe(true);
@@ -72,7 +72,7 @@ test("unsubscribed topics are dropped, and an unchanged set does not reconnect",
 
 test("when a node dies, the next resumes after the last event within a second", () => {
   learnBases(["http://b.example"]);
-  stream.want("pool");
+  stream.subscribe("pool");
   vi.advanceTimersByTime(50);
   newest().send("pool", { hashrate: 1 }, "41");
   expect(connectionStore.get().state).toBe("live");
@@ -82,14 +82,14 @@ test("when a node dies, the next resumes after the last event within a second", 
   expect(newest().url).toBe("http://b.example/api/v1/events?topics=pool&last_event_id=41");
   newest().send("pool", { hashrate: 2 }, "42");
   expect(connectionStore.get().state).toBe("live");
-  expect(heard).toEqual([
+  expect(received).toEqual([
     ["pool", { hashrate: 1 }],
     ["pool", { hashrate: 2 }],
   ]);
 });
 
 test("the page polls after three failures, and keeps reconnecting with backoff", () => {
-  stream.want("pool");
+  stream.subscribe("pool");
   vi.advanceTimersByTime(50);
   for (const state of ["reconnecting", "reconnecting", "polling"]) {
     newest().fail();
@@ -103,7 +103,7 @@ test("the page polls after three failures, and keeps reconnecting with backoff",
 
 test("an idle stream times out", () => {
   learnBases(["http://b.example"]);
-  stream.want("pool");
+  stream.subscribe("pool");
   vi.advanceTimersByTime(50);
   newest().send("hello", { node_id: 1 });
   vi.advanceTimersByTime(39_000);
@@ -115,7 +115,7 @@ test("an idle stream times out", () => {
 
 test("late events of a closed stream are ignored", () => {
   learnBases(["http://b.example"]);
-  stream.want("pool");
+  stream.subscribe("pool");
   vi.advanceTimersByTime(50);
   const old = newest();
   old.fail();

@@ -16,7 +16,7 @@ const PAUSE_MS = [2_000, 4_000] as const;
 /** After this many consecutive failures, the page falls back to polling. */
 const FAILURES_BEFORE_POLLING = 3;
 /** Nodes send "ping" every 15 seconds, so a stream that is idle for this long is dead. */
-const SILENCE_MAX_MS = 40_000;
+const IDLE_TIMEOUT_MS = 40_000;
 /** Batches the topic changes of a navigation. */
 const SETTLE_MS = 30;
 
@@ -35,7 +35,7 @@ export class EventStream {
   ) {}
 
   /** Subscribes to a topic until the returned function is called. */
-  want(topic: string): () => void {
+  subscribe(topic: string): () => void {
     this.topics.set(topic, (this.topics.get(topic) ?? 0) + 1);
     this.schedule(SETTLE_MS);
     return () => {
@@ -87,7 +87,7 @@ export class EventStream {
     const data = parsed(event.data);
     // An event that cannot be parsed is skipped; the page can still load its data.
     if (data !== undefined) this.handle(name, data);
-    changeConnection({ state: "live", heardAt_ms: Date.now() });
+    changeConnection({ state: "live", receivedAt_ms: Date.now() });
   }
 
   /** The browser would reconnect to the dead node, so the stream is reopened on another one. */
@@ -103,7 +103,7 @@ export class EventStream {
 
   private watch(base: string): void {
     clearTimeout(this.watchdog);
-    this.watchdog = setTimeout(() => this.fail(base), SILENCE_MAX_MS);
+    this.watchdog = setTimeout(() => this.fail(base), IDLE_TIMEOUT_MS);
   }
 
   private close(): void {

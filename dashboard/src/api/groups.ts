@@ -14,9 +14,9 @@ export type GroupFigures = Schemas["GroupFigures"];
 export type Earnings = Schemas["At_GroupEarnings"];
 export type AccountWorker = Schemas["At_Page_AccountWorker"]["items"][number];
 export type WorkersChange = Omit<Schemas["ChangeWorkers"], "workers">;
-export type WorkersWanted = NonNullable<operations["account_workers"]["parameters"]["query"]>;
+export type WorkersFilter = NonNullable<operations["account_workers"]["parameters"]["query"]>;
 /** One address of the account, or all of them. */
-export type Within = { address?: string };
+export type AddressScope = { address?: string };
 
 /** The pseudo-group of ungrouped workers. */
 export const UNGROUPED = 0;
@@ -28,14 +28,19 @@ const WORKERS_PER_CHANGE_MAX = 1_000;
 const FIGURES_EVERY_MS = 30_000;
 const HISTORY_EVERY_MS = 300_000;
 
-export const groupsQuery = (within: Within = {}) =>
+export const groupsQuery = (within: AddressScope = {}) =>
   queryOptions({
     queryKey: ["account", "groups", within],
     queryFn: ({ signal }) => dataOf(client.GET(GROUPS, { params: { query: within }, signal })),
     refetchInterval: FIGURES_EVERY_MS,
   });
 
-export const groupSeriesQuery = (id: number, within: Within, step: SeriesStep, length_ms: number) =>
+export const groupSeriesQuery = (
+  id: number,
+  within: AddressScope,
+  step: SeriesStep,
+  length_ms: number,
+) =>
   queryOptions({
     queryKey: ["account", "group", id, within, "series", step, length_ms],
     queryFn: ({ signal }) => {
@@ -48,7 +53,7 @@ export const groupSeriesQuery = (id: number, within: Within, step: SeriesStep, l
     refetchInterval: HISTORY_EVERY_MS,
   });
 
-export const groupEarningsQuery = (id: number, within: Within) =>
+export const groupEarningsQuery = (id: number, within: AddressScope) =>
   queryOptions({
     queryKey: ["account", "group", id, within, "earnings"],
     queryFn: ({ signal }) => {
@@ -58,7 +63,7 @@ export const groupEarningsQuery = (id: number, within: Within) =>
     refetchInterval: HISTORY_EVERY_MS,
   });
 
-export const accountWorkersQuery = (wanted: WorkersWanted) =>
+export const accountWorkersQuery = (wanted: WorkersFilter) =>
   infiniteQueryOptions({
     queryKey: ["account", "workers", wanted],
     initialPageParam: null as string | null,
@@ -88,7 +93,7 @@ export async function changeWorkers(all: readonly AccountWorker[], change: Worke
   }
 }
 
-export function clearWorkers(within: Within, silent_ms: number) {
+export function clearWorkers(within: AddressScope, silent_ms: number) {
   const body = { ...within, silent_since_ms: Math.floor(poolNow() - silent_ms) };
   return doneOf(client.PUT(`${WORKERS}/cleared`, { body }));
 }

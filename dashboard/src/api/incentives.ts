@@ -2,7 +2,7 @@
 
 import { infiniteQueryOptions, queryOptions, useQuery } from "@tanstack/react-query";
 import { client, dataOf } from "./client";
-import { PAGE_ROWS, pagesBack, poolQuery } from "./queries";
+import { historyQuery, PAGE_ROWS, poolQuery } from "./queries";
 import type { components } from "./schema";
 
 type Schemas = components["schemas"];
@@ -35,7 +35,7 @@ export function useIncentives(): { incentives: Incentives | undefined; isLoading
   return { incentives: enabled ? data : undefined, isLoading: enabled && !isFetched };
 }
 
-export const bonusesQuery = pagesBack(["bonuses"], (query, signal) =>
+export const bonusesQuery = historyQuery(["bonuses"], (query, signal) =>
   dataOf(client.GET("/api/v1/bonuses", { params: { query }, signal })),
 );
 
@@ -62,11 +62,11 @@ export const minerIncentivesQuery = (address: string) =>
   });
 
 export const creditsQuery = (address: string) =>
-  pagesBack(["miner", address, "credits"], (query, signal) =>
+  historyQuery(["miner", address, "credits"], (query, signal) =>
     dataOf(client.GET(`${OF_MINER}/credits`, { params: { path: { address }, query }, signal })),
   );
 
 export const minerBonusesQuery = (address: string) =>
-  pagesBack(["miner", address, "bonuses"], (query, signal) =>
+  historyQuery(["miner", address, "bonuses"], (query, signal) =>
     dataOf(client.GET(`${OF_MINER}/bonuses`, { params: { path: { address }, query }, signal })),
   );

@@ -1,9 +1,9 @@
 import { renderHook } from "@testing-library/react";
 import { expect, test } from "vitest";
-import { forgetInvitation, noteInvitation, useInvitation } from "./invitation";
+import { captureInvitation, clearInvitation, useInvitation } from "./invitation";
 
 function visit(search: string) {
-  noteInvitation(search);
+  captureInvitation(search);
   const { result, unmount } = renderHook(useInvitation);
   unmount();
   return result.current;
@@ -24,6 +24,6 @@ test("a code persists across visits until it is replaced or declined", () => {
   expect(visit("")).toBe("abcd2345");
   expect(visit("?ref=bad")).toBe("abcd2345");
   expect(visit("?ref=wxyz6789")).toBe("wxyz6789");
-  forgetInvitation();
+  clearInvitation();
   expect(visit("")).toBeNull();
 });

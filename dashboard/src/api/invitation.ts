@@ -13,7 +13,7 @@ const isCode = (value: unknown): value is string =>
  * Reads the code from the URL, or else from an earlier visit. Must run before the router, which
  * would parse a code such as `12e45678` as a number.
  */
-export function noteInvitation(search: string): void {
+export function captureInvitation(search: string): void {
   // Chat apps include trailing punctuation in a link.
   const code = new URLSearchParams(search)
     .get("ref")
@@ -23,7 +23,7 @@ export function noteInvitation(search: string): void {
   invitation.set(isCode(code) ? code : remembered(KEY, isCode));
 }
 
-export function forgetInvitation(): void {
+export function clearInvitation(): void {
   forget(KEY);
   invitation.set(null);
 }

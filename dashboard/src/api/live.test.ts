@@ -1,14 +1,14 @@
 import { QueryClient } from "@tanstack/react-query";
 import { beforeEach, expect, test } from "vitest";
 import { changeConnection, connectionStore } from "./connection";
-import { announcement, apply, minerNews } from "./live";
+import { announcement, apply, minerUpdates } from "./live";
 import { minerQuery, poolQuery, workersQuery } from "./queries";
 
 let client: QueryClient;
 beforeEach(() => {
   client = new QueryClient();
   announcement.set(null);
-  minerNews.set(new Map());
+  minerUpdates.set(new Map());
 });
 
 const isStale = (queryKey: readonly unknown[]) => client.getQueryState(queryKey)?.isInvalidated;
@@ -56,12 +56,12 @@ test("a miner event updates its page, and a new worker refetches the workers", (
   } as never);
   const page = { items: [{ name: "rig1", shares: 1, state: "ok" }], next_after: null };
   client.setQueryData(workersQuery("a").queryKey, { pages: [page], pageParams: [null] } as never);
-  const news = (name: string) => ({
+  const update = (name: string) => ({
     address: "a",
     miner: { shares: 2 },
     workers: [{ name, shares: 2 }],
   });
-  apply(client, "miner", news("rig1"));
+  apply(client, "miner", update("rig1"));
   expect(client.getQueryData(minerQuery("a").queryKey)).toEqual({
     address: "a",
     shares: 2,
@@ -71,7 +71,7 @@ test("a miner event updates its page, and a new worker refetches the workers", (
     { name: "rig1", shares: 2, state: "ok" },
   ]);
   expect(isStale(workersQuery("a").queryKey)).toBe(false);
-  apply(client, "miner", news("rig2"));
+  apply(client, "miner", update("rig2"));
   expect(isStale(workersQuery("a").queryKey)).toBe(true);
 });
 

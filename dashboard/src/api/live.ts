@@ -14,37 +14,37 @@ import type { Block, Miner, Nodes, Payout, Pool, Workers } from "./types";
 const POLL_MS = 30_000;
 /** Refetch interval, while the stream is live, for data without events, such as charts. */
 const REFRESH_MS = 60_000;
-const ALWAYS_WANTED = ["pool", "blocks", "payouts", "nodes"];
+const DEFAULT_TOPICS = ["pool", "blocks", "payouts", "nodes"];
 
 type Schemas = components["schemas"];
-export type MinerNews = Schemas["MinerNews"];
+export type MinerUpdate = Schemas["MinerNews"];
 
 /** The events that are announced to screen readers. */
 export type Announcement = { kind: "block"; block: Block } | { kind: "payout"; payout: Payout };
 
 export const announcement = createStore<Announcement | null>(null);
 /** The latest event of each watched miner, by address. */
-export const minerNews = createStore<ReadonlyMap<string, MinerNews>>(new Map());
+export const minerUpdates = createStore<ReadonlyMap<string, MinerUpdate>>(new Map());
 
 let build: string | null = null;
 
 /** Starts the stream and the timers; the returned `stop` ends them. */
 export function startLive(queryClient: QueryClient): { stream: EventStream; stop: () => void } {
   const stream = new EventStream((name, data) => apply(queryClient, name, data));
-  const unwant = ALWAYS_WANTED.map((topic) => stream.want(topic));
+  const unsubscribers = DEFAULT_TOPICS.map((topic) => stream.subscribe(topic));
   const poll = setInterval(() => {
     if (connectionStore.get().state !== "live") refreshShown(queryClient);
   }, POLL_MS);
   const refresh = setInterval(() => {
     if (connectionStore.get().state === "live") refreshShown(queryClient);
   }, REFRESH_MS);
-  const unwatch = watchAnswers(queryClient);
+  const unwatch = watchResponses(queryClient);
   // Discovers the other nodes before a failover needs them.
   void queryClient.prefetchQuery(connectQuery);
   return {
     stream,
     stop: () => {
-      for (const end of unwant) end();
+      for (const end of unsubscribers) end();
       clearInterval(poll);
       clearInterval(refresh);
       unwatch();
@@ -58,7 +58,7 @@ function refreshShown(queryClient: QueryClient): void {
 }
 
 /** Tracks the pool's clock, its nodes and the age of the data from all responses. */
-function watchAnswers(queryClient: QueryClient): () => void {
+function watchResponses(queryClient: QueryClient): () => void {
   return queryClient.getQueryCache().subscribe((event) => {
     if (event.type !== "updated" || event.action.type !== "success") return;
     const { queryKey, state } = event.query;
@@ -71,7 +71,7 @@ function watchAnswers(queryClient: QueryClient): () => void {
       setPoolTime(node.now_ms);
       changeConnection({ nodeId: node.id });
     }
-    changeConnection({ heardAt_ms: Date.now() });
+    changeConnection({ receivedAt_ms: Date.now() });
   });
 }
 
@@ -85,13 +85,13 @@ function learnNodes({ nodes, items }: { nodes?: Addressed[]; items?: Addressed[]
 export function apply(queryClient: QueryClient, name: EventName, data: unknown): void {
   switch (name) {
     case "hello":
-      greet(queryClient, data as Schemas["Hello"]);
+      applyHello(queryClient, data as Schemas["Hello"]);
       break;
     case "reset":
       refreshShown(queryClient);
       break;
     case "pool":
-      notePool(queryClient, data as Partial<Pool>);
+      applyPoolEvent(queryClient, data as Partial<Pool>);
       break;
     case "nodes":
       queryClient.setQueryData<Nodes>(nodesQuery.queryKey, data as Nodes);
@@ -109,13 +109,13 @@ export function apply(queryClient: QueryClient, name: EventName, data: unknown):
       invalidate(queryClient, ["payouts"]);
       break;
     case "miner":
-      noteMiner(queryClient, data as MinerNews);
+      applyMinerEvent(queryClient, data as MinerUpdate);
       break;
     default:
   }
 }
 
-function greet(queryClient: QueryClient, hello: Schemas["Hello"]): void {
+function applyHello(queryClient: QueryClient, hello: Schemas["Hello"]): void {
   if (build !== null && build !== hello.build) changeConnection({ isOutdated: true });
   build ??= hello.build;
   // A stream that was reopened for other topics has missed nothing. After a disconnect, data
@@ -125,29 +125,30 @@ function greet(queryClient: QueryClient, hello: Schemas["Hello"]): void {
   changeConnection({ nodeId: hello.node_id });
 }
 
-function notePool(queryClient: QueryClient, news: Partial<Pool>): void {
+function applyPoolEvent(queryClient: QueryClient, update: Partial<Pool>): void {
   const old = queryClient.getQueryData<Pool>(poolQuery.queryKey);
   if (old === undefined) return;
-  queryClient.setQueryData<Pool>(poolQuery.queryKey, { ...old, ...news });
+  queryClient.setQueryData<Pool>(poolQuery.queryKey, { ...old, ...update });
   // Incidents have no event of their own, so they are detected from the fields they change.
-  const told = ({ payouts, settings }: Partial<Pool>) =>
+  const incidentFields = ({ payouts, settings }: Partial<Pool>) =>
     JSON.stringify([payouts?.paused_reason, settings]);
-  if (told({ ...old, ...news }) !== told(old)) invalidate(queryClient, ["incidents"]);
+  if (incidentFields({ ...old, ...update }) !== incidentFields(old))
+    invalidate(queryClient, ["incidents"]);
 }
 
-function noteMiner(queryClient: QueryClient, news: MinerNews): void {
-  minerNews.set(new Map(minerNews.get()).set(news.address, news));
-  const { queryKey } = minerQuery(news.address);
+function applyMinerEvent(queryClient: QueryClient, update: MinerUpdate): void {
+  minerUpdates.set(new Map(minerUpdates.get()).set(update.address, update));
+  const { queryKey } = minerQuery(update.address);
   if (queryClient.getQueryData(queryKey) === undefined) {
     // The miner was unknown until now.
     invalidate(queryClient, queryKey);
     return;
   }
   queryClient.setQueryData<Miner>(queryKey, (old) =>
-    old && news.miner ? { ...old, ...news.miner } : old,
+    old && update.miner ? { ...old, ...update.miner } : old,
   );
-  const workers = workersQuery(news.address).queryKey;
-  const fresh = new Map(news.workers.map((worker) => [worker.name, worker]));
+  const workers = workersQuery(update.address).queryKey;
+  const fresh = new Map(update.workers.map((worker) => [worker.name, worker]));
   queryClient.setQueryData<InfiniteData<Workers, string | null>>(workers, (old) => {
     if (!old) return old;
     const pages = old.pages.map((page) => ({

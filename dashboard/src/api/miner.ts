@@ -2,12 +2,12 @@
 
 import { queryOptions } from "@tanstack/react-query";
 import { client, dataOf } from "./client";
-import { pagesBack } from "./queries";
-import type { AnswerOf } from "./types";
+import { historyQuery } from "./queries";
+import type { ResponseOf } from "./types";
 
 const OF_MINER = "/api/v1/miners/{address}";
 
-export type MinerSale = AnswerOf<ReturnType<typeof minerSalesQuery>>["items"][number];
+export type MinerSale = ResponseOf<ReturnType<typeof minerSalesQuery>>["items"][number];
 
 export const minerEarningsQuery = (address: string) =>
   queryOptions({
@@ -17,6 +17,6 @@ export const minerEarningsQuery = (address: string) =>
   });
 
 export const minerSalesQuery = (address: string) =>
-  pagesBack(["miner", address, "sales"], (query, signal) =>
+  historyQuery(["miner", address, "sales"], (query, signal) =>
     dataOf(client.GET(`${OF_MINER}/sales`, { params: { path: { address }, query }, signal })),
   );

@@ -29,8 +29,8 @@ function normalise(url: string): string | null {
 /** Switches away from a failed node, unless another request already has. */
 export function leaveBase(failed: string): void {
   if (currentBase.get() !== failed) return;
-  const place = bases.indexOf(failed);
-  currentBase.set(bases[(place + 1) % bases.length] ?? "");
+  const position = bases.indexOf(failed);
+  currentBase.set(bases[(position + 1) % bases.length] ?? "");
 }
 
 export function knownBases(): number {
@@ -58,7 +58,7 @@ export function isOriginUp(): Promise<boolean> {
 }
 
 /** Records the log index of a response. */
-export function noteIndex(index: number, base: string): void {
+export function recordIndex(index: number, base: string): void {
   if (index >= newest.index || base === newest.base)
     newest = { index: Math.max(index, newest.index), base };
 }
@@ -69,7 +69,7 @@ export function minIndexFor(base: string): number | null {
 }
 
 /** Resets the module for tests. */
-export function forgetNodes(): void {
+export function resetNodes(): void {
   bases = [""];
   newest = { index: 0, base: "" };
   currentBase.set("");

@@ -13,14 +13,14 @@ export type MinerSettings = Schemas["At_OwnerSettings"];
 export type OwnToken = Schemas["OwnToken"];
 export type SettingsChange = Schemas["ChangeSettings"];
 export type NewToken = Schemas["MakeOwnToken"];
-export type MadeToken = Schemas["OwnTokenMade"];
+export type CreatedToken = Schemas["OwnTokenMade"];
 type Proof = Schemas["OpenSession"];
 type Signed = { text: string; signature: string };
 
 const OF_MINER = "/api/v1/miners/{address}";
 
 /** Requests a message for the address's wallet to sign. */
-export function askChallenge(address: string) {
+export function requestChallenge(address: string) {
   return dataOf(client.POST(`${OF_MINER}/challenge`, { params: { path: { address } } }));
 }
 
@@ -38,18 +38,18 @@ export async function proveAddress(address: string, body: Proof): Promise<void> 
  */
 async function asOwner<T>(
   address: string,
-  ask: (proof: {
+  send: (proof: {
     headers?: { Authorization: string };
     fetch?: typeof fetchFromAnyNode;
   }) => Promise<T>,
 ): Promise<T> {
   const session = sessionOf(address);
-  if (session === null) return ask({ fetch: (await import("./private")).fetchPrivately });
+  if (session === null) return send({ fetch: (await import("./private")).fetchPrivately });
   try {
-    return await ask({ headers: { Authorization: `Bearer ${session.secret}` } });
+    return await send({ headers: { Authorization: `Bearer ${session.secret}` } });
   } catch (error) {
-    const isRefused = error instanceof ApiError && error.status === 401;
-    if (isRefused && sessionOf(address)?.secret === session.secret) endSession(address, "refused");
+    const isRejected = error instanceof ApiError && error.status === 401;
+    if (isRejected && sessionOf(address)?.secret === session.secret) endSession(address, "refused");
     throw error;
   }
 }
@@ -84,7 +84,7 @@ export const settingsQuery = (address: string) =>
   });
 
 /** Clears the owner's data, so that the next user of this machine cannot see it. */
-export function forgetSettings(queryClient: QueryClient, address: string): void {
+export function clearSettings(queryClient: QueryClient, address: string): void {
   queryClient.removeQueries({ queryKey: settingsKey(address) });
 }
 
@@ -141,7 +141,7 @@ export function setLabel(address: string, worker: string, label: string) {
 }
 
 /** Creates a token. Its secret appears only in this response. */
-export function makeToken(address: string, body: NewToken) {
+export function createToken(address: string, body: NewToken) {
   return asOwner(address, (proof) => {
     const params = { path: { address } };
     return dataOf(client.POST(`${OF_MINER}/tokens`, { params, ...proof, body }));

@@ -4,7 +4,7 @@ import { keepPreviousData, queryOptions, useInfiniteQuery, useQuery } from "@tan
 import { useEffect, useState } from "react";
 import { coin } from "@/lib/coin";
 import type { components, paths } from "./panel-schema";
-import { ask } from "./private";
+import { panelRequest } from "./private";
 
 export const ADMIN = "/admin/v1";
 export const PANEL_KEY = ["panel"];
@@ -20,13 +20,13 @@ type Served<M extends string> = {
     keyof paths[P]];
 };
 type Json<T> = { content: { "application/json": T } };
-type AnswerOf<O> = O extends { responses: { 200: Json<infer T> } } ? T : never;
+type ResponseOf<O> = O extends { responses: { 200: Json<infer T> } } ? T : never;
 
 export type Schemas = components["schemas"];
 export type ReadPath = keyof Served<"get">;
 export type ChangePath = keyof Served<"post">;
-export type Read<P extends ReadPath> = AnswerOf<Served<"get">[P]>;
-export type Done<P extends ChangePath> = AnswerOf<Served<"post">[P]>;
+export type Read<P extends ReadPath> = ResponseOf<Served<"get">[P]>;
+export type Done<P extends ChangePath> = ResponseOf<Served<"post">[P]>;
 /** A request body without the reason. */
 export type Sent<P extends ChangePath> = Served<"post">[P] extends { requestBody: Json<infer T> }
   ? Omit<T, "reason">
@@ -45,7 +45,7 @@ export function readQuery<P extends ReadPath>(
   const url = query ? `${resource}?${textOf(query)}` : resource;
   return queryOptions({
     queryKey: [...PANEL_KEY, url],
-    queryFn: ({ signal }) => ask<Read<P>>("GET", url, undefined, signal),
+    queryFn: ({ signal }) => panelRequest<Read<P>>("GET", url, undefined, signal),
     refetchInterval: ({ state }) => (isOnce || state.data === undefined ? false : REFRESH_MS),
     refetchOnWindowFocus: ({ state }) => !isOnce && state.data !== undefined,
   });
@@ -67,7 +67,12 @@ export function useList<P extends ReadPath, Row>(
     queryKey: [...PANEL_KEY, resource, query],
     initialPageParam: {} as Query,
     queryFn: ({ pageParam, signal }) =>
-      ask<Read<P>>("GET", `${resource}?${textOf({ ...query, ...pageParam })}`, undefined, signal),
+      panelRequest<Read<P>>(
+        "GET",
+        `${resource}?${textOf({ ...query, ...pageParam })}`,
+        undefined,
+        signal,
+      ),
     getNextPageParam: (page) => cursorOf(page as object),
     refetchInterval: ({ state }) =>
       query.search || state.data?.pages.length !== 1 ? false : REFRESH_MS,
@@ -94,9 +99,14 @@ export function useForecast(settings: Schemas["AdminSettings"]) {
     staleTime: Number.POSITIVE_INFINITY,
     queryFn: async ({ signal }) => {
       for (;;) {
-        const answer = await ask<Done<typeof path>>("POST", ADMIN + path, { settings }, signal);
-        if (answer.cost) return answer.cost;
-        setMinersRead(answer.miners_read);
+        const response = await panelRequest<Done<typeof path>>(
+          "POST",
+          ADMIN + path,
+          { settings },
+          signal,
+        );
+        if (response.cost) return response.cost;
+        setMinersRead(response.miners_read);
       }
     },
   });
@@ -116,7 +126,7 @@ export function useSettingsReview(settings: Schemas["AdminSettings"], enabled = 
       // The next keystroke aborts this query before it has sent anything.
       await new Promise((resolve) => setTimeout(resolve, TYPING_PAUSE_MS));
       signal.throwIfAborted();
-      return ask<Done<typeof path>>("POST", ADMIN + path, { settings }, signal);
+      return panelRequest<Done<typeof path>>("POST", ADMIN + path, { settings }, signal);
     },
   });
 }
@@ -134,7 +144,7 @@ export function useIncome(since_ms: number, coinName?: string) {
       let cursor: Query | null = {};
       while (cursor !== null) {
         const url = `${resource}?${textOf({ since_ms, ...cursor })}`;
-        const page = await ask<Read<"/income">>("GET", url, undefined, signal);
+        const page = await panelRequest<Read<"/income">>("GET", url, undefined, signal);
         days.push(...page.days);
         cursor = cursorOf(page);
       }
@@ -149,7 +159,7 @@ export async function exportSales(month: string): Promise<string> {
   let cursor: Query | null = {};
   while (cursor !== null) {
     const url: string = `${ADMIN}/sales/export?${textOf({ month, ...cursor })}`;
-    const part = await ask<Read<"/sales/export">>("GET", url);
+    const part = await panelRequest<Read<"/sales/export">>("GET", url);
     csv += part.csv;
     cursor = cursorOf(part);
   }
@@ -164,11 +174,11 @@ export const panelCoinsQuery = queryOptions({
 });
 
 export function readOnce<P extends ReadPath>(path: P) {
-  return ask<Read<P>>("GET", ADMIN + path);
+  return panelRequest<Read<P>>("GET", ADMIN + path);
 }
 
 export function change<P extends ChangePath>(path: P, sent: Sent<P>, reason: string) {
-  return ask<Done<P>>("POST", ADMIN + path, { ...sent, reason });
+  return panelRequest<Done<P>>("POST", ADMIN + path, { ...sent, reason });
 }
 
 /** The prefix of the page's own coin is added when the request is sent. */
@@ -188,6 +198,8 @@ function cursorOf(page: object): Query | null {
 }
 
 function textOf(query: Query): URLSearchParams {
-  const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== null);
-  return new URLSearchParams(given.map(([name, value]) => [name, String(value)]));
+  const defined = Object.entries(query).filter(
+    ([, value]) => value !== undefined && value !== null,
+  );
+  return new URLSearchParams(defined.map(([name, value]) => [name, String(value)]));
 }

@@ -6,13 +6,13 @@ import type { QueryClient } from "@tanstack/react-query";
 import createClient from "openapi-fetch";
 import { useEffect, useEffectEvent } from "react";
 import { forCoin } from "@/lib/coin";
-import { login as words } from "@/lib/messages/login";
+import { login as messages } from "@/lib/messages/login";
 import { ApiError, problemOf } from "./client";
 import type { paths } from "./schema";
 import { createStore, useStore } from "./store";
 
 /** Longer than a node's own timeout for a mutation. */
-const ANSWER_TIMEOUT_MS = 35_000;
+const RESPONSE_TIMEOUT_MS = 35_000;
 const STEP_UP_REQUIRED = "step_up_required";
 const LOGIN_REQUIRED = "login_required";
 const PRIVATE_KEYS = new Set<unknown>(["account", "panel", "ownership"]);
@@ -31,7 +31,7 @@ export const privateClient = createClient<paths>({
 });
 
 /** A request of the panel. Operators get the server's own explanation of a rejection. */
-export async function ask<T>(
+export async function panelRequest<T>(
   method: string,
   path: string,
   body?: unknown,
@@ -72,19 +72,19 @@ export function useStepUp(): StepUpRequest | null {
 
 /** Calls `onLost` when any request finds that the session has ended. */
 export function useSessionLost(onLost: () => void): void {
-  const hear = useEffectEvent(onLost);
-  useEffect(() => lostSessions.subscribe(() => hear()), []);
+  const notify = useEffectEvent(onLost);
+  useEffect(() => lostSessions.subscribe(() => notify()), []);
 }
 
 /** Clears private data, so that the next user of this machine cannot see it. */
-export function forgetPrivate(queryClient: QueryClient): void {
+export function clearPrivateData(queryClient: QueryClient): void {
   queryClient.removeQueries({ predicate: ({ queryKey }) => PRIVATE_KEYS.has(queryKey[0]) });
 }
 
 export async function fetchPrivately(request: Request): Promise<Response> {
   const first = await send(request);
   if (first.code !== STEP_UP_REQUIRED) return first.response;
-  if (!(await proveAgain())) throw new ApiError(403, STEP_UP_REQUIRED, words.stepUp.declined);
+  if (!(await proveAgain())) throw new ApiError(403, STEP_UP_REQUIRED, messages.stepUp.declined);
   return (await send(request)).response;
 }
 
@@ -97,9 +97,9 @@ async function send(request: Request): Promise<{ response: Response; code: strin
     headers,
     credentials: link === null ? "same-origin" : "omit",
     body: request.method === "GET" ? null : (await request.clone().text()) || null,
-    signal: AbortSignal.any([request.signal, AbortSignal.timeout(ANSWER_TIMEOUT_MS)]),
+    signal: AbortSignal.any([request.signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]),
   }).catch((error: unknown) => {
-    throw request.signal.aborted ? error : new ApiError(0, "no_answer", words.noAnswer);
+    throw request.signal.aborted ? error : new ApiError(0, "no_answer", messages.noAnswer);
   });
   const code = response.ok ? null : (await problemIn(response.clone())).code;
   if (code === LOGIN_REQUIRED) lostSessions.set(lostSessions.get() + 1);
@@ -116,13 +116,13 @@ function proveAgain(): Promise<boolean> {
   const waiting = stepUp.get();
   if (waiting !== null) return waiting.answer;
   let resolve: (isProved: boolean) => void;
-  const answer = new Promise<boolean>((given) => {
+  const response = new Promise<boolean>((given) => {
     resolve = given;
   });
   const settle = (isProved: boolean) => {
-    if (stepUp.get()?.answer === answer) stepUp.set(null);
+    if (stepUp.get()?.answer === response) stepUp.set(null);
     resolve(isProved);
   };
-  stepUp.set({ answer, settle });
-  return answer;
+  stepUp.set({ answer: response, settle });
+  return response;
 }

@@ -25,7 +25,7 @@ export const effortQuery = queryOptions({
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/pool/effort`, { signal })),
 });
 
-export const latenessQuery = queryOptions({
+export const blockDelaysQuery = queryOptions({
   queryKey: ["lateness"],
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/pool/lateness`, { signal })),
 });
@@ -71,14 +71,15 @@ export const minerSeriesQuery = (
 const before = (cursor: number | null) => (cursor === null ? {} : { before: cursor });
 
 /** A history whose only parameter is its cursor. */
-export function pagesBack<Page extends { next_before?: number | null }>(
+export function historyQuery<Page extends { next_before?: number | null }>(
   queryKey: string[],
-  ask: (query: { limit: number; before?: number }, signal: AbortSignal) => Promise<Page>,
+  fetchPage: (query: { limit: number; before?: number }, signal: AbortSignal) => Promise<Page>,
 ) {
   return infiniteQueryOptions({
     queryKey,
     initialPageParam: null as number | null,
-    queryFn: ({ pageParam, signal }) => ask({ limit: PAGE_ROWS, ...before(pageParam) }, signal),
+    queryFn: ({ pageParam, signal }) =>
+      fetchPage({ limit: PAGE_ROWS, ...before(pageParam) }, signal),
     getNextPageParam: (page) => page.next_before ?? null,
   });
 }
@@ -111,7 +112,7 @@ export const blockQuery = (hash: string) =>
       dataOf(client.GET(`${V1}/blocks/{hash}`, { params: { path: { hash } }, signal })),
   });
 
-export const payoutsQuery = pagesBack(["payouts", "all"], (query, signal) => {
+export const payoutsQuery = historyQuery(["payouts", "all"], (query, signal) => {
   return dataOf(client.GET(`${V1}/payouts`, { params: { query }, signal }));
 });
 
@@ -146,7 +147,7 @@ export const workersQuery = (address: string) =>
   });
 
 export const minerPayoutsQuery = (address: string) =>
-  pagesBack(["miner", address, "payouts"], (query, signal) => {
+  historyQuery(["miner", address, "payouts"], (query, signal) => {
     const params = { path: { address }, query };
     return dataOf(client.GET(`${V1}/miners/{address}/payouts`, { params, signal }));
   });
@@ -173,13 +174,13 @@ export const workerQuery = (address: string, worker: string) =>
   });
 
 export const statementQuery = (address: string) =>
-  pagesBack(["miner", address, "statement"], (query, signal) => {
+  historyQuery(["miner", address, "statement"], (query, signal) => {
     const params = { path: { address }, query };
     return dataOf(client.GET(`${V1}/miners/{address}/statement`, { params, signal }));
   });
 
 export const rewardsQuery = (address: string) =>
-  pagesBack(["miner", address, "rewards"], (query, signal) => {
+  historyQuery(["miner", address, "rewards"], (query, signal) => {
     const params = { path: { address }, query };
     return dataOf(client.GET(`${V1}/miners/{address}/rewards`, { params, signal }));
   });

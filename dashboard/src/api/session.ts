@@ -12,9 +12,9 @@ export type Session = {
 };
 
 /** Why the session ended. */
-export type Ending = "expired" | "refused" | "ended" | "all_ended";
+export type EndReason = "expired" | "refused" | "ended" | "all_ended";
 /** An open session, the reason it ended, or null if there was none. */
-export type SessionState = Session | Ending | null;
+export type SessionState = Session | EndReason | null;
 
 const sessions = createStore<ReadonlyMap<string, SessionState>>(new Map());
 const keyOf = (address: string) => `session.${address}`;
@@ -52,13 +52,13 @@ export function beginSession(address: string, session: Session): void {
   change(address, session);
 }
 
-export function endSession(address: string, why: Ending): void {
+export function endSession(address: string, why: EndReason): void {
   unremember(keyOf(address), "tab");
   change(address, why);
 }
 
 /** Resets the module for tests. */
-export function forgetSessions(): void {
+export function resetSessions(): void {
   for (const address of sessions.get().keys()) unremember(keyOf(address), "tab");
   sessions.set(new Map());
 }

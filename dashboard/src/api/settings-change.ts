@@ -1,7 +1,7 @@
 // A change of an owner's settings. It is sent once, and re-read if the outcome is unknown.
 
 import { useMutation, useQueryClient } from "@tanstack/react-query";
-import { settings as words } from "@/lib/messages";
+import { settings as messages } from "@/lib/messages";
 import { isOutcomeUnknown } from "./client";
 import { type MinerSettings, settingsQuery } from "./ownership";
 
@@ -19,8 +19,8 @@ export type Change<V> = {
   forget: () => void;
 };
 
-function isSettings(answer: unknown): answer is MinerSettings {
-  return typeof answer === "object" && answer !== null && "schemes_offered" in answer;
+function isSettings(response: unknown): response is MinerSettings {
+  return typeof response === "object" && response !== null && "schemes_offered" in response;
 }
 
 /**
@@ -30,7 +30,7 @@ function isSettings(answer: unknown): answer is MinerSettings {
 export function useChange<V, R>(
   address: string,
   send: (value: V) => Promise<R>,
-  onOver: (answer: R | null) => void = () => {},
+  onOver: (response: R | null) => void = () => {},
 ): Change<V> {
   const queryClient = useQueryClient();
   const { queryKey } = settingsQuery(address);
@@ -38,10 +38,10 @@ export function useChange<V, R>(
     Promise.all(keys.map((key) => queryClient.invalidateQueries({ queryKey: key })));
   const mutation = useMutation({
     mutationFn: send,
-    onSuccess: (answer) => {
-      const isWhole = isSettings(answer);
-      if (isWhole) queryClient.setQueryData(queryKey, answer);
-      onOver(answer);
+    onSuccess: (response) => {
+      const isWhole = isSettings(response);
+      if (isWhole) queryClient.setQueryData(queryKey, response);
+      onOver(response);
       // Labels, thresholds and finders also appear elsewhere on the page.
       void refresh(["miner", address], ["blocks"], ["block"]);
       return isWhole ? undefined : refresh(queryKey);
@@ -59,7 +59,7 @@ export function useChange<V, R>(
   return {
     state: stateOf(mutation.status, isUnknown),
     error: mutation.isError && !isUnknown ? mutation.error.message : undefined,
-    note: wasRead ? words.change.readAgain : words.change.notReadAgain,
+    note: wasRead ? messages.change.readAgain : messages.change.notReadAgain,
     wanted: mutation.isPending ? mutation.variables : undefined,
     send: (value) => !mutation.isPending && mutation.mutate(value),
     forget: () => mutation.reset(),

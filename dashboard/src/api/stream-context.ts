@@ -6,5 +6,8 @@ export const StreamContext = createContext<EventStream | null>(null);
 /** Subscribes to a topic while the component is mounted. */
 export function useTopic(topic: string | null): void {
   const stream = use(StreamContext);
-  useEffect(() => (stream && topic !== null ? stream.want(topic) : undefined), [stream, topic]);
+  useEffect(
+    () => (stream && topic !== null ? stream.subscribe(topic) : undefined),
+    [stream, topic],
+  );
 }

@@ -17,27 +17,27 @@ import type {
 } from "./queries";
 
 // biome-ignore lint/suspicious/noExplicitAny: only the answer's type matters here.
-export type AnswerOf<Q extends { queryFn?: any }> = Awaited<
+export type ResponseOf<Q extends { queryFn?: any }> = Awaited<
   ReturnType<Exclude<Q["queryFn"], undefined>>
 >;
 
-export type Pool = AnswerOf<typeof poolQuery>;
+export type Pool = ResponseOf<typeof poolQuery>;
 export type PoolSettings = NonNullable<Pool["settings"]>;
-export type Nodes = AnswerOf<typeof nodesQuery>;
+export type Nodes = ResponseOf<typeof nodesQuery>;
 export type PoolNode = Nodes["items"][number];
-export type Blocks = AnswerOf<ReturnType<typeof blocksQuery>>;
+export type Blocks = ResponseOf<ReturnType<typeof blocksQuery>>;
 export type Block = Blocks["items"][number];
-export type Payouts = AnswerOf<typeof payoutsQuery>;
+export type Payouts = ResponseOf<typeof payoutsQuery>;
 export type Payout = Payouts["items"][number];
-export type Miner = AnswerOf<ReturnType<typeof minerQuery>>;
-export type Workers = AnswerOf<ReturnType<typeof workersQuery>>;
+export type Miner = ResponseOf<ReturnType<typeof minerQuery>>;
+export type Workers = ResponseOf<ReturnType<typeof workersQuery>>;
 export type Worker = Workers["items"][number];
-export type WorkerDetail = AnswerOf<ReturnType<typeof workerQuery>>;
+export type WorkerDetail = ResponseOf<ReturnType<typeof workerQuery>>;
 export type Session = WorkerDetail["sessions"][number];
-export type Reward = AnswerOf<ReturnType<typeof rewardsQuery>>["items"][number];
-export type StatementLine = AnswerOf<ReturnType<typeof statementQuery>>["items"][number];
-export type Network = AnswerOf<typeof networkQuery>;
-export type MinerPayout = AnswerOf<ReturnType<typeof minerPayoutsQuery>>["items"][number];
+export type Reward = ResponseOf<ReturnType<typeof rewardsQuery>>["items"][number];
+export type StatementLine = ResponseOf<ReturnType<typeof statementQuery>>["items"][number];
+export type Network = ResponseOf<typeof networkQuery>;
+export type MinerPayout = ResponseOf<ReturnType<typeof minerPayoutsQuery>>["items"][number];
 
-export type Incident = AnswerOf<typeof incidentsQuery>["items"][number];
-export type Connect = AnswerOf<typeof connectQuery>;
+export type Incident = ResponseOf<typeof incidentsQuery>["items"][number];
+export type Connect = ResponseOf<typeof connectQuery>;

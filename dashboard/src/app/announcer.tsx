@@ -6,18 +6,18 @@ import { formatCount } from "@/lib/number";
 
 /** Announces found blocks and confirmed payouts to screen readers. */
 export function Announcer() {
-  const news = useStore(announcement);
-  let words = "";
-  if (news?.kind === "block" && news.block.status === "maturing") {
-    words = connection.blockFound(formatCount(news.block.height));
+  const update = useStore(announcement);
+  let messages = "";
+  if (update?.kind === "block" && update.block.status === "maturing") {
+    messages = connection.blockFound(formatCount(update.block.height));
   }
-  if (news?.kind === "payout" && news.payout.status === "confirmed") {
-    const { transfer_atomic, payees } = news.payout;
-    words = connection.payoutSent(formatShortAmount(transfer_atomic), payees);
+  if (update?.kind === "payout" && update.payout.status === "confirmed") {
+    const { transfer_atomic, payees } = update.payout;
+    messages = connection.payoutSent(formatShortAmount(transfer_atomic), payees);
   }
   return (
     <div aria-live="polite" className="sr-only">
-      {words}
+      {messages}
     </div>
   );
 }

@@ -23,10 +23,10 @@ export function BottomBar() {
   const path = useRouterState({ select: (state) => state.location.pathname });
   // biome-ignore lint/correctness/useExhaustiveDependencies: another page closes the list.
   useEffect(() => setOpen(false), [path]);
-  const item = (icon: ReactNode, words: string) => (
+  const item = (icon: ReactNode, messages: string) => (
     <>
       {icon}
-      <span>{words}</span>
+      <span>{messages}</span>
     </>
   );
   return (

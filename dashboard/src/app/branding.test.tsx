@@ -1,7 +1,7 @@
 import { act, fireEvent, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, test } from "vitest";
 import type { Branding } from "@/api/branding";
-import { forgetAddresses, rememberAddress } from "@/lib/recent";
+import { clearAddresses, rememberAddress } from "@/lib/recent";
 import { OWNED } from "@/testing/owner";
 import { renderPage, serve } from "@/testing/render";
 import { PageTitle } from "@/ui/page-title";
@@ -80,5 +80,5 @@ test("the header's search opens a miner, and My miner leads to the last one view
   await waitFor(() => expect(screen.queryByRole("dialog")).toBeNull());
   act(() => rememberAddress(OWNED));
   expect(decodeURIComponent(screen.getByText("My miner").getAttribute("href") ?? "")).toBe(path);
-  act(forgetAddresses);
+  act(clearAddresses);
 });

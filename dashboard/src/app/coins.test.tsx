@@ -4,7 +4,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { EventStream } from "@/api/events";
 import { learnBases, leaveBase } from "@/api/nodes";
 import { formatAmount, parseAmount, plainAmount } from "@/lib/amount";
-import { forgetPoolTime } from "@/lib/clock";
+import { resetPoolTime } from "@/lib/clock";
 import { coin, forCoin, loadAdapter, samePageIn, selectCoin } from "@/lib/coin";
 import { DOZEN, only, openSite } from "@/testing/coins";
 import { OWNED } from "@/testing/owner";
@@ -16,7 +16,7 @@ const hrefOf = (element: HTMLElement) => element.getAttribute("href");
 
 afterEach(() => {
   // A panel that loads slowly sets the pool's clock back, and later files share that module.
-  forgetPoolTime();
+  resetPoolTime();
 });
 
 async function switchLinks(current: string) {
@@ -25,11 +25,11 @@ async function switchLinks(current: string) {
 }
 
 test("the default coin opens without a request, and its prefix is dropped", async () => {
-  const asked = serve({});
+  const requests = serve({});
   history.replaceState(null, "", "/coins/XELIS/blocks?state=settled#top");
   expect(await openCoin(new QueryClient())).toBe("");
   expect(location.href).toBe(`${location.origin}/blocks?state=settled#top`);
-  expect(asked).toEqual([]);
+  expect(requests).toEqual([]);
 });
 
 test("a pool with one coin has no switch", async () => {
@@ -104,7 +104,7 @@ test("the event stream and downloads are the coin's, and the list of coins is no
     },
   );
   const stream = new EventStream(() => {});
-  stream.want("pool");
+  stream.subscribe("pool");
   await waitFor(() => expect(opened).toEqual([`${API}/events?topics=pool`]));
   stream.stop();
   expect(forCoin("/api/v1/miners/a/payouts.csv")).toBe(`${API}/miners/a/payouts.csv`);

@@ -21,14 +21,17 @@ test.each([
   ["is down", DOWN, false],
   ["is down behind a proxy", { "/": 502 }, false],
   ["has a new version", { "/": {} }, true],
-])("a missing script reloads only a running node: the node %s", async (_, answers, isReloaded) => {
-  serve(answers);
-  const Page = lazyPage(() => Promise.reject(MISSING));
-  await Page.preload?.();
-  expect(() => (Page as (props: object) => unknown)({})).toThrow();
-  // The router records each reload, so that it does not repeat it.
-  expect(sessionStorage.length > 0).toBe(isReloaded);
-});
+])(
+  "a missing script reloads only a running node: the node %s",
+  async (_, responses, isReloaded) => {
+    serve(responses);
+    const Page = lazyPage(() => Promise.reject(MISSING));
+    await Page.preload?.();
+    expect(() => (Page as (props: object) => unknown)({})).toThrow();
+    // The router records each reload, so that it does not repeat it.
+    expect(sessionStorage.length > 0).toBe(isReloaded);
+  },
+);
 
 test("a page that fails while its node is down links to the other nodes", async () => {
   serve(DOWN);

@@ -1,7 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import { useCoins } from "@/api/coins";
 import { coin, prefixOf, splitPath } from "@/lib/coin";
-import { common, coins as words } from "@/lib/messages";
+import { common, coins as messages } from "@/lib/messages";
 import { CoinList } from "@/ui/coins";
 import { Empty } from "@/ui/panel";
 
@@ -11,7 +11,7 @@ export function NotFound() {
   return (
     <div className="panel">
       <Empty title={common.notFound.title} isPage>
-        <p className="mb-3">{isUnknownCoin ? words.unknown : common.notFound.text}</p>
+        <p className="mb-3">{isUnknownCoin ? messages.unknown : common.notFound.text}</p>
         {isUnknownCoin ? (
           <CoinList coins={coins} hrefOf={(name) => `${prefixOf(name)}/`} />
         ) : (

@@ -6,7 +6,7 @@ const KEPT_MS = 30 * 60_000;
 const RETRIES_MAX = 2;
 
 /** Cached data stays on the page until newer data arrives, however long that takes. */
-export function makeQueryClient(): QueryClient {
+export function createQueryClient(): QueryClient {
   return new QueryClient({
     defaultOptions: {
       queries: {

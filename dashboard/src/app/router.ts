@@ -4,7 +4,7 @@ import { routeTree } from "@/routes";
 import { Crashed } from "./crashed";
 import { NotFound } from "./not-found";
 
-export function makeRouter(queryClient: QueryClient, basepath: string) {
+export function createAppRouter(queryClient: QueryClient, basepath: string) {
   return createRouter({
     routeTree,
     basepath: basepath || "/",
@@ -20,6 +20,6 @@ export function makeRouter(queryClient: QueryClient, basepath: string) {
 
 declare module "@tanstack/react-router" {
   interface Register {
-    router: ReturnType<typeof makeRouter>;
+    router: ReturnType<typeof createAppRouter>;
   }
 }

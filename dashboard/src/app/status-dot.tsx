@@ -3,7 +3,7 @@ import { Link } from "@tanstack/react-router";
 import { connectionStore } from "@/api/connection";
 import { nodesQuery } from "@/api/queries";
 import { useStore } from "@/api/store";
-import { navigation, connection as words } from "@/lib/messages";
+import { connection as messages, navigation } from "@/lib/messages";
 import { formatClock } from "@/lib/time";
 import { cx } from "@/ui/cx";
 import { Popover } from "@/ui/popover";
@@ -14,16 +14,16 @@ const OLD_MS = 90_000;
 
 /** The page's connection and the pool's health in one dot. It shows words only for a problem. */
 export function StatusDot() {
-  const { state, nodeId, heardAt_ms } = useStore(connectionStore);
+  const { state, nodeId, receivedAt_ms } = useStore(connectionStore);
   const { data: nodes } = useQuery(nodesQuery);
   useNow();
   const isCurrent = state === "live" || state === "connecting";
-  const updates = !isCurrent && Date.now() - heardAt_ms > OLD_MS ? "offline" : state;
+  const updates = !isCurrent && Date.now() - receivedAt_ms > OLD_MS ? "offline" : state;
   const health = nodes?.health ?? "healthy";
   const isCluster = nodes !== undefined && nodes.items.length > 1;
   const poolText = isCluster
-    ? words.cluster(nodes.items.filter(({ serving }) => serving).length, nodes.items.length)
-    : words.singleNodeStates[health];
+    ? messages.cluster(nodes.items.filter(({ serving }) => serving).length, nodes.items.length)
+    : messages.singleNodeStates[health];
   const colour =
     updates === "offline" || health === "no_quorum"
       ? "bg-bad"
@@ -40,7 +40,9 @@ export function StatusDot() {
         <>
           <span aria-hidden className={cx("size-2.5 rounded-full", colour)} />
           <span className={cx(isCurrent && "sr-only")}>
-            {updates === "offline" ? words.dataFrom(formatClock(heardAt_ms)) : words[updates]}
+            {updates === "offline"
+              ? messages.dataFrom(formatClock(receivedAt_ms))
+              : messages[updates]}
           </span>{" "}
           <span className={cx((health === "healthy" || !isCurrent) && "sr-only")}>
             {nodes && poolText}
@@ -50,11 +52,11 @@ export function StatusDot() {
     >
       <div className="flex max-w-64 flex-col gap-1.5">
         {nodes && (
-          <p className="font-medium">{isCluster ? words.clusterStates[health] : poolText}</p>
+          <p className="font-medium">{isCluster ? messages.clusterStates[health] : poolText}</p>
         )}
-        <p>{words.about[updates]}</p>
+        <p>{messages.about[updates]}</p>
         {isCluster && nodeId !== null && (
-          <p className="text-muted">{words.servedBy(words.node(nodeId))}</p>
+          <p className="text-muted">{messages.servedBy(messages.node(nodeId))}</p>
         )}
         <Link to="/status" className="link w-fit py-0.5">
           {navigation.status}

@@ -9,7 +9,7 @@ beforeEach(() => {
 afterEach(() => end());
 
 /** The ways in which translators replace a text node. */
-const WAYS = {
+const METHODS = {
   "at once": (text: Text, font: Element) => text.replaceWith(font),
   "element first": (text: Text, font: Element) => {
     text.before(font);
@@ -25,7 +25,7 @@ const WAYS = {
   },
 };
 
-function translate(root: Element, way: (text: Text, font: Element) => void): void {
+function translate(root: Element, method: (text: Text, font: Element) => void): void {
   const walker = document.createTreeWalker(root, NodeFilter.SHOW_TEXT);
   const texts: Text[] = [];
   while (walker.nextNode()) texts.push(walker.currentNode as Text);
@@ -35,7 +35,7 @@ function translate(root: Element, way: (text: Text, font: Element) => void): voi
     const inner = document.createElement("font");
     inner.textContent = text.data.toUpperCase();
     font.append(inner);
-    way(text, font);
+    method(text, font);
   }
 }
 
@@ -55,24 +55,24 @@ function Page({ count, isLate, names }: { count: number; isLate: boolean; names:
 
 const shown = (page: Element) => page.textContent?.toLowerCase();
 
-test.each(Object.entries(WAYS))(
+test.each(Object.entries(METHODS))(
   "a page keeps updating after its texts were replaced %s",
-  (_, way) => {
+  (_, method) => {
     const { container, rerender, unmount } = render(
       <Page count={1} isLate={false} names={["a", "b"]} />,
     );
     const show = (count: number, isLate: boolean, names: string[]) =>
       act(() => rerender(<Page count={count} isLate={isLate} names={names} />));
-    translate(container, way);
+    translate(container, method);
     show(2, true, ["b", "c", "a"]);
     expect(shown(container)).toBe("late: found 2 blocksb c a in vain");
-    translate(container, way);
+    translate(container, method);
     show(3, false, ["a"]);
     expect(shown(container)).toBe("found 3 blocksa well in all");
-    translate(container, way);
+    translate(container, method);
     show(4, false, []);
     expect(shown(container)).toBe("found 4 blockswell in all");
-    translate(container, way);
+    translate(container, method);
     unmount();
     expect(shown(document.body)).toBe("");
   },

@@ -6,7 +6,7 @@
 // changes so that it is translated again.
 
 /** Maps a removed node to its replacement. */
-const standIns = new WeakMap<Node, Node>();
+const replacements = new WeakMap<Node, Node>();
 /** Nodes that already replace another one. */
 const taken = new WeakSet<Node>();
 /** Far more than any translator nests. */
@@ -14,15 +14,15 @@ const STEPS_MAX = 16;
 
 /** Tracks replaced text nodes under `root`, and returns a function that stops tracking. */
 export function surviveTranslation(root: Node): () => void {
-  const observer = new MutationObserver(note);
+  const observer = new MutationObserver(recordReplacements);
   observer.observe(root, { childList: true, subtree: true });
-  const look = () => note(observer.takeRecords());
+  const flush = () => recordReplacements(observer.takeRecords());
   const { insertBefore, removeChild } = Node.prototype;
   const value = Object.getOwnPropertyDescriptor(Node.prototype, "nodeValue");
   Node.prototype.removeChild = function <T extends Node>(this: Node, child: T): T {
     if (child.parentNode === this) return removeChild.call(this, child) as T;
-    look();
-    const found = placeOf(child, this);
+    flush();
+    const found = currentChildOf(child, this);
     if (found !== null) removeChild.call(this, found);
     return child;
   };
@@ -35,8 +35,8 @@ export function surviveTranslation(root: Node): () => void {
     if (!before || before.parentNode === this) {
       return insertBefore.call(this, node, before) as T;
     }
-    look();
-    return insertBefore.call(this, node, placeOf(before, this)) as T;
+    flush();
+    return insertBefore.call(this, node, currentChildOf(before, this)) as T;
   };
   if (value?.set) {
     const { set } = value;
@@ -44,8 +44,8 @@ export function surviveTranslation(root: Node): () => void {
       ...value,
       set(this: Node, text: string | null) {
         if (this.parentNode === null) {
-          look();
-          const found = standIns.get(this);
+          flush();
+          const found = replacements.get(this);
           found?.parentNode?.replaceChild(this, found);
         }
         set.call(this, text);
@@ -60,11 +60,11 @@ export function surviveTranslation(root: Node): () => void {
 }
 
 /** The child of `parent` that replaces or wraps `node`. */
-function placeOf(node: Node, parent: Node): Node | null {
+function currentChildOf(node: Node, parent: Node): Node | null {
   let found: Node | null | undefined = node;
   for (let step = 0; found && step < STEPS_MAX; step += 1) {
     if (found.parentNode === parent) return found;
-    found = found.parentNode ?? standIns.get(found);
+    found = found.parentNode ?? replacements.get(found);
   }
   return null;
 }
@@ -72,15 +72,15 @@ function placeOf(node: Node, parent: Node): Node | null {
 /**
  * A translator either replaces a text in one step, or inserts the new element and then removes it.
  */
-function note(records: MutationRecord[]): void {
+function recordReplacements(records: MutationRecord[]): void {
   for (const { addedNodes, removedNodes, previousSibling, nextSibling } of records) {
     const [removed] = removedNodes;
     if (removed === undefined || removed.parentNode !== null) continue;
     const near = [...addedNodes, previousSibling, nextSibling];
-    const standIn = near.find((node) => isForeign(node) && !taken.has(node));
-    if (!standIn) continue;
-    standIns.set(removed, standIn);
-    taken.add(standIn);
+    const replacement = near.find((node) => isForeign(node) && !taken.has(node));
+    if (!replacement) continue;
+    replacements.set(removed, replacement);
+    taken.add(replacement);
   }
 }
 

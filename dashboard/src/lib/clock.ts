@@ -15,6 +15,6 @@ export function poolNow(): number {
 }
 
 /** Resets the module for tests. */
-export function forgetPoolTime(): void {
+export function resetPoolTime(): void {
   offset_ms = 0;
 }

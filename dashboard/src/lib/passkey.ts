@@ -1,6 +1,6 @@
 // The browser's side of WebAuthn. Binary values are encoded as base64url.
 
-import { login as words } from "./messages/login";
+import { login as messages } from "./messages/login";
 
 export type PasskeyProof = {
   id: string;
@@ -10,8 +10,8 @@ export type PasskeyProof = {
   user_handle: string;
 };
 
-type Asking = { challenge: string; rp_id: string };
-type Making = Asking & {
+type AssertionOptions = { challenge: string; rp_id: string };
+type CreationOptions = AssertionOptions & {
   rp_name: string;
   user_handle: string;
   user_name: string;
@@ -25,14 +25,14 @@ export function canUsePasskeys(): boolean {
 }
 
 /** Signs a challenge with one of this site's passkeys. */
-export async function provePasskey({ challenge, rp_id }: Asking): Promise<PasskeyProof> {
-  const credential = await given(
+export async function provePasskey({ challenge, rp_id }: AssertionOptions): Promise<PasskeyProof> {
+  const credential = await requireCredential(
     navigator.credentials.get({
       publicKey: { challenge: bytesOf(challenge), rpId: rp_id, userVerification: "required" },
     }),
   );
   const response = credential.response as AuthenticatorAssertionResponse;
-  if (response.userHandle === null) throw new Error(words.passkey.notGiven);
+  if (response.userHandle === null) throw new Error(messages.passkey.notGiven);
   return {
     id: credential.id,
     client_data_json: textOf(response.clientDataJSON),
@@ -43,9 +43,9 @@ export async function provePasskey({ challenge, rp_id }: Asking): Promise<Passke
 }
 
 /** Creates a discoverable passkey with user verification, which suffices for a login. */
-export async function makePasskey(options: Making) {
+export async function createPasskey(options: CreationOptions) {
   const name = options.user_name;
-  const credential = await given(
+  const credential = await requireCredential(
     navigator.credentials.create({
       publicKey: {
         challenge: bytesOf(options.challenge),
@@ -69,11 +69,13 @@ export async function makePasskey(options: Making) {
   };
 }
 
-async function given(asked: Promise<Credential | null>): Promise<PublicKeyCredential> {
-  const credential = await asked.catch((cause: Error) => {
-    throw new Error(words.passkey.problems[cause.name] ?? words.passkey.notGiven, { cause });
+async function requireCredential(
+  request: Promise<Credential | null>,
+): Promise<PublicKeyCredential> {
+  const credential = await request.catch((cause: Error) => {
+    throw new Error(messages.passkey.problems[cause.name] ?? messages.passkey.notGiven, { cause });
   });
-  if (credential === null) throw new Error(words.passkey.notGiven);
+  if (credential === null) throw new Error(messages.passkey.notGiven);
   return credential as PublicKeyCredential;
 }
 

@@ -25,7 +25,7 @@ test("five addresses are kept, the newest first and none twice", async () => {
 });
 
 test("they can be cleared", async () => {
-  const { act, rememberAddress, forgetAddresses, shown } = await freshly();
+  const { act, rememberAddress, clearAddresses: forgetAddresses, shown } = await freshly();
   act(() => rememberAddress(address(0)));
   act(() => forgetAddresses());
   expect(shown()).toEqual([]);

@@ -34,7 +34,7 @@ export function rememberAddress(address: string): void {
   remember(key(), current());
 }
 
-export function forgetAddresses(): void {
+export function clearAddresses(): void {
   change([]);
   forget(key());
 }

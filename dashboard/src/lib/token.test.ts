@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isInForce, isKnownWorkerName, textProblem } from "./token";
+import { isActive, isKnownWorkerName, textProblem } from "./token";
 
 test("a label is measured in bytes and contains no invisible characters", () => {
   expect(textProblem("x".repeat(64))).toBeNull();
@@ -16,7 +16,7 @@ test("a worker name is valid only if the pool keeps it unchanged", () => {
 });
 
 test("a token is valid until it expires", () => {
-  expect(isInForce({ expires_at_ms: null }, 5)).toBe(true);
-  expect(isInForce({ expires_at_ms: 6 }, 5)).toBe(true);
-  expect(isInForce({ expires_at_ms: 5 }, 5)).toBe(false);
+  expect(isActive({ expires_at_ms: null }, 5)).toBe(true);
+  expect(isActive({ expires_at_ms: 6 }, 5)).toBe(true);
+  expect(isActive({ expires_at_ms: 5 }, 5)).toBe(false);
 });

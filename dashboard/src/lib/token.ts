@@ -18,6 +18,6 @@ export function textProblem(text: string): TextProblem | null {
 }
 
 /** Whether a token is currently valid. */
-export function isInForce(token: { expires_at_ms: number | null }, now_ms: number): boolean {
+export function isActive(token: { expires_at_ms: number | null }, now_ms: number): boolean {
   return token.expires_at_ms === null || token.expires_at_ms > now_ms;
 }

@@ -3,9 +3,9 @@
 // a wrong guess is off by a factor of 1,000. The node parses numbers the same way and shares the
 // test vectors (node/api/testdata/typed-numbers.json).
 
-const UNSEEN = /[\s\p{Cf}\p{Cc}]/u;
-const AROUND = new RegExp(`^${UNSEEN.source}+|${UNSEEN.source}+$`, "gu");
-const ANYWHERE = new RegExp(UNSEEN.source, "gu");
+const INVISIBLE = /[\s\p{Cf}\p{Cc}]/u;
+const AROUND = new RegExp(`^${INVISIBLE.source}+|${INVISIBLE.source}+$`, "gu");
+const ANYWHERE = new RegExp(INVISIBLE.source, "gu");
 const GROUPING = /^[.,'’_\s]$/u;
 const DIGITS_MAX = 38;
 
@@ -34,7 +34,7 @@ export function typedNumber(typed: string): TypedNumber {
   const isPoint = last === "." || last === ",";
   if (marks.length === 1 && isPoint) {
     if (!areGrouped(groups)) return fraction === "" ? null : plain(groups.slice(0, 1), fraction);
-    return [groups.join(""), `${groups[0]}.${inOneWay(fraction)}`];
+    return [groups.join(""), `${groups[0]}.${unambiguousFraction(fraction)}`];
   }
   if (!GROUPING.test(first)) return null;
   if (marks.every((mark) => mark === first)) return areGrouped(groups) ? plain(groups, "") : null;
@@ -64,7 +64,7 @@ function areGrouped([first = "", ...rest]: string[]): boolean {
 }
 
 /** Rewrites the decimals so that they cannot be read as a digit group. */
-function inOneWay(fraction: string): string {
+function unambiguousFraction(fraction: string): string {
   const digits = fraction.replace(/0+$/, "");
   return digits.length === 0 || digits.length === 3 ? `${digits}0` : digits;
 }

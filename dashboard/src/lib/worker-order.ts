@@ -1,7 +1,7 @@
 // Sort orders of a worker list.
 
 import { LOCALE } from "./locale";
-import { refusedOf, type WorkerState } from "./worker";
+import { rejectedOf, type WorkerState } from "./worker";
 
 export type ListedWorker = {
   name: string;
@@ -23,7 +23,7 @@ const VALUES: Record<Exclude<SortKey, "name">, (worker: ListedWorker) => number>
   state: ({ state }) => STATES.indexOf(state),
   rate: ({ hashrates }) => hashrates.ten_minutes,
   day: ({ hashrates }) => hashrates.day,
-  rejected: ({ shares, rejects }) => refusedOf(shares, rejects).part,
+  rejected: ({ shares, rejects }) => rejectedOf(shares, rejects).part,
   last: ({ last_share_at_ms }) => last_share_at_ms ?? 0,
 };
 

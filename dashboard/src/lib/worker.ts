@@ -3,7 +3,7 @@
 export type WorkerState = "ok" | "low" | "offline" | "banned";
 
 /** The number of rejected shares, and their fraction of all shares. */
-export function refusedOf(
+export function rejectedOf(
   shares: number,
   rejects: Record<string, number>,
 ): { count: number; part: number } {

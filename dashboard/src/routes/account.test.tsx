@@ -12,7 +12,13 @@ import { entry, frame, ownData } from "@/lib/messages/account";
 import { errors } from "@/lib/messages/errors";
 import { login } from "@/lib/messages/login";
 import { OF_OWNED, OWNED, settingsOf } from "@/testing/owner";
-import { type Answers, type Asked, problem, renderPage, serve } from "@/testing/render";
+import {
+  type MockResponses,
+  problem,
+  type RecordedRequest,
+  renderPage,
+  serve,
+} from "@/testing/render";
 import { routeTree } from ".";
 
 const API = "/api/v1/account";
@@ -25,7 +31,7 @@ const SERVICE = {
 const DONE = new Response(null, { status: 204 });
 const LOGGED_OUT = problem(401, "login_required", "over");
 const TOO_OLD = problem(403, "step_up_required", "too old");
-const ANSWERS = {
+const RESPONSES = {
   [`${API}/service`]: SERVICE,
   [`GET ${API}`]: { name: "farm", addresses: [] },
   [`GET ${API}/security`]: { pending: [], passkeys: [], sessions: [], tokens: [], links: [] },
@@ -36,8 +42,8 @@ const ANSWERS = {
   [`GET ${API}/addresses`]: { items: [{ address: OWNED, is_owned: false, miner: null }] },
 };
 
-function open(path: string, answers: Answers = {}) {
-  const asked = serve({ ...ANSWERS, ...answers });
+function open(path: string, responses: MockResponses = {}) {
+  const requests = serve({ ...RESPONSES, ...responses });
   const queryClient = new QueryClient({ defaultOptions: { queries: { retry: false } } });
   const history = createMemoryHistory({ initialEntries: [path] });
   const router = createRouter({ routeTree, context: { queryClient }, history });
@@ -46,8 +52,9 @@ function open(path: string, answers: Answers = {}) {
       <RouterProvider router={router as never} />
     </QueryClientProvider>,
   );
-  const changes = () => asked.filter(({ method }) => method !== "GET").map(({ method }) => method);
-  return { asked, changes, queryClient, router };
+  const changes = () =>
+    requests.filter(({ method }) => method !== "GET").map(({ method }) => method);
+  return { asked: requests, changes, queryClient, router };
 }
 
 async function enter(label: string, value: string) {
@@ -56,16 +63,16 @@ async function enter(label: string, value: string) {
   fireEvent.submit(field.form as HTMLFormElement);
 }
 
-const askToDelete = (typed = "Farm ") => enter(ownData.typeName("farm"), typed);
+const requestDeletion = (typed = "Farm ") => enter(ownData.typeName("farm"), typed);
 
 test.each([
   [{ state: "off" }, frame.closed.off],
   [404, frame.closed.off],
   [{ state: "not_finalized" }, frame.closed.not_finalized],
   [{ state: "tls_required" }, frame.closed.tls_required],
-])("a pool that responds with %j shows no account features", async (service, words) => {
+])("a pool that responds with %j shows no account features", async (service, messages) => {
   const { router } = open("/account/register", { [`${API}/service`]: service });
-  await screen.findByText(words);
+  await screen.findByText(messages);
   expect(document.querySelector("input, a[href^='/account']")).toBeNull();
   await act(() => router.navigate({ to: "/api" }));
   await screen.findByText("/api/v1/pool");
@@ -83,12 +90,12 @@ test("a change that needs step-up is repeated only after both factors", async ()
   const { changes } = open("/account/settings", {
     [`DELETE ${API}`]: () => (isProved ? DONE : TOO_OLD),
     [`GET ${API}`]: () => (isProved ? LOGGED_OUT : { name: "farm" }),
-    [`${API}/step-up`]: ({ body }: Asked) => {
+    [`${API}/step-up`]: ({ body }: RecordedRequest) => {
       isProved = JSON.stringify(body) === '{"password":" as typed ","code":"123456"}';
       return isProved ? DONE : problem(401, "second_factor_required", "");
     },
   });
-  await askToDelete();
+  await requestDeletion();
   await enter(login.password, " as typed ");
   await enter(login.code, " 123456");
   await screen.findByText(entry.endings.deleted);
@@ -100,7 +107,7 @@ test("a wrong step-up keeps the session, and a declined one repeats nothing", as
     [`DELETE ${API}`]: TOO_OLD,
     [`${API}/step-up`]: problem(401, "login_wrong", "not the password"),
   });
-  await askToDelete();
+  await requestDeletion();
   await enter(login.password, "wrong");
   await screen.findByText(errors.codes.login_wrong);
   fireEvent.click(screen.getByLabelText("Close"));
@@ -110,7 +117,7 @@ test("a wrong step-up keeps the session, and a declined one repeats nothing", as
 
 test("deletion with the wrong name does nothing", async () => {
   const { changes } = open("/account/settings");
-  await askToDelete("barn");
+  await requestDeletion("barn");
   await screen.findByText(ownData.wrongName);
   expect(changes()).toEqual([]);
 });
@@ -121,7 +128,7 @@ test("a change with a lost response is sent once, and never to another origin", 
   const { changes } = open("/account/settings", {
     [`DELETE ${API}`]: () => Promise.reject(new TypeError("connection lost")),
   });
-  await askToDelete();
+  await requestDeletion();
   await screen.findByText(errors.codes.outcome_unknown);
   expect(changes()).toEqual(["DELETE"]);
   const urls = vi.mocked(fetch).mock.calls.map(([url]) => String(url));
@@ -182,8 +189,8 @@ test("an account that needs approval shows a notice", async () => {
 
 test("a read-only link and one's own account never show each other's addresses", async () => {
   const { router } = open("/account/shared#rpl_secret", {
-    [`GET ${API}/addresses`]: ({ authorization }: Asked) =>
-      authorization === "Bearer rpl_secret" ? ANSWERS[`GET ${API}/addresses`] : { items: [] },
+    [`GET ${API}/addresses`]: ({ authorization }: RecordedRequest) =>
+      authorization === "Bearer rpl_secret" ? RESPONSES[`GET ${API}/addresses`] : { items: [] },
   });
   await screen.findByText("Tracked");
   expect(document.querySelector("main button")).toBeNull();
@@ -196,15 +203,15 @@ test("a read-only link and one's own account never show each other's addresses",
 test.each([true, false])(
   "settings open without a signature only if owned: %s",
   async (is_owned) => {
-    const asked = serve({
-      ...ANSWERS,
+    const requests = serve({
+      ...RESPONSES,
       [`GET ${API}`]: { name: "farm", addresses: [{ address: OWNED, is_owned }] },
       [`${OF_OWNED}/settings`]: settingsOf(),
     });
     const { queryClient } = renderPage(<SettingsTab address={OWNED} />);
     await waitFor(() => expect(queryClient.getQueryData(["account", "self"])).toBeTruthy());
     await screen.findByText(is_owned ? "Minimum payout" : "Do you own this address?");
-    expect(asked.some(({ path }) => path.endsWith("/settings"))).toBe(is_owned);
+    expect(requests.some(({ path }) => path.endsWith("/settings"))).toBe(is_owned);
   },
 );
 
@@ -223,7 +230,7 @@ function alertsNode(isLoggedIn: boolean) {
   let addresses: object[] | null = isLoggedIn ? [] : null;
   return {
     [`GET ${API}`]: () => (addresses ? { name: "farm", addresses } : LOGGED_OUT),
-    [`POST ${API}`]: ({ body }: Asked) => {
+    [`POST ${API}`]: ({ body }: RecordedRequest) => {
       const { address } = body as { address?: string };
       addresses = address ? [{ address }] : [];
       return { expires_at_ms: 1 };
@@ -301,7 +308,7 @@ test("a rejected email address is corrected without a second registration", asyn
   const { asked } = open(SETUP, {
     ...alertsNode(false),
     [`${API}/service`]: WITH_ALERTS,
-    [`POST ${API}/contacts`]: ({ body }: Asked) =>
+    [`POST ${API}/contacts`]: ({ body }: RecordedRequest) =>
       (body as { to: string }).to.includes("@")
         ? { id: 3, sending: { result: "sent" } }
         : Response.json({ code: "bad_body", parameter: "to" }, { status: 400 }),

@@ -56,11 +56,11 @@ const workers = createRoute({
   component: workersPage,
 });
 
-const notices = createRoute({
+const notifications = createRoute({
   getParentRoute: () => own,
   path: "notifications",
   validateSearch: ofAlerts,
-  component: preloadedPage(() => import("@/features/account/notices/page")),
+  component: preloadedPage(() => import("@/features/account/notifications/page")),
 });
 
 const payouts = createRoute({
@@ -125,7 +125,7 @@ const alerts = createRoute({
 const verify = createRoute({
   getParentRoute: () => own,
   path: "verify",
-  component: preloadedPage(() => import("@/features/account/notices/verify-page")),
+  component: preloadedPage(() => import("@/features/account/notifications/verify-page")),
 });
 
 const forgot = createRoute({
@@ -143,11 +143,11 @@ const reset = createRoute({
 const unsubscribe = createRoute({
   getParentRoute: () => offered,
   path: "unsubscribe",
-  component: preloadedPage(() => import("@/features/account/notices/unsubscribe-page")),
+  component: preloadedPage(() => import("@/features/account/notifications/unsubscribe-page")),
 });
 
 export const accountRoutes = offered.addChildren([
-  own.addChildren([overview, workers, payouts, notices, settings, verify]),
+  own.addChildren([overview, workers, payouts, notifications, settings, verify]),
   shared.addChildren([sharedOverview, sharedWorkers]),
   moved("groups", { to: "/account/workers" }),
   moved("shared/groups", { to: "/account/shared/workers" }),

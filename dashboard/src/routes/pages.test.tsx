@@ -6,7 +6,7 @@ import { createMemoryHistory, createRouter, RouterProvider } from "@tanstack/rea
 import { render, screen, waitFor } from "@testing-library/react";
 import { expect, test, vi } from "vitest";
 import { common, miner } from "@/lib/messages";
-import { type Answers, serve } from "@/testing/render";
+import { type MockResponses, serve } from "@/testing/render";
 import { routeTree } from ".";
 
 const ADDRESS = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
@@ -27,8 +27,8 @@ const PAGES = [
   "/terms",
 ];
 
-async function open(path: string, answers: Answers) {
-  serve(answers);
+async function open(path: string, responses: MockResponses) {
+  serve(responses);
   const queryClient = new QueryClient({ defaultOptions: { queries: { retry: false } } });
   const history = createMemoryHistory({ initialEntries: [path] });
   const router = createRouter({ routeTree, context: { queryClient }, history });
@@ -60,8 +60,8 @@ test("an address that never mined is distinguished from an invalid one", async (
 test("an invalid address is rejected without a request", async () => {
   await open(`/miner/${ADDRESS.replace("vs3", "vs4")}`, { "/": 404 });
   expect(await screen.findByText(miner.invalid)).toBeTruthy();
-  const asked = vi.mocked(fetch).mock?.calls ?? [];
-  expect(asked.filter(([url]) => String(url).includes("/miners/"))).toEqual([]);
+  const requests = vi.mocked(fetch).mock?.calls ?? [];
+  expect(requests.filter(([url]) => String(url).includes("/miners/"))).toEqual([]);
 });
 
 test("unknown ranges, filters and tabs are dropped from the URL", async () => {

@@ -5,9 +5,9 @@ import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { createMemoryHistory, RouterProvider } from "@tanstack/react-router";
 import { fireEvent, render, screen, waitFor } from "@testing-library/react";
 import { describe, expect, test } from "vitest";
-import { makeRouter } from "@/app/router";
+import { createAppRouter } from "@/app/router";
 import { OWNED } from "@/testing/owner";
-import { type Answers, problem, serve } from "@/testing/render";
+import { type MockResponses, problem, serve } from "@/testing/render";
 
 const API = "/api/v1/account";
 const MINER = `/miner/${OWNED}`;
@@ -59,14 +59,14 @@ const MOVED = [
   ["/account/data", "/account/settings#data"],
 ];
 
-function open(url: string, basepath: string, answers: Answers = {}) {
+function open(url: string, basepath: string, responses: MockResponses = {}) {
   serve({
     [`${API}/service`]: { state: "on", is_logged_in: false },
     [API]: problem(401, "login_required", ""),
-    ...answers,
+    ...responses,
   });
   const queryClient = new QueryClient({ defaultOptions: { queries: { retry: false } } });
-  const router = makeRouter(queryClient, basepath);
+  const router = createAppRouter(queryClient, basepath);
   const history = createMemoryHistory({ initialEntries: [basepath + url] });
   router.update({ ...router.options, history });
   render(

@@ -4,24 +4,24 @@ import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { RouterProvider } from "@tanstack/react-router";
 import { render } from "@testing-library/react";
 import { openCoin } from "@/app/open-coin";
-import { makeRouter } from "@/app/router";
+import { createAppRouter } from "@/app/router";
 import { type Coin, DEFAULT_COIN } from "@/lib/coin";
-import { type Answers, serve } from "./render";
+import { type MockResponses, serve } from "./render";
 
 /** It has no folder. */
 export const DOZEN: Coin = { name: "dozen", display_name: "Dozen", symbol: "DZN", decimals: 12 };
 
-export async function openSite(path: string, others: Coin[], answers: Answers = {}) {
+export async function openSite(path: string, others: Coin[], responses: MockResponses = {}) {
   history.replaceState(null, "", path);
-  const asked = serve({ "/api/v1/coins": only("/api/v1/coins", others), ...answers });
+  const requests = serve({ "/api/v1/coins": only("/api/v1/coins", others), ...responses });
   const queryClient = new QueryClient({ defaultOptions: { queries: { retry: false } } });
-  const router = makeRouter(queryClient, await openCoin(queryClient));
+  const router = createAppRouter(queryClient, await openCoin(queryClient));
   render(
     <QueryClientProvider client={queryClient}>
       <RouterProvider router={router} />
     </QueryClientProvider>,
   );
-  return { asked, router };
+  return { asked: requests, router };
 }
 
 /** The list of coins at exactly this path; each coin's own paths begin with it. */

@@ -4,7 +4,7 @@ import { screen, within } from "@testing-library/react";
 import type { MinerSettings } from "@/api/ownership";
 import { beginSession } from "@/api/session";
 import SettingsTab from "@/features/miner/settings/tab";
-import { type Answers, type Asked, renderPage, serve } from "./render";
+import { type MockResponses, type RecordedRequest, renderPage, serve } from "./render";
 
 export const OWNED = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
 export const OF_OWNED = `/api/v1/miners/${OWNED}`;
@@ -41,15 +41,15 @@ export function showOwned({
   left_ms = HALF_AN_HOUR_MS,
 }: {
   settings?: MinerSettings;
-  answers?: Answers;
+  answers?: MockResponses;
   left_ms?: number;
 } = {}) {
   const kept = { settings };
-  const asked = serve({
+  const requests = serve({
     "/api/v1/": 404,
     [`${OF_OWNED}/workers`]: workers,
     [`GET ${OF_OWNED}/settings`]: () => kept.settings,
-    [`PATCH ${OF_OWNED}/settings`]: ({ body }: Asked) => {
+    [`PATCH ${OF_OWNED}/settings`]: ({ body }: RecordedRequest) => {
       kept.settings = { ...kept.settings, ...(body as Partial<MinerSettings>) };
       return kept.settings;
     },
@@ -57,8 +57,14 @@ export function showOwned({
   });
   beginSession(OWNED, { secret: SECRET, ends_at_ms: Date.now() + left_ms });
   const view = renderPage(<SettingsTab address={OWNED} />);
-  const changes = () => asked.filter(({ method }) => method !== "GET");
-  return { ...view, asked, changes, kept, heading: () => screen.findByText("Minimum payout") };
+  const changes = () => requests.filter(({ method }) => method !== "GET");
+  return {
+    ...view,
+    asked: requests,
+    changes,
+    kept,
+    heading: () => screen.findByText("Minimum payout"),
+  };
 }
 
 /** Finds a section by its heading, because queries by role are slow on a page of this size. */

@@ -5,11 +5,15 @@ import type { ReactNode } from "react";
 import type { Read } from "@/api/panel";
 import { Changes } from "@/features/panel/change";
 import { recorded, recordedResponses } from "./recorded";
-import { type Answers, renderPage, serve } from "./render";
+import { type MockResponses, renderPage, serve } from "./render";
 
 type Options = { path?: string; operator?: Partial<Read<"/operator">> };
 
-export function renderPanel(element: ReactNode, responses: Answers = {}, options: Options = {}) {
+export function renderPanel(
+  element: ReactNode,
+  responses: MockResponses = {},
+  options: Options = {},
+) {
   const requests = serve({ ...recordedResponses(), ...responses });
   const operator = {
     ...recorded("/admin/v1/operator"),

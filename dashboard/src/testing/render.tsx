@@ -17,24 +17,29 @@ import { vi } from "vitest";
  * an error with that status, a function is called with the request, and a `Response` is sent
  * unchanged.
  */
-export type Answers = Record<string, unknown>;
+export type MockResponses = Record<string, unknown>;
 
 /** A request that the mock node received. */
-export type Asked = { method: string; path: string; body: unknown; authorization: string | null };
+export type RecordedRequest = {
+  method: string;
+  path: string;
+  body: unknown;
+  authorization: string | null;
+};
 
 /** Mocks a node, and returns the growing list of its requests. */
-export function serve(answers: Answers): Asked[] {
-  const all: Asked[] = [];
-  const answerTo = async (input: string | Request, init: RequestInit = {}) => {
-    const asked = await read(input, init);
-    all.push(asked);
-    return made(await answerOf(answers, asked), asked.path);
+export function serve(responses: MockResponses): RecordedRequest[] {
+  const all: RecordedRequest[] = [];
+  const respond = async (input: string | Request, init: RequestInit = {}) => {
+    const received = await read(input, init);
+    all.push(received);
+    return toResponse(await responseFor(responses, received), received.path);
   };
-  vi.stubGlobal("fetch", vi.fn(answerTo));
+  vi.stubGlobal("fetch", vi.fn(respond));
   return all;
 }
 
-async function read(input: string | Request, init: RequestInit): Promise<Asked> {
+async function read(input: string | Request, init: RequestInit): Promise<RecordedRequest> {
   const url = typeof input === "string" ? input : input.url;
   const text = typeof init.body === "string" ? init.body : "";
   return {
@@ -46,21 +51,26 @@ async function read(input: string | Request, init: RequestInit): Promise<Asked> 
 }
 
 /** The longest matching prefix wins; one with a method beats one without. */
-function answerOf(answers: Answers, asked: Asked): unknown {
+function responseFor(responses: MockResponses, received: RecordedRequest): unknown {
   const pathOf = (key: string) => key.slice(key.indexOf("/"));
-  const [key] = Object.keys(answers)
-    .filter((known) => `${asked.method} ${asked.path}`.startsWith(known) || fits(known, asked.path))
+  const [key] = Object.keys(responses)
+    .filter(
+      (known) =>
+        `${received.method} ${received.path}`.startsWith(known) || fits(known, received.path),
+    )
     .sort((a, b) => pathOf(b).length - pathOf(a).length || b.length - a.length);
-  const answer = key === undefined ? 404 : answers[key];
-  return typeof answer === "function" ? answer(asked) : answer;
+  const response = key === undefined ? 404 : responses[key];
+  return typeof response === "function" ? response(received) : response;
 }
 
 const fits = (key: string, path: string) => key.startsWith("/") && path.startsWith(key);
 
-function made(answer: unknown, path: string): Response {
-  if (answer instanceof Response) return answer.clone();
-  if (typeof answer === "number") return problem(answer, "test", path, `Status ${answer}`);
-  return new Response(JSON.stringify(answer), { headers: { "content-type": "application/json" } });
+function toResponse(response: unknown, path: string): Response {
+  if (response instanceof Response) return response.clone();
+  if (typeof response === "number") return problem(response, "test", path, `Status ${response}`);
+  return new Response(JSON.stringify(response), {
+    headers: { "content-type": "application/json" },
+  });
 }
 
 /** An error response in the node's format. */

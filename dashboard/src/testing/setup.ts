@@ -3,9 +3,9 @@
 
 import { cleanup, configure } from "@testing-library/react";
 import { afterEach, vi } from "vitest";
-import { forgetInvitation } from "@/api/invitation";
-import { forgetNodes } from "@/api/nodes";
-import { forgetSessions } from "@/api/session";
+import { clearInvitation } from "@/api/invitation";
+import { resetNodes } from "@/api/nodes";
+import { resetSessions } from "@/api/session";
 import { DEFAULT_ADAPTER } from "@/coins";
 import { DEFAULT_COIN, selectCoin } from "@/lib/coin";
 
@@ -17,9 +17,9 @@ afterEach(() => {
   cleanup();
   localStorage.clear();
   // Test files share modules, so the next file would otherwise start on this file's node.
-  forgetNodes();
-  forgetSessions();
-  forgetInvitation();
+  resetNodes();
+  resetSessions();
+  clearInvitation();
   selectCoin(DEFAULT_COIN, DEFAULT_ADAPTER);
   history.replaceState(null, "", "/");
   sessionStorage.clear();

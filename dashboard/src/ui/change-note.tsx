@@ -1,12 +1,12 @@
 import { CircleHelp } from "lucide-react";
 import type { Change } from "@/api/settings-change";
-import { common, settings as words } from "@/lib/messages";
+import { common, settings as messages } from "@/lib/messages";
 import { State } from "./badge";
 
 /** The outcome of a change, unless it is shown beside its field. */
 export function ChangeNote({
   change,
-  unknown = words.change.unknown,
+  unknown = messages.change.unknown,
 }: {
   change: Pick<Change<never>, "state" | "note">;
   unknown?: string;
@@ -14,7 +14,7 @@ export function ChangeNote({
   return (
     <div role="status" className="empty:hidden">
       {change.state === "saving" && (
-        <span className="text-sm text-muted">{words.change.saving}</span>
+        <span className="text-sm text-muted">{messages.change.saving}</span>
       )}
       {change.state === "saved" && <State tone="good">{common.saved}</State>}
       {change.state === "unknown" && (

@@ -2,15 +2,15 @@
 
 import { ChevronDown } from "lucide-react";
 import { type Coin, coin, samePageIn } from "@/lib/coin";
-import { coins as words } from "@/lib/messages";
+import { coins as messages } from "@/lib/messages";
 import { Popover } from "./popover";
 
 /** `base` is another node's origin, for when the node that served the page is down. */
 export function CoinSwitch({ coins, base = "" }: { coins: readonly Coin[]; base?: string }) {
   return (
     <Popover
-      label={words.label}
-      buttonLabel={words.current(coin.display_name)}
+      label={messages.label}
+      buttonLabel={messages.current(coin.display_name)}
       className="flex h-8 shrink-0 items-center gap-1 rounded-full border border-line-strong px-3 text-[0.82rem] font-medium hover:bg-raised"
       button={
         <>

@@ -39,11 +39,12 @@ export function CopyButton({
     const timer = setTimeout(() => setState("idle"), SHOWN_MS);
     return () => clearTimeout(timer);
   }, [state]);
-  const words = state === "copied" ? common.copied : state === "failed" ? common.copyFailed : label;
+  const messages =
+    state === "copied" ? common.copied : state === "failed" ? common.copyFailed : label;
   return (
     <button
       type="button"
-      aria-label={wordy ? undefined : words}
+      aria-label={wordy ? undefined : messages}
       title={label}
       onClick={async () => setState((await copyText(text)) ? "copied" : "failed")}
       className={cx(
@@ -59,7 +60,7 @@ export function CopyButton({
       ) : (
         <Copy size={15} aria-hidden />
       )}
-      {wordy && <span>{state === "idle" ? common.copy : words}</span>}
+      {wordy && <span>{state === "idle" ? common.copy : messages}</span>}
       <span role="status" className="sr-only">
         {state === "copied" ? common.copied : ""}
       </span>

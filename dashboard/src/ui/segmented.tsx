@@ -15,7 +15,7 @@ export function Segmented<T extends string>({
   return (
     <fieldset className="flex rounded-lg border border-line bg-raised p-0.5">
       <legend className="sr-only">{label}</legend>
-      {options.map(([option, words]) => (
+      {options.map(([option, messages]) => (
         <label
           key={option}
           className={cx(
@@ -33,7 +33,7 @@ export function Segmented<T extends string>({
             checked={option === value}
             onChange={() => onChange(option)}
           />
-          {words}
+          {messages}
         </label>
       ))}
     </fieldset>

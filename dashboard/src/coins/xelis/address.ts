@@ -36,24 +36,24 @@ export type AddressCheck =
  */
 export function checkAddress(typed: string, wanted?: string): AddressCheck {
   const text = withoutBlanks(typed);
-  if (text.length > TEXT_LENGTH_MAX) return refuse("wrong_length");
+  if (text.length > TEXT_LENGTH_MAX) return reject("wrong_length");
   const colon = text.indexOf(":");
-  if (colon < 0) return refuse("no_prefix");
-  if (/[A-Z]/.test(text)) return refuse("upper_case");
+  if (colon < 0) return reject("no_prefix");
+  if (/[A-Z]/.test(text)) return reject("upper_case");
   const prefix = text.slice(0, colon);
-  if (prefix !== "xel" && prefix !== "xet") return refuse("no_prefix");
+  if (prefix !== "xel" && prefix !== "xet") return reject("no_prefix");
   const values = fiveBitValues(text.slice(colon + 1));
-  if (values === null || values.length < CHECKSUM_LENGTH) return refuse("mistyped");
-  if (polymod([...expandPrefix(prefix), ...values]) !== 1) return refuse("mistyped");
+  if (values === null || values.length < CHECKSUM_LENGTH) return reject("mistyped");
+  if (polymod([...expandPrefix(prefix), ...values]) !== 1) return reject("mistyped");
   const payload = toBytes(values.slice(0, -CHECKSUM_LENGTH));
-  if (payload === null) return refuse("mistyped");
+  if (payload === null) return reject("mistyped");
   const problem = payloadProblem(payload);
-  if (problem !== null) return refuse(problem);
-  if (wanted !== undefined && prefix !== wanted) return refuse("wrong_network");
+  if (problem !== null) return reject(problem);
+  if (wanted !== undefined && prefix !== wanted) return reject("wrong_network");
   return { ok: true, address: text, prefix };
 }
 
-function refuse(problem: AddressProblem): AddressCheck {
+function reject(problem: AddressProblem): AddressCheck {
   return { ok: false, problem };
 }
 

@@ -28,12 +28,12 @@ function sentBy(program: Program, login: Login) {
   const { id, protocol } = program;
   const endpoint = { protocol, host: "pool.example", port: 5077, is_tls: false };
   // Only double quotes are removed both by a POSIX shell and in a .bat file.
-  const words = program
+  const messages = program
     .command(endpoint, login, [{ ...endpoint, host: "backup.example" }])
     .split(" ")
     .map((word) => word.replace(/^"(.*)"$/, "$1"));
   const given = (option: string | undefined) =>
-    option && words.includes(option) ? (words[words.indexOf(option) + 1] ?? null) : null;
+    option && messages.includes(option) ? (messages[messages.indexOf(option) + 1] ?? null) : null;
   const options = OPTIONS[id];
   return {
     program: id,

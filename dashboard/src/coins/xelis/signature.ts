@@ -24,8 +24,8 @@ export type SignatureCheck =
 
 /** Extracts the signature from a pasted signature or from the wallet's whole response. */
 export function checkSignature(typed: string): SignatureCheck {
-  const inAnswer = /"result"\s*:\s*"([^"]*)"/.exec(typed);
-  const digits = withoutBlanks(inAnswer?.[1] ?? typed)
+  const inResponse = /"result"\s*:\s*"([^"]*)"/.exec(typed);
+  const digits = withoutBlanks(inResponse?.[1] ?? typed)
     .replace(/["']/g, "")
     .toLowerCase();
   if (digits === "") return { ok: false, problem: "empty" };

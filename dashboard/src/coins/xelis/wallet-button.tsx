@@ -22,7 +22,7 @@ export function WalletButton({
   const [stage, setStage] = useState<WalletStage | null>(null);
   const [problem, setProblem] = useState<string | null>(null);
   const isWaiting = stage !== null;
-  const hear = useEffectEvent(onSigned);
+  const notify = useEffectEvent(onSigned);
   useEffect(() => {
     if (!isWaiting) return;
     const left = new AbortController();
@@ -31,7 +31,7 @@ export function WalletButton({
     signInWallet(text, setStage, signal).then(
       (signature) => {
         setStage(null);
-        hear(signature);
+        notify(signature);
       },
       (error: Error) => {
         if (left.signal.aborted) return;

@@ -7,7 +7,7 @@ const REGISTERED = { id: "ab".repeat(32), result: { success: true } };
 const { problems } = setup.wallet;
 
 /** Requests a signature from a mock wallet. */
-function ask() {
+function requestSignature() {
   const sent: unknown[] = [];
   const socket = {
     send: (text: string) => sent.push(JSON.parse(text)),
@@ -19,12 +19,12 @@ function ask() {
   vi.stubGlobal("WebSocket", new Proxy(class {}, { construct: () => socket }));
   const waiting = new AbortController();
   const signature = signInWallet("the text", () => {}, waiting.signal);
-  const say = (answer: unknown) => socket.onmessage({ data: JSON.stringify(answer) });
-  return { socket, sent, say, signature, waiting };
+  const reply = (response: unknown) => socket.onmessage({ data: JSON.stringify(response) });
+  return { socket, sent, say: reply, signature, waiting };
 }
 
 test("the page requests one permission, signs after approval, and disconnects", async () => {
-  const { socket, sent, say, signature } = ask();
+  const { socket, sent, say, signature } = requestSignature();
   socket.onopen();
   expect(sent).toMatchObject([{ url: location.origin, permissions: ["sign_data"] }]);
   say(REGISTERED);
@@ -45,22 +45,22 @@ test.each([
   [[REGISTERED, { id: 1, result: "abc" }], problems.garbled],
   [[null], problems.garbled],
   [[REGISTERED], problems.closed],
-])("a wallet that sends %j and disconnects has not signed", async (answers, words) => {
-  const { socket, say, signature } = ask();
+])("a wallet that sends %j and disconnects has not signed", async (responses, messages) => {
+  const { socket, say, signature } = requestSignature();
   socket.onopen();
-  answers.forEach(say);
+  responses.forEach(say);
   socket.onclose();
-  await expect(signature).rejects.toThrow(words);
+  await expect(signature).rejects.toThrow(messages);
 });
 
 test("without a wallet, the error suggests the command line", async () => {
-  const { socket, signature } = ask();
+  const { socket, signature } = requestSignature();
   socket.onclose();
   await expect(signature).rejects.toThrow(problems.absent);
 });
 
 test("aborting cancels the request in the wallet", async () => {
-  const { socket, signature, waiting } = ask();
+  const { socket, signature, waiting } = requestSignature();
   socket.onopen();
   waiting.abort();
   await expect(signature).rejects.toThrow(problems.stopped);

@@ -15,7 +15,7 @@ const DETAIL_LENGTH_MAX = 200;
 /** What is pending: the connection, the user's approval of the page, or of the signature. */
 export type WalletStage = "connecting" | "introducing" | "signing";
 
-type Answer = { id?: unknown; result?: unknown; error?: { kind?: unknown; message?: unknown } };
+type Reply = { id?: unknown; result?: unknown; error?: { kind?: unknown; message?: unknown } };
 
 /** Returns the signature, or throws a user-facing error. Waits until `signal` aborts. */
 export function signInWallet(
@@ -34,21 +34,21 @@ export function signInWallet(
   };
   onStage(stage);
   return new Promise<string>((resolve, reject) => {
-    const fail = (words: string) => reject(new Error(words));
+    const fail = (messages: string) => reject(new Error(messages));
     signal.addEventListener("abort", () => fail(problems.stopped));
     socket.onopen = () => send("introducing", application());
     socket.onerror = () => fail(stage === "connecting" ? problems.absent : problems.closed);
     socket.onclose = socket.onerror;
     socket.onmessage = ({ data }) => {
-      const answer = answerIn(data);
-      if (answer.error) return fail(refusalWords(answer.error));
-      if (!answer.result) return fail(problems.garbled);
+      const response = parseReply(data);
+      if (response.error) return fail(rejectionMessage(response.error));
+      if (!response.result) return fail(problems.garbled);
       if (stage === "introducing") {
         const call = { jsonrpc: "2.0", id: CALL_ID, method: "wallet.sign_data", params: text };
         return send("signing", call);
       }
-      if (answer.id !== CALL_ID) return;
-      const check = checkSignature(String(answer.result));
+      if (response.id !== CALL_ID) return;
+      const check = checkSignature(String(response.result));
       return check.ok ? resolve(check.signature) : fail(problems.garbled);
     };
   }).finally(() => socket.close());
@@ -79,7 +79,7 @@ function application() {
   };
 }
 
-function answerIn(data: unknown): Answer {
+function parseReply(data: unknown): Reply {
   try {
     return JSON.parse(String(data)) ?? {};
   } catch {
@@ -87,7 +87,7 @@ function answerIn(data: unknown): Answer {
   }
 }
 
-function refusalWords({ kind, message }: NonNullable<Answer["error"]>): string {
+function rejectionMessage({ kind, message }: NonNullable<Reply["error"]>): string {
   const { problems } = setup.wallet;
   if (kind === "PERMISSION_DENIED") return problems.denied;
   if (typeof message !== "string") return problems.garbled;

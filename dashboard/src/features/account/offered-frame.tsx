@@ -2,7 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { Outlet } from "@tanstack/react-router";
 import { isMissing } from "@/api/client";
 import { serviceQuery } from "@/api/service";
-import { frame as words } from "@/lib/messages/account";
+import { frame as messages } from "@/lib/messages/account";
 import { Card } from "@/ui/card";
 import { Waiting } from "./waiting";
 
@@ -12,6 +12,6 @@ export default function OfferedFrame() {
   // A node of a release without accounts does not know the path.
   const state = query.data?.state ?? (isMissing(query.error) ? "off" : undefined);
   if (state === undefined) return <Waiting query={query} />;
-  if (state !== "on") return <Card title={words.closed.title} intro={words.closed[state]} />;
+  if (state !== "on") return <Card title={messages.closed.title} intro={messages.closed[state]} />;
   return <Outlet />;
 }

@@ -2,27 +2,27 @@ import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { Outlet } from "@tanstack/react-router";
 import { LogOut } from "lucide-react";
 import { use, useState } from "react";
-import { accountQuery, noteLoggedOut } from "@/api/account";
+import { accountQuery, handleLogout } from "@/api/account";
 import { useAction } from "@/api/action";
-import { door } from "@/api/door";
+import { authApi } from "@/api/auth";
 import { useSessionLost, useStepUp } from "@/api/private";
 import { serviceQuery } from "@/api/service";
-import { frame as words } from "@/lib/messages/account";
+import { frame as messages } from "@/lib/messages/account";
 import { Button } from "@/ui/button";
 import { Problem } from "@/ui/form";
 import { StepUpDialog } from "@/ui/login/step-up";
 import { PageTitle } from "@/ui/page-title";
 import { Login } from "./entry/login";
-import { type Ending, LeaveContext } from "./leaving";
+import { LeaveContext, type LogoutReason } from "./logout";
 import { TabLinks } from "./tab-links";
 import { Waiting } from "./waiting";
 
 const TABS = [
-  ["/account", words.tabs.overview],
-  ["/account/workers", words.tabs.workers],
-  ["/account/payouts", words.tabs.payouts],
-  ["/account/notifications", words.tabs.alerts],
-  ["/account/settings", words.tabs.settings],
+  ["/account", messages.tabs.overview],
+  ["/account/workers", messages.tabs.workers],
+  ["/account/payouts", messages.tabs.payouts],
+  ["/account/notifications", messages.tabs.alerts],
+  ["/account/settings", messages.tabs.settings],
 ] as const;
 
 /** Wraps the user's account pages. The login form renders in their place, so deep links work. */
@@ -34,10 +34,10 @@ export default function OwnFrame() {
     // Without a session the request can only fail, and the browser would log an error.
     enabled: ({ state }) => hasSession || Boolean(state.data),
   });
-  const [ending, setEnding] = useState<Ending | null>(null);
-  const leave = (why: Ending) => {
+  const [ending, setEnding] = useState<LogoutReason | null>(null);
+  const leave = (why: LogoutReason) => {
     setEnding(why);
-    noteLoggedOut(queryClient);
+    handleLogout(queryClient);
   };
   useSessionLost(() => {
     if (queryClient.getQueryData(accountQuery.queryKey)) leave("lost");
@@ -54,21 +54,21 @@ export default function OwnFrame() {
 function LoggedIn({ name }: { name: string }) {
   const leave = use(LeaveContext);
   const stepUp = useStepUp();
-  const logOut = useAction(door.logOut, {
+  const logOut = useAction(authApi.logOut, {
     onDone: () => leave("left"),
     refresh: serviceQuery.queryKey,
   });
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
-      <PageTitle title={words.title} aside={<span translate="no">{name}</span>}>
+      <PageTitle title={messages.title} aside={<span translate="no">{name}</span>}>
         <Button aria-busy={logOut.isBusy} onClick={() => logOut.run()}>
-          <LogOut size={15} aria-hidden /> {words.logOut}
+          <LogOut size={15} aria-hidden /> {messages.logOut}
         </Button>
       </PageTitle>
       <Problem>{logOut.error}</Problem>
       <TabLinks tabs={TABS} />
       <Outlet />
-      <StepUpDialog door={door} request={stepUp} />
+      <StepUpDialog door={authApi} request={stepUp} />
     </div>
   );
 }

@@ -1,9 +1,9 @@
 import { QueryClient, QueryClientProvider, useQuery, useQueryClient } from "@tanstack/react-query";
 import { Outlet, useLocation } from "@tanstack/react-router";
 import { useLayoutEffect, useState } from "react";
-import { accountQuery, noteLoggedOut } from "@/api/account";
+import { accountQuery, handleLogout } from "@/api/account";
 import { readOnlyLink, useIsReadOnly, useSessionLost } from "@/api/private";
-import { frame as words } from "@/lib/messages/account";
+import { frame as messages } from "@/lib/messages/account";
 import { remember, remembered } from "@/lib/storage";
 import { Card } from "@/ui/card";
 import { PageTitle } from "@/ui/page-title";
@@ -12,8 +12,8 @@ import { Waiting } from "./waiting";
 
 const REFRESH_MS = 60_000;
 const TABS = [
-  ["/account/shared", words.tabs.overview],
-  ["/account/shared/workers", words.tabs.workers],
+  ["/account/shared", messages.tabs.overview],
+  ["/account/shared/workers", messages.tabs.workers],
 ] as const;
 
 const isLink = (value: unknown): value is string =>
@@ -24,7 +24,7 @@ const isLink = (value: unknown): value is string =>
  */
 export default function SharedFrame() {
   const link = useLocation().hash || remembered("link", isLink, "tab");
-  return isLink(link) ? <ThroughLink key={link} link={link} /> : <Over />;
+  return isLink(link) ? <ThroughLink key={link} link={link} /> : <LinkExpired />;
 }
 
 /** Uses its own query cache, separate from that of an account logged in to this browser. */
@@ -40,7 +40,7 @@ function ThroughLink({ link }: { link: string }) {
     readOnlyLink.set(link);
     return () => readOnlyLink.set(null);
   }, [link]);
-  useSessionLost(() => noteLoggedOut(queryClient));
+  useSessionLost(() => handleLogout(queryClient));
   return (
     <QueryClientProvider client={queryClient}>
       {isInUse && <Shared link={link} />}
@@ -51,13 +51,13 @@ function ThroughLink({ link }: { link: string }) {
 function Shared({ link }: { link: string }) {
   const query = useQuery(accountQuery);
   if (query.data === undefined) return <Waiting query={query} />;
-  if (query.data === null) return <Over />;
+  if (query.data === null) return <LinkExpired />;
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
       <PageTitle
-        title={words.shared.title}
+        title={messages.shared.title}
         aside={<bdi translate="no">{query.data.name}</bdi>}
-        intro={words.shared.intro}
+        intro={messages.shared.intro}
       />
       <TabLinks tabs={TABS} hash={link} />
       <Outlet />
@@ -65,6 +65,6 @@ function Shared({ link }: { link: string }) {
   );
 }
 
-function Over() {
-  return <Card title={words.shared.over} intro={words.shared.overText} />;
+function LinkExpired() {
+  return <Card title={messages.shared.over} intro={messages.shared.overText} />;
 }

@@ -1,5 +1,5 @@
 import { Link, type LinkProps } from "@tanstack/react-router";
-import { frame as words } from "@/lib/messages/account";
+import { frame as messages } from "@/lib/messages/account";
 
 type Tab = readonly [to: NonNullable<LinkProps["to"]>, name: string];
 
@@ -7,7 +7,7 @@ type Tab = readonly [to: NonNullable<LinkProps["to"]>, name: string];
 export function TabLinks({ tabs, hash = "" }: { tabs: readonly Tab[]; hash?: string }) {
   return (
     <nav
-      aria-label={words.tabList}
+      aria-label={messages.tabList}
       className="-mt-2 flex overflow-x-auto shadow-[inset_0_-1px_var(--line)]"
     >
       {tabs.map(([to, name]) => (

@@ -4,8 +4,8 @@ import type { BlockProof } from "@/api/blocks";
 import type { Block } from "@/api/types";
 import { formatAmount } from "@/lib/amount";
 import { samePageIn } from "@/lib/coin";
-import { blockPage as words } from "@/lib/messages/block-page";
-import { forgetAddresses, rememberAddress } from "@/lib/recent";
+import { blockPage as messages } from "@/lib/messages/block-page";
+import { clearAddresses, rememberAddress } from "@/lib/recent";
 import { openSite } from "@/testing/coins";
 import { RECORDED, recorded } from "@/testing/recorded";
 
@@ -18,7 +18,7 @@ const [OWN] = PROOF.items.filter(isOwn);
 if (!OWN) throw new Error("the recorded miner has no row in the recorded block");
 
 afterEach(() => {
-  forgetAddresses();
+  clearAddresses();
 });
 
 type Changes = { block?: Partial<Block>; proof?: Partial<BlockProof>; isHidden?: boolean };
@@ -46,15 +46,15 @@ const region = async (name: string) => within(await screen.findByRole("region", 
 test("the row of the last viewed address matches, and is marked in the split", async () => {
   rememberAddress(address);
   await open(PAGE);
-  const own = await region(words.own);
-  await own.findByText(words.match);
+  const own = await region(messages.own);
+  await own.findByText(messages.match);
   expect(own.getAllByText(formatAmount(OWN.amount_atomic)).length).toBeGreaterThan(0);
-  const split = await region(words.split);
+  const split = await region(messages.split);
   expect(await split.findAllByRole("link")).toHaveLength(PROOF.items.length);
   expect(
-    within(split.getByText(words.you).closest("tr") as HTMLElement).getByTitle(address),
+    within(split.getByText(messages.you).closest("tr") as HTMLElement).getByTitle(address),
   ).toBeTruthy();
-  expect(screen.queryByText(words.mismatchText)).toBeNull();
+  expect(screen.queryByText(messages.mismatchText)).toBeNull();
 });
 
 test("a row that is one atomic unit short does not match", async () => {
@@ -62,29 +62,29 @@ test("a row that is one atomic unit short does not match", async () => {
   await open(OWN_PAGE, {
     proof: { items: PROOF.items.map((part) => (isOwn(part) ? short : part)) },
   });
-  const own = await region(words.own);
-  await own.findByText(words.mismatch);
-  expect(own.getByText(words.computed).nextSibling?.textContent).toContain(
+  const own = await region(messages.own);
+  await own.findByText(messages.mismatch);
+  expect(own.getByText(messages.computed).nextSibling?.textContent).toContain(
     formatAmount(OWN.amount_atomic),
   );
-  await (await region(words.split)).findByText(words.mismatchText);
+  await (await region(messages.split)).findByText(messages.mismatchText);
 });
 
 test("a hidden miner enters its address and verifies a row that the split omits", async () => {
   await open(PAGE, { isHidden: true });
   await screen.findByText(/^Hidden miners have the remaining \d/);
-  fireEvent.change(screen.getByLabelText(words.search.label), { target: { value: address } });
-  fireEvent.click(screen.getByRole("button", { name: words.search.button }));
-  await screen.findByText(words.match);
+  fireEvent.change(screen.getByLabelText(messages.search.label), { target: { value: address } });
+  fireEvent.click(screen.getByRole("button", { name: messages.search.button }));
+  await screen.findByText(messages.match);
   await screen.findByText(/^Hidden miners/);
-  expect((await region(words.split)).queryByTitle(address)).toBeNull();
+  expect((await region(messages.split)).queryByTitle(address)).toBeNull();
 });
 
 test("a confirming block is verified against its estimate, which the request names", async () => {
   const unsettled = { amount_atomic: null, fee_atomic: null, is_handed_out: null };
   const block = { ...unsettled, status: "maturing", expected_atomic: PROOF.amount_atomic } as const;
   await open(OWN_PAGE, { block });
-  await (await region(words.ownEstimate)).findByText(words.match);
+  await (await region(messages.ownEstimate)).findByText(messages.match);
   expect(vi.mocked(fetch).mock.calls.find(isProofRequest)?.[0]).toContain(
     `amount_atomic=${PROOF.amount_atomic}`,
   );
@@ -92,18 +92,18 @@ test("a confirming block is verified against its estimate, which the request nam
 
 test("pruned weights are reported, and neither match nor mismatch", async () => {
   await open(OWN_PAGE, { proof: { items: [] } });
-  await screen.findByText(words.unlistedText);
-  expect(screen.getByText(words.absent)).toBeTruthy();
-  expect([screen.queryByText(words.match), screen.queryByText(words.mismatch)]).toEqual([
+  await screen.findByText(messages.unlistedText);
+  expect(screen.getByText(messages.absent)).toBeTruthy();
+  expect([screen.queryByText(messages.match), screen.queryByText(messages.mismatch)]).toEqual([
     null,
     null,
   ]);
 });
 
 test.each([
-  [{ scheme: "pps" }, words.perShare],
-  [{ status: "orphaned" }, words.orphaned],
-  [{ status: "maturing", amount_atomic: null, expected_atomic: null }, words.noEstimate],
+  [{ scheme: "pps" }, messages.perShare],
+  [{ status: "orphaned" }, messages.orphaned],
+  [{ status: "maturing", amount_atomic: null, expected_atomic: null }, messages.noEstimate],
 ] as const)("a block with %o has no split", async (block, text) => {
   await open(OWN_PAGE, { block });
   await screen.findByText(text);
@@ -112,6 +112,6 @@ test.each([
 
 test.each(["ab".repeat(32), "nonsense"])("the hash %s is not a block of the pool", async (text) => {
   await open(`/blocks/${text}`);
-  await screen.findByText(words.unknown);
+  await screen.findByText(messages.unknown);
   expect(samePageIn("dozen")).toBe("/coins/dozen/blocks");
 });

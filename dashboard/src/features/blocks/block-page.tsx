@@ -6,7 +6,7 @@ import { blockQuery, poolQuery } from "@/api/queries";
 import type { Block } from "@/api/types";
 import { checkAddress } from "@/lib/address";
 import { blocks, schemes } from "@/lib/messages";
-import { blockPage as words } from "@/lib/messages/block-page";
+import { blockPage as messages } from "@/lib/messages/block-page";
 import { formatBasisPoints, formatCount } from "@/lib/number";
 import { useRecentAddresses } from "@/lib/recent";
 import { Breakdown } from "@/ui/figure-card";
@@ -30,13 +30,15 @@ export default function BlockPage() {
   const unknown = !isHash || isMissing(query.error);
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
-      <PageTitle title={query.data ? words.title(formatCount(query.data.height)) : words.block}>
+      <PageTitle
+        title={query.data ? messages.title(formatCount(query.data.height)) : messages.block}
+      >
         <Link to="/blocks" activeOptions={{ exact: true }} className="link text-sm">
           {blocks.all}
         </Link>
       </PageTitle>
       {unknown ? (
-        <Empty title={words.unknown} />
+        <Empty title={messages.unknown} />
       ) : (
         <Loaded query={query} skeleton={<span className="skeleton h-96 w-full" />}>
           {(block) => <Details block={block} />}
@@ -67,32 +69,32 @@ function Details({ block }: { block: Block }) {
           <Panel>{whyUnshared(block)}</Panel>
         )}
       </div>
-      <Facts block={block} split={split} />
+      <DetailList block={block} split={split} />
     </div>
   );
 }
 
 function whyUnshared(block: Block): string {
-  if (block.status === "orphaned") return words.orphaned;
-  return isPaidPerShare(block) ? words.perShare : words.noEstimate;
+  if (block.status === "orphaned") return messages.orphaned;
+  return isPaidPerShare(block) ? messages.perShare : messages.noEstimate;
 }
 
-function Facts({ block, split }: { block: Block; split: Split | null }) {
+function DetailList({ block, split }: { block: Block; split: Split | null }) {
   const top = useQuery(poolQuery).data?.node;
   const explorer = useLinks().block(block.hash);
   const { columns } = blocks;
   const amounts = split && [
-    [block.status === "settled" ? columns.reward : words.estimated, split.amount] as const,
+    [block.status === "settled" ? columns.reward : messages.estimated, split.amount] as const,
     ...(isPaidPerShare(block)
-      ? [[words.reserve, split.reserve] as const]
+      ? [[messages.reserve, split.reserve] as const]
       : [
-          [words.fee(formatBasisPoints(block.fee_bps)), split.fee] as const,
-          [words.shared, split.shared] as const,
+          [messages.fee(formatBasisPoints(block.fee_bps)), split.fee] as const,
+          [messages.shared, split.shared] as const,
         ]),
   ];
   return (
     <Panel
-      title={words.details}
+      title={messages.details}
       actions={<BlockState block={block} top={top} />}
       className="max-lg:-order-1"
     >

@@ -1,5 +1,5 @@
 import { useQuery } from "@tanstack/react-query";
-import { latenessQuery } from "@/api/queries";
+import { blockDelaysQuery } from "@/api/queries";
 import { blocks } from "@/lib/messages";
 import { formatCount, formatPercent } from "@/lib/number";
 import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
@@ -7,7 +7,7 @@ import { TableHead } from "@/ui/table-head";
 
 /** Block outcomes by delay, which matter because the pool pays for late work in full. */
 export function LatePanel({ note }: { note: string }) {
-  const query = useQuery(latenessQuery);
+  const query = useQuery(blockDelaysQuery);
   const { columns } = blocks.late;
   return (
     <Panel title={blocks.late.title} note={note} flush>

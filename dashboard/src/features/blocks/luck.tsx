@@ -15,7 +15,7 @@ export function Luck() {
   const band = effortBand(mean?.blocks ?? 0);
   const effort = toNumber(mean?.effort) ?? 0;
   const percent = (value: number) => formatPercent(value, { digits: 0 });
-  const verdict = band && (effort > band.high ? "unlucky" : effort < band.low ? "lucky" : "inside");
+  const rating = band && (effort > band.high ? "unlucky" : effort < band.low ? "lucky" : "inside");
   return (
     <dl className="w-48">
       <Stat
@@ -23,9 +23,9 @@ export function Luck() {
         size="lg"
         value={query.isPending ? undefined : band ? percent(effort) : "–"}
         unit={
-          verdict && (
-            <State tone={TONES[verdict]} className="ml-1">
-              {blocks.luck[verdict]}
+          rating && (
+            <State tone={TONES[rating]} className="ml-1">
+              {blocks.luck[rating]}
             </State>
           )
         }

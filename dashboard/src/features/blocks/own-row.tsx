@@ -5,7 +5,7 @@ import { useLinks } from "@/api/links";
 import type { Block } from "@/api/types";
 import { formatAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
-import { blockPage as words } from "@/lib/messages/block-page";
+import { blockPage as messages } from "@/lib/messages/block-page";
 import { formatExactly, formatPercent } from "@/lib/number";
 import { State } from "@/ui/badge";
 import { Disclosure } from "@/ui/disclosure";
@@ -35,25 +35,25 @@ export function OwnRow({
     ...blockProofQuery(block.hash, String(split.amount), address ?? ""),
     enabled: address !== undefined,
   });
-  const search = <AddressSearch prefix={prefix} check={{ ...words.search, onAddress }} />;
+  const search = <AddressSearch prefix={prefix} check={{ ...messages.search, onAddress }} />;
   return (
     <>
       <Panel
-        title={block.status === "settled" ? words.own : words.ownEstimate}
+        title={block.status === "settled" ? messages.own : messages.ownEstimate}
         actions={address && <AddressLink address={address} />}
         className="panel-primary"
       >
         {address === undefined ? (
           <>
-            <p className="mb-3 text-muted">{words.invitation}</p>
+            <p className="mb-3 text-muted">{messages.invitation}</p>
             {search}
           </>
         ) : (
           <Loaded query={query} skeleton={<span className="skeleton h-44 w-full" />}>
             {({ pages: [proof] }) => (
               <>
-                {proof && <Verdict {...{ block, split, proof }} />}
-                <Disclosure title={words.another}>{search}</Disclosure>
+                {proof && <Verification {...{ block, split, proof }} />}
+                <Disclosure title={messages.another}>{search}</Disclosure>
               </>
             )}
           </Loaded>
@@ -64,15 +64,15 @@ export function OwnRow({
   );
 }
 
-function Verdict({ block, split, proof }: Props & { proof: BlockProof }) {
+function Verification({ block, split, proof }: Props & { proof: BlockProof }) {
   const [part] = proof.items;
-  if (!part) return <p className="mb-2">{words.absent}</p>;
+  if (!part) return <p className="mb-2">{messages.absent}</p>;
   const total = BigInt(proof.weights_total);
   const isMatch = isVerified(block, split, [part], total);
   const isSolo = block.scheme === "solo";
   const weights = [
-    { label: words.weight, value: formatExactly(part.weight) },
-    { label: words.total, value: formatExactly(proof.weights_total) },
+    { label: messages.weight, value: formatExactly(part.weight) },
+    { label: messages.total, value: formatExactly(proof.weights_total) },
   ];
   return (
     <>
@@ -84,23 +84,23 @@ function Verdict({ block, split, proof }: Props & { proof: BlockProof }) {
       </p>
       <p role="status" className="mt-2 mb-1">
         <State tone={isMatch ? "good" : "bad"} className="mr-2 align-top">
-          {isMatch ? words.match : words.mismatch}
+          {isMatch ? messages.match : messages.mismatch}
         </State>
-        {isMatch ? words.matchText : words.mismatchText}
+        {isMatch ? messages.matchText : messages.mismatchText}
       </p>
-      <Disclosure title={words.calculation} isOpen={!isMatch}>
-        <p className="mb-2 text-sm">{isSolo ? words.soloFormula : words.formula}</p>
+      <Disclosure title={messages.calculation} isOpen={!isMatch}>
+        <p className="mb-2 text-sm">{isSolo ? messages.soloFormula : messages.formula}</p>
         <div className="mb-2 [overflow-wrap:anywhere]">
           <Breakdown
             rows={[
-              { label: words.shared, value: <Amount atomic={split.shared} /> },
+              { label: messages.shared, value: <Amount atomic={split.shared} /> },
               ...(isSolo ? [] : weights),
               {
-                label: words.ownShare,
+                label: messages.ownShare,
                 value: formatPercent(shareOf(block, BigInt(part.weight), total), { digits: 2 }),
               },
               {
-                label: words.computed,
+                label: messages.computed,
                 value: <Amount atomic={rewardOf(block, split, part, total)} />,
               },
             ]}

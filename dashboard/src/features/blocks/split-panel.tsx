@@ -2,7 +2,7 @@ import { useInfiniteQuery } from "@tanstack/react-query";
 import { blockProofQuery } from "@/api/blocks";
 import type { Block } from "@/api/types";
 import { blocks } from "@/lib/messages";
-import { blockPage as words } from "@/lib/messages/block-page";
+import { blockPage as messages } from "@/lib/messages/block-page";
 import { formatPercent } from "@/lib/number";
 import { Tag } from "@/ui/badge";
 import { Banner } from "@/ui/banner";
@@ -25,11 +25,12 @@ export function SplitPanel({
 }) {
   const query = useInfiniteQuery(blockProofQuery(block.hash, String(split.amount)));
   return (
-    <Panel title={words.split} flush>
+    <Panel title={messages.split} flush>
       <Loaded query={query} skeleton={<RowsSkeleton rows={3} cells={2} />}>
         {({ pages }) => {
           const parts = pages.flatMap(({ items }) => items);
-          if (parts.length === 0) return <Empty title={words.unlisted}>{words.unlistedText}</Empty>;
+          if (parts.length === 0)
+            return <Empty title={messages.unlisted}>{messages.unlistedText}</Empty>;
           const total = BigInt(pages[0]?.weights_total ?? 0);
           const hidden = query.hasNextPage ? 0n : total - sumOf(parts, "weight");
           const share = (weight: bigint) =>
@@ -38,15 +39,15 @@ export function SplitPanel({
             <>
               {!isVerified(block, split, parts, total) && (
                 <div className="p-3">
-                  <Banner tone="bad">{words.mismatchText}</Banner>
+                  <Banner tone="bad">{messages.mismatchText}</Banner>
                 </div>
               )}
               <table className="table table-brief">
                 <TableHead
                   columns={[
-                    { name: words.miner },
+                    { name: messages.miner },
                     { name: blocks.columns.reward, isNumber: true },
-                    { name: words.share, isNumber: true },
+                    { name: messages.share, isNumber: true },
                   ]}
                 />
                 <tbody>
@@ -54,7 +55,7 @@ export function SplitPanel({
                     <tr key={part.miner}>
                       <td>
                         <AddressLink address={part.miner} />{" "}
-                        {part.miner === address && <Tag>{words.you}</Tag>}
+                        {part.miner === address && <Tag>{messages.you}</Tag>}
                       </td>
                       <td data-align="right">
                         <Amount atomic={part.amount_atomic} />
@@ -68,10 +69,10 @@ export function SplitPanel({
               </table>
               {hidden > 0n && (
                 <p className="border-t border-line px-5 py-3 text-sm text-muted max-sm:px-4">
-                  {words.hidden(share(hidden))}
+                  {messages.hidden(share(hidden))}
                 </p>
               )}
-              <LoadMore query={query} label={words.more} />
+              <LoadMore query={query} label={messages.more} />
             </>
           );
         }}

@@ -9,7 +9,7 @@ import {
 import { formatShortAmount } from "@/lib/amount";
 import { describeBonus } from "@/lib/bonus";
 import { coin } from "@/lib/coin";
-import { bonus as words } from "@/lib/messages/incentives";
+import { bonus as messages } from "@/lib/messages/incentives";
 import { formatBasisPoints, formatCount, formatScaled } from "@/lib/number";
 import { formatDays, formatDuration } from "@/lib/time";
 import { PeriodLink } from "@/ui/incentives/bonus-link";
@@ -24,10 +24,10 @@ import { Proof } from "./proof";
 const route = getRouteApi("/bonus");
 
 const COLUMNS: ColumnOf<PastBonus>[] = [
-  { name: words.period, cell: (bonus) => <PeriodLink bonus={bonus} /> },
-  { name: words.addresses, isNumber: true, cell: (bonus) => formatCount(bonus.addresses) },
-  { name: words.pot, isNumber: true, cell: (bonus) => <Amount atomic={bonus.pot_atomic} /> },
-  { name: words.paid, isNumber: true, cell: (bonus) => <Amount atomic={bonus.paid_atomic} /> },
+  { name: messages.period, cell: (bonus) => <PeriodLink bonus={bonus} /> },
+  { name: messages.addresses, isNumber: true, cell: (bonus) => formatCount(bonus.addresses) },
+  { name: messages.pot, isNumber: true, cell: (bonus) => <Amount atomic={bonus.pot_atomic} /> },
+  { name: messages.paid, isNumber: true, cell: (bonus) => <Amount atomic={bonus.paid_atomic} /> },
 ];
 
 /** The coming bonus and the past ones, or the computation of one of them. */
@@ -45,22 +45,22 @@ function Overview() {
   const past = useInfiniteQuery(bonusesQuery);
   return (
     <>
-      <PageTitle title={words.title} intro={words.intro} />
+      <PageTitle title={messages.title} intro={messages.intro} />
       <Loaded query={coming} skeleton={<span className="skeleton h-52 w-full" />}>
         {({ bonus }) =>
           bonus ? (
             <Coming {...bonus} />
           ) : (
             <Panel flush>
-              <Empty title={words.none} />
+              <Empty title={messages.none} />
             </Panel>
           )
         }
       </Loaded>
       {/* Rendered only after the text above has loaded, to avoid a layout shift. */}
       {!coming.isPending && (
-        <Panel title={words.past} flush>
-          <PagedRows query={past} columns={COLUMNS} empty={<Empty title={words.noPast} />} />
+        <Panel title={messages.past} flush>
+          <PagedRows query={past} columns={COLUMNS} empty={<Empty title={messages.noPast} />} />
         </Panel>
       )}
     </>
@@ -70,22 +70,22 @@ function Overview() {
 function Coming({ rules, first_day, last_day, ends_at_ms, pot_atomic, mark_work }: AnnouncedBonus) {
   const left_ms = ends_at_ms - useNow();
   return (
-    <Panel title={words.names[rules.period]} note={formatDays(first_day, last_day)}>
+    <Panel title={messages.names[rules.period]} note={formatDays(first_day, last_day)}>
       <dl className="grid gap-4 sm:grid-cols-3">
         <Stat
           size="lg"
-          label={words.pot}
+          label={messages.pot}
           value={formatShortAmount(pot_atomic)}
           unit={coin.symbol}
         />
-        <Stat size="lg" label={words.left} value={formatDuration(left_ms)} />
+        <Stat size="lg" label={messages.left} value={formatDuration(left_ms)} />
         {rules.mark_bps > 0 && (
           <Stat
             size="lg"
-            label={words.markSoFar}
+            label={messages.markSoFar}
             value={formatScaled(mark_work)}
-            unit={words.hashes}
-            note={words.markOf(formatBasisPoints(rules.mark_bps))}
+            unit={messages.hashes}
+            note={messages.markOf(formatBasisPoints(rules.mark_bps))}
           />
         )}
       </dl>

@@ -27,7 +27,7 @@ test("a part has every digit, also behind a page of hidden addresses", async () 
 test.each([
   [{ pot_atomic: "99999999" }, bonus.tooSmall("1.00")],
   [{ addresses: 0 }, bonus.nobody],
-])("a bonus with %j says why it paid nothing", async (change, words) => {
+])("a bonus with %j says why it paid nothing", async (change, messages) => {
   show({ bonus: { ...PAST, paid_atomic: "0", ...change } });
-  await screen.findByText(words);
+  await screen.findByText(messages);
 });

@@ -3,7 +3,7 @@ import { Link } from "@tanstack/react-router";
 import { bonusProofQuery, type PastBonus } from "@/api/incentives";
 import { formatAmount } from "@/lib/amount";
 import { describeBonus } from "@/lib/bonus";
-import { tiers, bonus as words } from "@/lib/messages/incentives";
+import { bonus as messages, tiers } from "@/lib/messages/incentives";
 import { formatBasisPoints, formatCount, formatExactly } from "@/lib/number";
 import { formatDays } from "@/lib/time";
 import { buttonClass } from "@/ui/button";
@@ -20,9 +20,9 @@ export function Proof({ day }: { day: number }) {
   const query = useInfiniteQuery(bonusProofQuery(day));
   return (
     <>
-      <PageTitle title={words.title}>
+      <PageTitle title={messages.title}>
         <Link to="/bonus" activeOptions={{ exact: true }} className={buttonClass()}>
-          {words.all}
+          {messages.all}
         </Link>
       </PageTitle>
       <Loaded query={query} skeleton={<span className="skeleton h-96 w-full" />}>
@@ -33,7 +33,7 @@ export function Proof({ day }: { day: number }) {
           return (
             <>
               <Totals {...bonus} />
-              <Panel title={words.proof} note={words.formula} flush>
+              <Panel title={messages.proof} note={messages.formula} flush>
                 {isTooSmall(bonus) || (parts.length === 0 && !query.hasNextPage) ? (
                   <Empty title={whyNoParts(bonus)} />
                 ) : (
@@ -62,15 +62,15 @@ export function Proof({ day }: { day: number }) {
 
 function Totals(bonus: PastBonus) {
   const { rules, pot_atomic, paid_atomic } = bonus;
-  const hashes = (work: string) => `${formatExactly(work)} ${words.hashes}`;
+  const hashes = (work: string) => `${formatExactly(work)} ${messages.hashes}`;
   const rows = {
-    [words.poolWork]: hashes(bonus.pool_work),
-    [words.markWork(formatBasisPoints(rules.mark_bps))]: hashes(bonus.mark_work),
-    [words.sharedWork]: hashes(bonus.shared_work),
-    [words.addresses]: formatCount(bonus.addresses),
-    [words.pot]: <Amount atomic={pot_atomic} />,
-    [words.paid]: <Amount atomic={paid_atomic} />,
-    [words.rest]: <Amount atomic={BigInt(pot_atomic) - BigInt(paid_atomic)} />,
+    [messages.poolWork]: hashes(bonus.pool_work),
+    [messages.markWork(formatBasisPoints(rules.mark_bps))]: hashes(bonus.mark_work),
+    [messages.sharedWork]: hashes(bonus.shared_work),
+    [messages.addresses]: formatCount(bonus.addresses),
+    [messages.pot]: <Amount atomic={pot_atomic} />,
+    [messages.paid]: <Amount atomic={paid_atomic} />,
+    [messages.rest]: <Amount atomic={BigInt(pot_atomic) - BigInt(paid_atomic)} />,
   };
   return (
     <Panel title={formatDays(bonus.first_day, bonus.last_day)} note={describeBonus(rules)}>
@@ -93,6 +93,6 @@ const isTooSmall = ({ pot_atomic, rules }: PastBonus) =>
   BigInt(pot_atomic) < BigInt(rules.pot_min_atomic);
 
 function whyNoParts(bonus: PastBonus): string {
-  if (isTooSmall(bonus)) return words.tooSmall(formatAmount(bonus.rules.pot_min_atomic));
-  return bonus.addresses === 0 ? words.nobody : words.noneListed;
+  if (isTooSmall(bonus)) return messages.tooSmall(formatAmount(bonus.rules.pot_min_atomic));
+  return bonus.addresses === 0 ? messages.nobody : messages.noneListed;
 }

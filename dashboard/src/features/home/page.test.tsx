@@ -4,13 +4,17 @@ import type { Pool, PoolSettings } from "@/api/types";
 import { home } from "@/lib/messages";
 import { DOZEN, openSite } from "@/testing/coins";
 import { recorded } from "@/testing/recorded";
-import type { Answers } from "@/testing/render";
+import type { MockResponses } from "@/testing/render";
 
 const POOL = recorded("/api/v1/pool");
 const PRICE = { currency: "USD", price_nano: "50000000", expires_at_ms: 9e15, set_at_ms: 0 };
 const PPLNS = { name: "pplns", fee_bps: 100, is_default: true } as const;
 
-function open(change: Partial<Pool>, settings: Partial<PoolSettings> = {}, more: Answers = {}) {
+function open(
+  change: Partial<Pool>,
+  settings: Partial<PoolSettings> = {},
+  more: MockResponses = {},
+) {
   const pool = {
     ...POOL,
     ...change,

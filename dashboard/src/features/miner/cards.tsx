@@ -6,10 +6,10 @@ import type { Miner, Pool } from "@/api/types";
 import { formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import type { Price } from "@/lib/fiat";
-import { miner as words } from "@/lib/messages";
+import { miner as messages } from "@/lib/messages";
 import { funds } from "@/lib/messages/funds";
 import { formatFee, formatPercent, hashrate } from "@/lib/number";
-import { refusedOf } from "@/lib/worker";
+import { rejectedOf } from "@/lib/worker";
 import { Breakdown, FigureCard } from "@/ui/figure-card";
 import { AverageRate } from "@/ui/pool/average-rate";
 import { Fiat } from "@/ui/pool/fiat";
@@ -30,7 +30,7 @@ export function MinerCards({ miner, pool }: Props) {
 }
 
 function HashrateCard({ miner: { hashrates, workers, shares } }: { miner: Miner }) {
-  const { label, hint, online, hour, day, rejected } = words.hashrate;
+  const { label, hint, online, hour, day, rejected } = messages.hashrate;
   return (
     <FigureCard
       label={label}
@@ -43,7 +43,7 @@ function HashrateCard({ miner: { hashrates, workers, shares } }: { miner: Miner 
         rows={[
           { label: hour, value: <AverageRate hashrates={hashrates} period="hour" /> },
           { label: day, value: <AverageRate hashrates={hashrates} period="day" /> },
-          { label: rejected, value: formatPercent(refusedOf(shares, workers.rejects).part) },
+          { label: rejected, value: formatPercent(rejectedOf(shares, workers.rejects).part) },
         ]}
       />
     </FigureCard>
@@ -51,7 +51,7 @@ function HashrateCard({ miner: { hashrates, workers, shares } }: { miner: Miner 
 }
 
 function EarnedCard({ miner, pool }: Props) {
-  const { label, hint, estimate, fee } = words.earned;
+  const { label, hint, estimate, fee } = messages.earned;
   const earnings = useQuery(minerEarningsQuery(miner.address));
   const earned = earnings.data?.last_day_atomic;
   const price = pool?.price ?? null;

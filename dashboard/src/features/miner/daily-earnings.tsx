@@ -5,12 +5,12 @@ import { SPAN } from "@/lib/time";
 import { DailyBars } from "@/ui/chart/daily-bars";
 import { Loaded, Panel } from "@/ui/panel";
 
-const words = miner.daily;
+const messages = miner.daily;
 
 export function DailyEarnings({ address }: { address: string }) {
   const query = useQuery(minerEarningsQuery(address));
   return (
-    <Panel title={words.title} note={words.note}>
+    <Panel title={messages.title} note={messages.note}>
       <div className="h-full lg:*:h-full">
         <Loaded query={query} skeleton={<span className="skeleton h-48 w-full" />}>
           {({ items }) => (
@@ -19,8 +19,8 @@ export function DailyEarnings({ address }: { address: string }) {
                 day: start_ms / SPAN.DAY,
                 amount: BigInt(earned_atomic),
               }))}
-              label={words.title}
-              empty={words.empty}
+              label={messages.title}
+              empty={messages.empty}
             />
           )}
         </Loaded>

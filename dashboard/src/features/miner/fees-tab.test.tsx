@@ -5,7 +5,7 @@ import { bonus, credits, tiers } from "@/lib/messages/incentives";
 import { SPAN } from "@/lib/time";
 import { ANNOUNCED, CREDIT, FEE, OFF, ON, pageOf } from "@/testing/incentives";
 import { OF_OWNED, OWNED } from "@/testing/owner";
-import { type Answers, renderPage, serve } from "@/testing/render";
+import { type MockResponses, renderPage, serve } from "@/testing/render";
 import FeesTab from "./fees-tab";
 
 const tier = (hashrate_min: number, days_min: number, rebate_bps: number) => ({
@@ -23,8 +23,8 @@ const standing = {
   bonus: { work: "900", mark_work: "800", days: 4, days_min: 5, is_reached: false },
 };
 
-function show(own = {}, answers: Answers = {}) {
-  const asked = serve({
+function show(own = {}, responses: MockResponses = {}) {
+  const requests = serve({
     ...ON,
     "/api/v1/incentives": {
       ...ON["/api/v1/incentives"],
@@ -33,10 +33,10 @@ function show(own = {}, answers: Answers = {}) {
     [`${OF_OWNED}/incentives`]: { rebate_bps: 1_250, fee: FEE, standing, ...own },
     [`${OF_OWNED}/credits`]: pageOf(CREDIT),
     [`${OF_OWNED}/bonuses`]: pageOf(),
-    ...answers,
+    ...responses,
   });
   renderPage(<FeesTab address={OWNED} />);
-  return asked;
+  return requests;
 }
 
 const goals = async () => (await screen.findAllByText(/^Next tier/)).map((one) => one.textContent);
@@ -75,7 +75,7 @@ test("only a capped rebate explains its limit", async () => {
 });
 
 test("without incentives, earlier credits stay and nothing else is requested", async () => {
-  const asked = show({}, OFF);
+  const requests = show({}, OFF);
   await screen.findByText("0.00001001 × 12.5%");
-  expect(asked.filter(({ path }) => path.endsWith("/incentives"))).toEqual([]);
+  expect(requests.filter(({ path }) => path.endsWith("/incentives"))).toEqual([]);
 });

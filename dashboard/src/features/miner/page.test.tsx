@@ -2,13 +2,13 @@ import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { createMemoryHistory, createRouter, RouterProvider } from "@tanstack/react-router";
 import { fireEvent, render, screen, waitFor } from "@testing-library/react";
 import { expect, test, vi } from "vitest";
-import { noteInvitation } from "@/api/invitation";
+import { captureInvitation } from "@/api/invitation";
 import { poolNow } from "@/lib/clock";
 import { SPAN } from "@/lib/time";
 import { routeTree } from "@/routes";
 import { CODE } from "@/testing/incentives";
 import { RECORDED, recorded, recordedResponses } from "@/testing/recorded";
-import { type Answers, serve } from "@/testing/render";
+import { type MockResponses, serve } from "@/testing/render";
 
 // jsdom has no canvas.
 vi.mock("@/ui/chart/plot", () => ({ default: () => null }));
@@ -17,12 +17,12 @@ const PATH = `/api/v1/miners/${RECORDED.address}`;
 const MINER = recorded("/api/v1/miners/{address}");
 const WORKERS = recorded("/api/v1/miners/{address}/workers");
 
-function open(answers: Answers = {}, suffix = "") {
+function open(responses: MockResponses = {}, suffix = "") {
   serve({
     ...recordedResponses(),
     [`${PATH}/series`]: 404,
     [`${PATH}/incentives`]: 404,
-    ...answers,
+    ...responses,
   });
   const queryClient = new QueryClient({ defaultOptions: { queries: { retry: false } } });
   const history = createMemoryHistory({ initialEntries: [`/miner/${RECORDED.address}${suffix}`] });
@@ -77,7 +77,7 @@ test("the cards show all unpaid funds, the next payout and a day's earnings", as
 });
 
 test("a referral code is offered only where an owner can apply it", async () => {
-  noteInvitation(`?ref=${CODE}`);
+  captureInvitation(`?ref=${CODE}`);
   open({ "/api/v1/referral-codes/": { is_valid: true, applies_at_login: true } });
   await card("Unpaid");
   expect(screen.queryByText(CODE)).toBeNull();

@@ -1,7 +1,7 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
 import { expect, test } from "vitest";
 import { RECORDED, recorded } from "@/testing/recorded";
-import { type Answers, renderPage, serve } from "@/testing/render";
+import { type MockResponses, renderPage, serve } from "@/testing/render";
 import { column } from "@/testing/table";
 import PayoutsTab from "./payouts-tab";
 
@@ -19,7 +19,7 @@ const sale = (reserved_at_ms: number, provider: string) => ({
   amount_atomic: `${reserved_at_ms}00000000`,
 });
 
-function show(payouts: Answers[string], sales: Answers[string]) {
+function show(payouts: MockResponses[string], sales: MockResponses[string]) {
   const path = `/api/v1/miners/${RECORDED.address}`;
   serve({ [`${path}/payouts`]: payouts, [`${path}/sales`]: sales });
   renderPage(<PayoutsTab address={RECORDED.address} />);

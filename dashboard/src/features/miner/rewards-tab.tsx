@@ -12,7 +12,7 @@ import { type ColumnOf, PagedRows } from "@/ui/rows";
 import { When } from "@/ui/when";
 import { CsvLinks } from "./csv-links";
 
-const words = miner.rewards;
+const messages = miner.rewards;
 
 /** A miner's reward from each block, estimated until the block is final. */
 export function RewardsTab({ address }: { address: string }) {
@@ -20,25 +20,25 @@ export function RewardsTab({ address }: { address: string }) {
   const { data: pool } = useQuery(poolQuery);
   const columns: ColumnOf<Reward>[] = [
     {
-      name: words.columns.block,
+      name: messages.columns.block,
       cell: ({ block_hash, height }) => (
         <BlockLink hash={block_hash} height={height} miner={address} />
       ),
     },
-    { name: words.columns.found, cell: ({ found_at_ms }) => <When at_ms={found_at_ms} /> },
+    { name: messages.columns.found, cell: ({ found_at_ms }) => <When at_ms={found_at_ms} /> },
     {
-      name: words.columns.scheme,
+      name: messages.columns.scheme,
       isDetail: true,
       cell: ({ scheme }) => schemes.names[scheme] ?? scheme,
     },
     {
-      name: words.columns.part,
+      name: messages.columns.part,
       isNumber: true,
       isDetail: true,
       cell: ({ part }) => formatPercent(part, { digits: 2 }),
     },
     {
-      name: words.columns.amount,
+      name: messages.columns.amount,
       isNumber: true,
       cell: ({ is_expected, amount_atomic }) => (
         <span className={is_expected ? "text-muted" : undefined}>
@@ -48,7 +48,7 @@ export function RewardsTab({ address }: { address: string }) {
       ),
     },
     {
-      name: words.columns.state,
+      name: messages.columns.state,
       isNumber: true,
       cell: ({ is_expected, height }) =>
         is_expected ? (
@@ -66,7 +66,7 @@ export function RewardsTab({ address }: { address: string }) {
         isBrief
         query={query}
         columns={columns}
-        empty={<Empty title={words.empty}>{words.emptyText}</Empty>}
+        empty={<Empty title={messages.empty}>{messages.emptyText}</Empty>}
       />
       {query.data && <CsvLinks address={address} files={[["rewards.csv", miner.csv.rewards]]} />}
     </>

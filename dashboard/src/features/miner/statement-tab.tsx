@@ -17,9 +17,9 @@ import { When } from "@/ui/when";
 import { CsvLinks } from "./csv-links";
 import { type StatementRow, statementRows } from "./statement";
 
-const words = miner.statement;
+const messages = miner.statement;
 
-const STATUSES: Partial<Record<StatementLine["kind"], [Tone, keyof typeof words.statuses]>> = {
+const STATUSES: Partial<Record<StatementLine["kind"], [Tone, keyof typeof messages.statuses]>> = {
   payout_reserved: ["busy", "sending"],
   payout_confirmed: ["good", "paid"],
   payout_reconciled: ["good", "paid"],
@@ -31,7 +31,7 @@ const STATUSES: Partial<Record<StatementLine["kind"], [Tone, keyof typeof words.
 };
 
 const FEE: ColumnOf<StatementRow> = {
-  name: words.columns.fee,
+  name: messages.columns.fee,
   isNumber: true,
   isDetail: true,
   cell: ({ line }) => line.fee_atomic && <Amount atomic={line.fee_atomic} />,
@@ -50,12 +50,12 @@ export function StatementTab({ address }: { address: string }) {
         const lines = pages.flatMap((page) => page.items);
         const [newest] = pages;
         if (!newest || lines.length === 0) {
-          return <Empty title={words.empty}>{words.emptyText}</Empty>;
+          return <Empty title={messages.empty}>{messages.emptyText}</Empty>;
         }
         const hasFees = lines.some((line) => line.fee_atomic);
         return (
           <>
-            <p className="px-5 pb-1 text-sm text-muted max-sm:px-4">{words.note}</p>
+            <p className="px-5 pb-1 text-sm text-muted max-sm:px-4">{messages.note}</p>
             <Rows
               isBrief
               items={statementRows(lines, BigInt(newest.balance_atomic))}
@@ -74,7 +74,7 @@ export function StatementTab({ address }: { address: string }) {
 }
 
 function columnsOf(address: string, hasFees: boolean): ColumnOf<StatementRow>[] {
-  const { entry, time, amount, balance } = words.columns;
+  const { entry, time, amount, balance } = messages.columns;
   return [
     { name: entry, cell: ({ line }) => <Entry line={line} address={address} /> },
     { name: time, cell: ({ line }) => <When at_ms={line.time_ms} /> },
@@ -120,13 +120,13 @@ function Entry({ line, address }: { line: StatementLine; address: string }) {
           {formatDay(line.day)}
         </Link>
       )}
-      {status && <State tone={status[0]}>{words.statuses[status[1]]}</State>}
+      {status && <State tone={status[0]}>{messages.statuses[status[1]]}</State>}
     </span>
   );
 }
 
 function nameOf({ kind, payout_id, sale_id, provider }: StatementLine): string {
-  if (provider && sale_id) return words.sale(PROVIDERS[provider], formatCount(sale_id));
-  if (payout_id) return words.payout(formatCount(payout_id));
-  return words.kinds[kind] ?? words.otherKind;
+  if (provider && sale_id) return messages.sale(PROVIDERS[provider], formatCount(sale_id));
+  if (payout_id) return messages.payout(formatCount(payout_id));
+  return messages.kinds[kind] ?? messages.otherKind;
 }

@@ -14,7 +14,7 @@ import { fundsOf } from "@/ui/pool/funds";
 import { useNow } from "@/ui/when";
 import { minimumOf, type NextPayout, nextPayout } from "./next-payout";
 
-const words = messages.unpaid;
+const strings = messages.unpaid;
 const PARTS = ["confirming", "ready", "sending"] as const;
 
 type Props = { miner: Miner; pool: Pool | undefined };
@@ -27,7 +27,7 @@ export function UnpaidCard({ miner, pool, className }: Props & { className: stri
       isPrimary
       className={className}
       label={funds.unpaid}
-      hint={words.hint}
+      hint={strings.hint}
       value={formatShortAmount(atomic.unpaid)}
       unit={
         <>
@@ -45,7 +45,7 @@ export function UnpaidCard({ miner, pool, className }: Props & { className: stri
         ))}
       </dl>
       {miner.debt_atomic !== "0" && (
-        <p className="text-sm text-warn">{words.debt(formatShortAmount(miner.debt_atomic))}</p>
+        <p className="text-sm text-warn">{strings.debt(formatShortAmount(miner.debt_atomic))}</p>
       )}
     </FigureCard>
   );
@@ -62,7 +62,7 @@ function Outlook({ miner, pool }: Props) {
   const terms = [
     miner.payout_provider && PROVIDERS[miner.payout_provider],
     minimum !== null &&
-      words.minimum((miner.payout_provider ? formatShortAmount : formatAmount)(minimum)),
+      strings.minimum((miner.payout_provider ? formatShortAmount : formatAmount)(minimum)),
   ];
   return (
     <div className="flex flex-col gap-1.5">
@@ -74,7 +74,7 @@ function Outlook({ miner, pool }: Props) {
         <Progress
           value={toCoins(miner.balance_atomic) + toCoins(miner.immature_atomic)}
           max={toCoins(minimum)}
-          label={words.progress}
+          label={strings.progress}
         />
       )}
     </div>
@@ -82,7 +82,7 @@ function Outlook({ miner, pool }: Props) {
 }
 
 function describe(next: NextPayout): string {
-  if (next.kind === "expected") return words.next.expected(formatRoughly(next.wait_ms));
-  if (next.kind === "short") return words.next.short(formatShortAmount(next.missing));
-  return words.next[next.kind];
+  if (next.kind === "expected") return strings.next.expected(formatRoughly(next.wait_ms));
+  if (next.kind === "short") return strings.next.short(formatShortAmount(next.missing));
+  return strings.next[next.kind];
 }

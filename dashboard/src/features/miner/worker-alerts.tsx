@@ -5,7 +5,7 @@ import { formatDuration, formatMoment } from "@/lib/time";
 import { Banner } from "@/ui/banner";
 import { useNow } from "@/ui/when";
 
-const words = miner.alerts;
+const messages = miner.alerts;
 /** More would push the unpaid balance off a phone's first screen. */
 const NAMED_MAX = 2;
 
@@ -42,14 +42,14 @@ export function WorkerAlerts({
             </Link>
           </li>
         ))}
-        {all > named.length && <li>{words.all(all)}</li>}
+        {all > named.length && <li>{messages.all(all)}</li>}
       </ul>
     </Banner>
   );
 }
 
 function describe({ name, ban, last_share_at_ms }: Worker, now_ms: number): string {
-  if (ban) return words.banned(name, formatMoment(ban.until_ms));
-  if (last_share_at_ms === null) return words.neverOnline(name);
-  return words.offline(name, formatDuration(now_ms - last_share_at_ms));
+  if (ban) return messages.banned(name, formatMoment(ban.until_ms));
+  if (last_share_at_ms === null) return messages.neverOnline(name);
+  return messages.offline(name, formatDuration(now_ms - last_share_at_ms));
 }

@@ -5,11 +5,11 @@ import { isMissing } from "@/api/client";
 import { minerSeriesQuery, workerQuery } from "@/api/queries";
 import { useTopic } from "@/api/stream-context";
 import type { WorkerDetail } from "@/api/types";
-import { miner, worker as words } from "@/lib/messages";
+import { worker as messages, miner } from "@/lib/messages";
 import { workerStates } from "@/lib/messages/workers";
 import { formatCount, formatPercent, formatScaled, hashrate } from "@/lib/number";
 import { formatMoment } from "@/lib/time";
-import { refusedOf } from "@/lib/worker";
+import { rejectedOf } from "@/lib/worker";
 import { Banner } from "@/ui/banner";
 import { useRange } from "@/ui/chart/range";
 import { PageTitle } from "@/ui/page-title";
@@ -19,7 +19,7 @@ import { RatePanel } from "@/ui/pool/rate-chart";
 import { WorkerState } from "@/ui/pool/worker-state";
 import { StatSheet } from "@/ui/stat";
 import { When } from "@/ui/when";
-import { RefusedPanel } from "./refused-panel";
+import { RejectedPanel } from "./rejected-panel";
 
 const route = getRouteApi("/miner/$address/$worker");
 
@@ -35,16 +35,16 @@ export default function WorkerPage() {
         params={{ address }}
         className="link inline-flex w-fit items-center gap-1.5 text-sm"
       >
-        <ArrowLeft size={15} aria-hidden /> {words.back}
+        <ArrowLeft size={15} aria-hidden /> {messages.back}
       </Link>
-      <PageTitle title={words.title(name)} aside={query.data?.label}>
+      <PageTitle title={messages.title(name)} aside={query.data?.label}>
         {query.data && (
           <WorkerState state={query.data.state} lastShare_ms={query.data.last_share_at_ms} />
         )}
       </PageTitle>
       {isGone ? (
         <div className="panel">
-          <Empty title={words.missing}>{words.missingText}</Empty>
+          <Empty title={messages.missing}>{messages.missingText}</Empty>
         </div>
       ) : (
         <Loaded
@@ -65,8 +65,8 @@ function Known({ address, worker }: { address: string; worker: WorkerDetail }) {
     <>
       <Problem worker={worker} />
       <Numbers worker={worker} />
-      <RatePanel title={words.chart} query={series} />
-      <RefusedPanel worker={worker} />
+      <RatePanel title={messages.chart} query={series} />
+      <RejectedPanel worker={worker} />
     </>
   );
 }
@@ -75,16 +75,16 @@ function Problem({ worker: { state, ban } }: { worker: WorkerDetail }) {
   if (state === "ok") return null;
   return (
     <Banner tone={state === "low" ? "warn" : "bad"}>
-      {ban ? words.banned(formatMoment(ban.until_ms), ban.reason) : workerStates.details[state]}
+      {ban ? messages.banned(formatMoment(ban.until_ms), ban.reason) : workerStates.details[state]}
     </Banner>
   );
 }
 
 function Numbers({ worker }: { worker: WorkerDetail }) {
-  const { stats } = words;
+  const { stats } = messages;
   // The ledger has only adjusted difficulties; a connection to this node also has a fixed one.
   const difficulty = worker.difficulty ?? worker.sessions[0]?.difficulty ?? null;
-  const refused = refusedOf(worker.shares, worker.rejects);
+  const rejected = rejectedOf(worker.shares, worker.rejects);
   const rate = hashrate(worker.hashrates.ten_minutes);
   return (
     <StatSheet
@@ -97,7 +97,7 @@ function Numbers({ worker }: { worker: WorkerDetail }) {
           value: difficulty === null ? miner.workers.notAdjusted : formatScaled(difficulty),
         },
         { label: stats.accepted, value: formatCount(worker.shares) },
-        { label: stats.refused, value: formatPercent(refused.part) },
+        { label: stats.refused, value: formatPercent(rejected.part) },
         { label: stats.last, value: <When at_ms={worker.last_share_at_ms} /> },
       ]}
     />

@@ -59,7 +59,7 @@ const sortBy = (column: string) =>
 /** Serves one page for each request; null is a failure. */
 async function openPages(pages: (object[] | null)[]) {
   let next = 0;
-  const asked = serve({
+  const requests = serve({
     "/api/v1/miners/": () => {
       const items = pages[next++];
       return items ? { items, next_after: next < pages.length ? `${next}` : null } : 503;
@@ -67,14 +67,18 @@ async function openPages(pages: (object[] | null)[]) {
   });
   renderPage(<WorkersTab address={ADDRESS} />);
   await screen.findByText("24 hours");
-  return asked;
+  return requests;
 }
 
 const rated = (name: string, day: number) => worker(name, { hashrates: { ten_minutes: 1, day } });
 
 test("sorting covers the pages that were not loaded", async () => {
-  const asked = await openPages([[rated("rig1", 20)], [rated("rig10", 9)], [rated("rig2", 100)]]);
-  expect(asked).toHaveLength(1);
+  const requests = await openPages([
+    [rated("rig1", 20)],
+    [rated("rig10", 9)],
+    [rated("rig2", 100)],
+  ]);
+  expect(requests).toHaveLength(1);
   sortBy("24 hours");
   await waitFor(() => expect(names()).toEqual(["rig2", "rig1", "rig10"]));
   expect(document.querySelector("[aria-sort=descending]")?.textContent).toBe("24 hours");
@@ -82,7 +86,7 @@ test("sorting covers the pages that were not loaded", async () => {
   expect(names()).toEqual(["rig10", "rig1", "rig2"]);
   sortBy("Worker");
   expect(names()).toEqual(["rig1", "rig2", "rig10"]);
-  expect(asked).toHaveLength(3);
+  expect(requests).toHaveLength(3);
 });
 
 test("sorting by status puts offline workers first", async () => {
@@ -94,10 +98,10 @@ test("sorting by status puts offline workers first", async () => {
 });
 
 test("a failed page is not requested again by itself, and the order is marked as partial", async () => {
-  const asked = await openPages([[rated("a", 1), rated("b", 2)], null]);
+  const requests = await openPages([[rated("a", 1), rated("b", 2)], null]);
   sortBy("24 hours");
   await screen.findByText("Only the first 2 workers are sorted.");
-  expect(asked).toHaveLength(2);
+  expect(requests).toHaveLength(2);
 });
 
 test("more than 20 pages are loaded only on request", async () => {

@@ -8,16 +8,16 @@ import { Empty, Loaded, RowsSkeleton } from "@/ui/panel";
 import { useWorkerList } from "@/ui/pool/worker-list";
 import { WorkerTable } from "@/ui/pool/worker-table";
 
-const words = miner.workers;
+const messages = miner.workers;
 const DETAILS = [
   {
-    name: words.columns.difficulty,
+    name: messages.columns.difficulty,
     cell: ({ difficulty, state }: Worker) => {
       if (state === "offline") return "–";
-      return difficulty === null ? words.notAdjusted : formatScaled(difficulty);
+      return difficulty === null ? messages.notAdjusted : formatScaled(difficulty);
     },
   },
-  { name: words.columns.shares, cell: ({ shares }: Worker) => formatCount(shares) },
+  { name: messages.columns.shares, cell: ({ shares }: Worker) => formatCount(shares) },
 ];
 
 export function WorkersTab({ address }: { address: string }) {
@@ -27,7 +27,7 @@ export function WorkersTab({ address }: { address: string }) {
     <Loaded query={query} skeleton={<RowsSkeleton rows={3} cells={1} />}>
       {() =>
         list.workers.length === 0 ? (
-          <Empty title={words.empty} />
+          <Empty title={messages.empty} />
         ) : (
           <WorkerTable
             list={list}

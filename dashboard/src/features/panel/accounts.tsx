@@ -2,7 +2,7 @@
 
 import { Link, useNavigate } from "@tanstack/react-router";
 import { type Read, type Schemas, useList, useRead } from "@/api/panel";
-import { columns, roles, accounts as words } from "@/lib/messages/panel";
+import { columns, accounts as messages, roles } from "@/lib/messages/panel";
 import { destinations } from "@/lib/messages/panel-gateways";
 import { State } from "@/ui/badge";
 import { SelectField } from "@/ui/field";
@@ -13,28 +13,28 @@ import { When } from "@/ui/when";
 import { ChangeButton, useOperator } from "./change";
 import { Destination } from "./destination";
 import { Invitations } from "./invitations";
-import { Back, Fact, MinerLink, Options, Search, usePlace } from "./parts";
+import { Back, DetailItem, MinerLink, Options, Search, useUrlState } from "./parts";
 import { List, Table } from "./table";
 
 type Detail = Read<"/users/by-name/{name}">;
 
 export function Accounts() {
-  const { q, id, tab } = usePlace();
+  const { q, id, tab } = useUrlState();
   const navigate = useNavigate();
-  const filter = words.filters.find(([name]) => name === tab)?.[0] ?? "all";
+  const filter = messages.filters.find(([name]) => name === tab)?.[0] ?? "all";
   if (id !== undefined) return <Account name={id} />;
   return (
     <>
-      <PageTitle title={words.title}>
-        <Search label={words.search} />
+      <PageTitle title={messages.title}>
+        <Search label={messages.search} />
       </PageTitle>
       {q === "" && <Invitations />}
       {q === "" && (
         <div className="self-start">
           <Segmented
-            label={words.show}
+            label={messages.show}
             value={filter}
-            options={words.filters}
+            options={messages.filters}
             onChange={(tab) => void navigate({ to: ".", search: { tab }, resetScroll: false })}
           />
         </div>
@@ -50,7 +50,7 @@ export function AccountList({ query }: { query: Record<string, string> }) {
   return (
     <List
       list={useList("/users", query, (page) => page.items)}
-      empty={words.none}
+      empty={messages.none}
       keyOf={(row) => row.name}
       columns={[
         {
@@ -68,9 +68,16 @@ export function AccountList({ query }: { query: Record<string, string> }) {
           ),
         },
         { name: columns.state, cell: (row) => <AccountState user={row} /> },
-        { name: words.role, cell: (row) => row.role && roles[row.role] },
-        { name: words.factor, cell: (row) => (row.has_second_factor ? words.yes : words.no) },
-        { name: words.created, isNumber: true, cell: (row) => <When at_ms={row.created_at_ms} /> },
+        { name: messages.role, cell: (row) => row.role && roles[row.role] },
+        {
+          name: messages.factor,
+          cell: (row) => (row.has_second_factor ? messages.yes : messages.no),
+        },
+        {
+          name: messages.created,
+          isNumber: true,
+          cell: (row) => <When at_ms={row.created_at_ms} />,
+        },
       ]}
     />
   );
@@ -79,8 +86,8 @@ export function AccountList({ query }: { query: Record<string, string> }) {
 function Account({ name }: { name: string }) {
   return (
     <>
-      <PageTitle title={words.one} aside={name}>
-        <Back>{words.back}</Back>
+      <PageTitle title={messages.one} aside={name}>
+        <Back>{messages.back}</Back>
       </PageTitle>
       <Loaded
         query={useRead("/users/by-name/{name}", { of: name })}
@@ -88,32 +95,36 @@ function Account({ name }: { name: string }) {
       >
         {(user) => (
           <>
-            <Panel title={words.access} actions={<AccountState user={user} />}>
+            <Panel title={messages.access} actions={<AccountState user={user} />}>
               <dl>
-                <Fact name={words.role}>{user.role ? roles[user.role] : words.noRole}</Fact>
-                <Fact name={words.totp}>{user.has_totp ? words.yes : words.no}</Fact>
-                <Fact name={words.passkeys}>{user.passkeys}</Fact>
-                <Fact name={words.sessions}>{user.sessions}</Fact>
+                <DetailItem name={messages.role}>
+                  {user.role ? roles[user.role] : messages.noRole}
+                </DetailItem>
+                <DetailItem name={messages.totp}>
+                  {user.has_totp ? messages.yes : messages.no}
+                </DetailItem>
+                <DetailItem name={messages.passkeys}>{user.passkeys}</DetailItem>
+                <DetailItem name={messages.sessions}>{user.sessions}</DetailItem>
                 {user.locked_until_ms && (
-                  <Fact name={words.locked}>
+                  <DetailItem name={messages.locked}>
                     <When at_ms={user.locked_until_ms} />
-                  </Fact>
+                  </DetailItem>
                 )}
-                <Fact name={words.lastActive}>
+                <DetailItem name={messages.lastActive}>
                   <When at_ms={user.active_at_ms} />
-                </Fact>
-                <Fact name={words.created}>
+                </DetailItem>
+                <DetailItem name={messages.created}>
                   <When at_ms={user.created_at_ms} />
-                </Fact>
+                </DetailItem>
               </dl>
               <div className="mt-3 flex flex-wrap gap-2 empty:hidden">
                 <Actions user={user} />
               </div>
             </Panel>
-            <Panel title={words.addresses} flush>
+            <Panel title={messages.addresses} flush>
               <Table
                 rows={user.addresses}
-                empty={words.noAddresses}
+                empty={messages.noAddresses}
                 keyOf={(row) => row.address}
                 columns={[
                   {
@@ -122,7 +133,7 @@ function Account({ name }: { name: string }) {
                   },
                   {
                     name: columns.state,
-                    cell: (row) => (row.is_owned ? words.owned : words.followed),
+                    cell: (row) => (row.is_owned ? messages.owned : messages.followed),
                   },
                   {
                     name: destinations.title,
@@ -143,16 +154,16 @@ function Actions({ user }: { user: Detail }) {
   const operator = useOperator();
   const navigate = useNavigate();
   const { name } = user;
-  if (name === operator.name) return <p className="text-sm text-muted">{words.own}</p>;
+  if (name === operator.name) return <p className="text-sm text-muted">{messages.own}</p>;
   if (user.role && operator.role !== "owner")
-    return <p className="text-sm text-muted">{words.ownersOnly}</p>;
+    return <p className="text-sm text-muted">{messages.ownersOnly}</p>;
   const same = { about: name, body: () => ({ name }) };
   return (
     <>
       {(user.is_pending || user.is_suspended) && (
         <ChangeButton
           path="/users/suspend"
-          {...(user.is_pending ? words.approve : words.resume)}
+          {...(user.is_pending ? messages.approve : messages.resume)}
           about={name}
           kind="primary"
           body={() => ({ name, is_suspended: false })}
@@ -160,23 +171,28 @@ function Actions({ user }: { user: Detail }) {
       )}
       <ChangeButton
         path="/users/role"
-        {...words.setRole}
+        {...messages.setRole}
         about={name}
         body={(field) => ({ name, role: field("role") })}
       >
-        <SelectField name="role" label={words.role} defaultValue={user.role ?? "none"}>
-          <Options names={{ none: words.noRole, ...roles }} />
+        <SelectField name="role" label={messages.role} defaultValue={user.role ?? "none"}>
+          <Options names={{ none: messages.noRole, ...roles }} />
         </SelectField>
       </ChangeButton>
-      {user.locked_until_ms && <ChangeButton path="/users/unlock" {...words.unlock} {...same} />}
+      {user.locked_until_ms && <ChangeButton path="/users/unlock" {...messages.unlock} {...same} />}
       {user.has_second_factor && (
-        <ChangeButton path="/users/reset-factors" {...words.resetFactors} kind="danger" {...same} />
+        <ChangeButton
+          path="/users/reset-factors"
+          {...messages.resetFactors}
+          kind="danger"
+          {...same}
+        />
       )}
-      <ChangeButton path="/users/log-out" {...words.logOut} {...same} />
+      <ChangeButton path="/users/log-out" {...messages.logOut} {...same} />
       {!user.is_suspended && (
         <ChangeButton
           path="/users/suspend"
-          {...words.suspend}
+          {...messages.suspend}
           about={name}
           kind="danger"
           body={() => ({ name, is_suspended: true })}
@@ -184,7 +200,7 @@ function Actions({ user }: { user: Detail }) {
       )}
       <ChangeButton
         path="/users/delete"
-        {...words.remove}
+        {...messages.remove}
         kind="danger"
         {...same}
         onDone={() => navigate({ to: ".", search: {} })}
@@ -194,10 +210,10 @@ function Actions({ user }: { user: Detail }) {
 }
 
 function AccountState({ user }: { user: Schemas["UserRow"] }) {
-  if (user.is_suspended) return <State tone="off">{words.suspended}</State>;
+  if (user.is_suspended) return <State tone="off">{messages.suspended}</State>;
   return user.is_pending ? (
-    <State tone="warn">{words.pending}</State>
+    <State tone="warn">{messages.pending}</State>
   ) : (
-    <State tone="good">{words.active}</State>
+    <State tone="good">{messages.active}</State>
   );
 }

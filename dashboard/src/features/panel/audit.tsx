@@ -4,38 +4,38 @@ import { type Read, useList } from "@/api/panel";
 import { checkAddress } from "@/lib/address";
 import { formatAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
-import { columns, audit as words } from "@/lib/messages/panel";
+import { columns, audit as messages } from "@/lib/messages/panel";
 import { formatAbsolute, formatDuration, formatMoment, SPAN } from "@/lib/time";
 import { Tag } from "@/ui/badge";
 import { PageTitle } from "@/ui/page-title";
 import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { ShowButton } from "./change";
 import { accountName, ReverseButton } from "./funds";
-import { MinerLink, Search, usePlace } from "./parts";
+import { MinerLink, Search, useUrlState } from "./parts";
 import type { PoolSettings } from "./setting-fields";
 import { Difference, Values } from "./setting-review";
 import { List } from "./table";
 
 export function Audit() {
-  const list = useList("/changes", { search: usePlace().q }, (page) => page.items);
+  const list = useList("/changes", { search: useUrlState().q }, (page) => page.items);
   return (
     <>
-      <PageTitle title={words.title}>
-        <Search label={words.search} />
+      <PageTitle title={messages.title}>
+        <Search label={messages.search} />
       </PageTitle>
       <Panel flush>
         <List
           list={list}
-          empty={words.none}
+          empty={messages.none}
           keyOf={(row) => `${row.index} ${row.change}`}
           columns={[
             {
-              name: words.what,
+              name: messages.what,
               cell: (row) => (
-                <b className="font-medium md:whitespace-nowrap">{words.kinds[row.change]}</b>
+                <b className="font-medium md:whitespace-nowrap">{messages.kinds[row.change]}</b>
               ),
             },
-            { name: words.about, cell: (row) => <About {...row} /> },
+            { name: messages.about, cell: (row) => <About {...row} /> },
             {
               name: columns.amount,
               isNumber: true,
@@ -44,7 +44,7 @@ export function Audit() {
                   <span>
                     {`${formatAmount(amount_atomic)} ${coin.symbol}`}
                     {change.startsWith("payout_") && (
-                      <span className="block text-sm text-muted">{words.debited}</span>
+                      <span className="block text-sm text-muted">{messages.debited}</span>
                     )}
                   </span>
                 ),
@@ -73,7 +73,7 @@ export function Audit() {
 function About({ about, change, settings, index, ...row }: Read<"/changes">["items"][number]) {
   if (settings)
     return (
-      <ShowButton label={words.details} title={words.kinds.settings_changed}>
+      <ShowButton label={messages.details} title={messages.kinds.settings_changed}>
         <SettingsChange index={index} after={settings} />
       </ShowButton>
     );
@@ -83,7 +83,7 @@ function About({ about, change, settings, index, ...row }: Read<"/changes">["ite
     );
   const moved = () =>
     about?.replace(/(\d+) from (\w+) to (\w+)/, (_, atomic, from, to) =>
-      words.move(`${formatAmount(atomic)} ${coin.symbol}`, accountName(from), accountName(to)),
+      messages.move(`${formatAmount(atomic)} ${coin.symbol}`, accountName(from), accountName(to)),
     );
   if (change === "move_reversed") return moved();
   if (change === "funds_moved")
@@ -91,7 +91,7 @@ function About({ about, change, settings, index, ...row }: Read<"/changes">["ite
       <div className="flex flex-wrap items-center gap-2">
         {moved()}
         {row.reversed_at_index ? (
-          <Tag>{words.reversed}</Tag>
+          <Tag>{messages.reversed}</Tag>
         ) : (
           <ReverseButton index={index} about={moved() ?? ""} />
         )}

@@ -3,7 +3,7 @@
 import type { ReactNode } from "react";
 import type { Done, Sent } from "@/api/panel";
 import { columns } from "@/lib/messages/panel";
-import { bans as words } from "@/lib/messages/panel-miners";
+import { bans as messages } from "@/lib/messages/panel-miners";
 import { SPAN } from "@/lib/time";
 import { SelectField, TextField } from "@/ui/field";
 import { ChangeButton } from "./change";
@@ -26,14 +26,20 @@ function BanButton({
     <ChangeButton
       path="/bans"
       {...props}
-      text={words.effect}
+      text={messages.effect}
       kind="danger"
       isPublic
       body={(field) => ({ ...target(field), duration_ms: durationOf(field("hours"), SPAN.HOUR) })}
       result={warningOf}
     >
       {children}
-      <TextField name="hours" label={words.hours} required inputMode="decimal" defaultValue="24" />
+      <TextField
+        name="hours"
+        label={messages.hours}
+        required
+        inputMode="decimal"
+        defaultValue="24"
+      />
     </ChangeButton>
   );
 }
@@ -43,18 +49,18 @@ function warningOf({ target, warning }: Done<"/bans">) {
   return (
     <div role="alert" className="grid gap-3">
       <Code>{target}</Code>
-      <p className="text-warn">{words.warning(warning)}</p>
+      <p className="text-warn">{messages.warning(warning)}</p>
     </div>
   );
 }
 
 export function BanNetworkButton() {
   return (
-    <BanButton label={words.banNetwork} target={(field) => ({ network: field("network") })}>
+    <BanButton label={messages.banNetwork} target={(field) => ({ network: field("network") })}>
       <TextField
         name="network"
-        label={words.network}
-        hint={words.networkHint}
+        label={messages.network}
+        hint={messages.networkHint}
         required
         autoCapitalize="none"
         spellCheck={false}
@@ -67,13 +73,13 @@ export function BanMinerButtons({ address }: { address: string }) {
   return (
     <>
       <BanButton
-        label={words.banWorker}
+        label={messages.banWorker}
         about={address}
         target={(field) => ({ address, worker: field("worker") })}
       >
         <TextField name="worker" label={columns.worker} required autoCapitalize="none" />
       </BanButton>
-      <BanButton label={words.banAddress} about={address} target={() => ({ address })} />
+      <BanButton label={messages.banAddress} about={address} target={() => ({ address })} />
     </>
   );
 }
@@ -93,13 +99,13 @@ export function BanRowButton({
     return scope === "address" ? { address } : { network: scope };
   };
   return (
-    <BanButton label={words.ban} about={address} target={(field) => target(field("scope"))}>
-      <SelectField name="scope" label={words.scope} defaultValue="worker">
-        <option value="worker">{words.thisWorker(worker)}</option>
-        <option value="address">{words.wholeAddress}</option>
+    <BanButton label={messages.ban} about={address} target={(field) => target(field("scope"))}>
+      <SelectField name="scope" label={messages.scope} defaultValue="worker">
+        <option value="worker">{messages.thisWorker(worker)}</option>
+        <option value="address">{messages.wholeAddress}</option>
         {[...new Set(ips)].map((ip) => (
           <option key={ip} value={ip}>
-            {words.fromIp(ip)}
+            {messages.fromIp(ip)}
           </option>
         ))}
       </SelectField>

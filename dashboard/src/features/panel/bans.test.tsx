@@ -2,7 +2,7 @@ import { fireEvent, screen } from "@testing-library/react";
 import type { ReactNode } from "react";
 import { expect, test } from "vitest";
 import { submit as confirm, renderPanel, set } from "@/testing/panel";
-import type { Answers } from "@/testing/render";
+import type { MockResponses } from "@/testing/render";
 import { Bans } from "./bans";
 import { Workers } from "./workers";
 
@@ -10,7 +10,7 @@ const MINER = "xet:alice";
 const NO_BANS = { bans: [], broad: [], of_this_node: [] };
 
 /** Renders for support staff, and returns a function that submits the dialog and gives the request. */
-function renderAsSupport(element: ReactNode, responses: Answers) {
+function renderAsSupport(element: ReactNode, responses: MockResponses) {
   const may_post = ["/admin/v1/bans", "/admin/v1/bans/lift"];
   const { requests } = renderPanel(element, responses, { operator: { role: "support", may_post } });
   return async (confirmation: string) => {

@@ -2,7 +2,7 @@
 
 import { useList } from "@/api/panel";
 import { columns } from "@/lib/messages/panel";
-import { bans as words } from "@/lib/messages/panel-miners";
+import { bans as messages } from "@/lib/messages/panel-miners";
 import { Tag } from "@/ui/badge";
 import { Panel } from "@/ui/panel";
 import { When } from "@/ui/when";
@@ -25,10 +25,10 @@ const nameOf = ({ ip, network, miner, worker }: Ban) =>
 
 const COLUMNS: Column<Ban>[] = [
   {
-    name: words.who,
+    name: messages.who,
     cell: (ban) => (ban.miner ? <MinerLink address={ban.miner} /> : <Code>{nameOf(ban)}</Code>),
   },
-  { name: columns.worker, cell: (ban) => ban.worker ?? <Tag>{words.allWorkers}</Tag> },
+  { name: columns.worker, cell: (ban) => ban.worker ?? <Tag>{messages.allWorkers}</Tag> },
   { name: columns.reason, cell: (ban) => ban.reason },
   { name: columns.until, cell: (ban) => <When at_ms={ban.until_ms} /> },
   {
@@ -37,7 +37,7 @@ const COLUMNS: Column<Ban>[] = [
     cell: (ban) => (
       <ChangeButton
         path="/bans/lift"
-        label={words.lift}
+        label={messages.lift}
         about={nameOf(ban)}
         body={() => ({
           miner: ban.miner,
@@ -60,16 +60,16 @@ export function Bans({ address }: { address?: string }) {
   const actions = address ? <BanMinerButtons address={address} /> : <BanNetworkButton />;
   return (
     <>
-      <Panel title={words.title} actions={actions} flush>
+      <Panel title={messages.title} actions={actions} flush>
         <List
           list={{ ...list, data: list.data && [...broad, ...list.data] }}
-          empty={words.none}
+          empty={messages.none}
           keyOf={nameOf}
           columns={COLUMNS}
         />
       </Panel>
       {here.length > 0 && (
-        <Panel title={words.local} flush>
+        <Panel title={messages.local} flush>
           <Table rows={here} keyOf={nameOf} columns={COLUMNS} />
         </Panel>
       )}

@@ -3,7 +3,7 @@
 import { Plus, X } from "lucide-react";
 import { useState } from "react";
 import type { Schemas } from "@/api/panel";
-import { branding as words } from "@/lib/messages/panel-branding";
+import { branding as messages } from "@/lib/messages/panel-branding";
 import { Button, IconButton } from "@/ui/button";
 import { TextField } from "@/ui/field";
 
@@ -30,8 +30,8 @@ export function ColourField({
   return (
     <div className="grid grid-cols-[1fr_auto] items-start gap-2">
       <TextField
-        label={words.colour}
-        hint={words.colourHint}
+        label={messages.colour}
+        hint={messages.colourHint}
         value={value}
         autoCapitalize="none"
         spellCheck={false}
@@ -39,7 +39,7 @@ export function ColourField({
       />
       <input
         type="color"
-        aria-label={words.pickColour}
+        aria-label={messages.pickColour}
         value={colourOf(value) ?? DEFAULT_ACCENT}
         onChange={({ target }) => onChange(target.value)}
         className="mt-6 size-10 cursor-pointer rounded-lg border border-line-strong p-1"
@@ -53,12 +53,12 @@ export function LogoField({ url, onChange }: { url: string; onChange: (url: stri
   const [error, setError] = useState("");
   const choose = (file: File | undefined) => {
     if (!file) return;
-    if (!LOGO_TYPES.includes(file.type)) return setError(words.logoWrongType);
-    if (file.size > LOGO_BYTES_MAX) return setError(words.logoTooLarge);
+    if (!LOGO_TYPES.includes(file.type)) return setError(messages.logoWrongType);
+    if (file.size > LOGO_BYTES_MAX) return setError(messages.logoTooLarge);
     setError("");
     const reader = new FileReader();
     reader.onload = () => onChange(String(reader.result));
-    reader.onerror = () => setError(words.logoUnreadable);
+    reader.onerror = () => setError(messages.logoUnreadable);
     reader.readAsDataURL(file);
   };
   return (
@@ -68,16 +68,16 @@ export function LogoField({ url, onChange }: { url: string; onChange: (url: stri
         key={String(url === "")}
         type="file"
         accept={LOGO_TYPES.join(",")}
-        label={words.logo}
-        hint={words.logoHint}
+        label={messages.logo}
+        hint={messages.logoHint}
         error={error}
         onChange={({ target }) => choose(target.files?.[0])}
         className="cursor-pointer py-2 file:mr-3 file:font-medium file:text-accent"
       />
       {url && (
         <div className="flex items-center gap-3">
-          <img src={url} alt={words.logoPreview} className="size-10 object-contain" />
-          <Button onClick={() => onChange("")}>{words.removeLogo}</Button>
+          <img src={url} alt={messages.logoPreview} className="size-10 object-contain" />
+          <Button onClick={() => onChange("")}>{messages.removeLogo}</Button>
         </div>
       )}
     </div>
@@ -100,13 +100,13 @@ export function LinksField({
         <div key={place} className="grid w-full grid-cols-[1fr_auto] items-end gap-2">
           <div className="grid gap-2 sm:grid-cols-[1fr_2fr]">
             <TextField
-              label={words.linkLabel(place + 1)}
+              label={messages.linkLabel(place + 1)}
               value={label}
               maxLength={32}
               onChange={({ target }) => edit(place, { label: target.value })}
             />
             <TextField
-              label={words.linkUrl(place + 1)}
+              label={messages.linkUrl(place + 1)}
               value={url}
               inputMode="url"
               autoCapitalize="none"
@@ -114,7 +114,7 @@ export function LinksField({
             />
           </div>
           <IconButton
-            label={words.removeLink(place + 1)}
+            label={messages.removeLink(place + 1)}
             onClick={() => onChange(links.filter((_, at) => at !== place))}
           >
             <X size={17} aria-hidden />
@@ -123,7 +123,7 @@ export function LinksField({
       ))}
       {links.length < LINKS_MAX && (
         <Button onClick={() => onChange([...links, { label: "", url: "" }])}>
-          <Plus size={16} aria-hidden /> {words.addLink}
+          <Plus size={16} aria-hidden /> {messages.addLink}
         </Button>
       )}
     </div>

@@ -2,7 +2,7 @@
 
 import type { CSSProperties } from "react";
 import type { Schemas } from "@/api/panel";
-import { branding as words } from "@/lib/messages/panel-branding";
+import { branding as messages } from "@/lib/messages/panel-branding";
 import { Announcement } from "@/ui/announcement";
 import { buttonClass } from "@/ui/button";
 import { Logo } from "@/ui/logo";
@@ -12,9 +12,9 @@ import { colourOf } from "./branding-fields";
 type Values = Omit<Schemas["BrandingSettings"], "terms">;
 
 export function Preview({ name, logo_url, accent_colour, headline, announcement, links }: Values) {
-  const pool = name.trim() || words.preview.name;
+  const pool = name.trim() || messages.preview.name;
   return (
-    <Panel title={words.preview.title} note={words.preview.note}>
+    <Panel title={messages.preview.title} note={messages.preview.note}>
       <div
         style={paletteOf(colourOf(accent_colour))}
         className="overflow-hidden rounded-lg border border-line bg-ground [overflow-wrap:anywhere]"
@@ -25,9 +25,9 @@ export function Preview({ name, logo_url, accent_colour, headline, announcement,
         {announcement.trim() && <Announcement text={announcement} />}
         <div className="px-4 py-6">
           <p className="mb-3 text-[1.35rem] leading-tight font-semibold tracking-tight">
-            {headline.trim() || words.preview.headline(pool)}
+            {headline.trim() || messages.preview.headline(pool)}
           </p>
-          <span className={buttonClass("primary")}>{words.preview.start}</span>
+          <span className={buttonClass("primary")}>{messages.preview.start}</span>
         </div>
         <p className="border-t border-line px-4 py-2 text-sm text-muted empty:hidden">
           {links.flatMap(({ label }) => label.trim() || []).join(" · ")}

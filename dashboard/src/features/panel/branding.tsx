@@ -3,7 +3,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import { panelCoinsQuery, type Read, type Schemas, useRead } from "@/api/panel";
-import { branding as words } from "@/lib/messages/panel-branding";
+import { branding as messages } from "@/lib/messages/panel-branding";
 import { Button } from "@/ui/button";
 import { TextArea, TextField } from "@/ui/field";
 import { PageTitle } from "@/ui/page-title";
@@ -20,7 +20,7 @@ export function Branding() {
   const query = useRead("/branding", { isOnce: true });
   return (
     <>
-      <PageTitle title={words.title} intro={words.intro} />
+      <PageTitle title={messages.title} intro={messages.intro} />
       <Loaded query={query} skeleton={<RowsSkeleton rows={8} cells={1} />}>
         {(stored) => <Editor stored={stored} />}
       </Loaded>
@@ -46,10 +46,10 @@ function Editor({ stored }: { stored: Read<"/branding"> }) {
         <Preview {...values} />
       </div>
       <fieldset disabled={!mayChange} className="flex min-w-0 flex-col gap-4">
-        {!mayChange && <p className="text-sm text-muted">{words.ownersOnly}</p>}
-        <Panel title={words.identity}>
+        {!mayChange && <p className="text-sm text-muted">{messages.ownersOnly}</p>}
+        <Panel title={messages.identity}>
           <div className="grid gap-4">
-            <TextField label={words.name} hint={words.nameHint} {...text("name", 48)} />
+            <TextField label={messages.name} hint={messages.nameHint} {...text("name", 48)} />
             <ColourField
               value={values.accent_colour}
               onChange={(accent_colour) => edit({ accent_colour })}
@@ -57,29 +57,29 @@ function Editor({ stored }: { stored: Read<"/branding"> }) {
             <LogoField url={values.logo_url} onChange={(logo_url) => edit({ logo_url })} />
           </div>
         </Panel>
-        <Panel title={words.texts}>
+        <Panel title={messages.texts}>
           <div className="grid gap-4">
             <TextField
-              label={words.headline}
-              hint={words.headlineHint(hasCoins)}
+              label={messages.headline}
+              hint={messages.headlineHint(hasCoins)}
               {...text("headline", 120)}
             />
             <TextField
-              label={words.announcement}
-              hint={words.announcementHint}
+              label={messages.announcement}
+              hint={messages.announcementHint}
               {...text("announcement", 300)}
             />
             {/* No maxLength: it would silently cut off pasted terms. */}
             <TextArea
-              label={words.terms}
-              hint={words.termsHint}
+              label={messages.terms}
+              hint={messages.termsHint}
               rows={8}
               value={values.terms}
               onChange={({ target }) => edit({ terms: target.value })}
             />
           </div>
         </Panel>
-        <Panel title={words.links}>
+        <Panel title={messages.links}>
           <LinksField links={values.links} onChange={(links) => edit({ links })} />
         </Panel>
         {Object.keys(edits).length > 0 && (
@@ -87,14 +87,14 @@ function Editor({ stored }: { stored: Read<"/branding"> }) {
             <ChangeButton
               path="/branding"
               kind="primary"
-              label={words.publish}
-              title={words.publishTitle}
-              text={words.publishText}
+              label={messages.publish}
+              title={messages.publishTitle}
+              text={messages.publishText}
               body={() => requestOf(edits)}
               onDone={() => setEdits({})}
             />
             <Button kind="quiet" onClick={() => setEdits({})}>
-              {words.discard}
+              {messages.discard}
             </Button>
           </div>
         )}

@@ -15,7 +15,7 @@ import {
   type Schemas,
   type Sent,
 } from "@/api/panel";
-import { audit, frame as words } from "@/lib/messages/panel";
+import { audit, frame as messages } from "@/lib/messages/panel";
 import { trimmed } from "@/lib/typed";
 import { State } from "@/ui/badge";
 import { Button } from "@/ui/button";
@@ -24,7 +24,7 @@ import { TextField } from "@/ui/field";
 import { Form } from "@/ui/form";
 import { Code } from "./parts";
 
-const TOLD_MS = 5_000;
+const CONFIRMATION_MS = 5_000;
 
 type Props<P extends ChangePath> = {
   path: P;
@@ -47,37 +47,37 @@ type Props<P extends ChangePath> = {
   disabled?: boolean;
   onDone?: () => unknown;
   /** What the dialog shows afterwards; it closes if there is nothing. */
-  result?: (answer: Done<P>) => ReactNode;
+  result?: (response: Done<P>) => ReactNode;
   children?: ReactNode;
 };
 
 type Shown = { title: string; content: ReactNode; wide?: boolean };
-type Desk = {
+type ChangeControls = {
   operator: Read<"/operator">;
   show: (shown: Shown | null) => void;
-  tell: (text: string) => void;
+  notify: (text: string) => void;
 };
 
-const DeskContext = createContext<Desk | null>(null);
+const ChangeControlsContext = createContext<ChangeControls | null>(null);
 
 export function Changes({
   operator,
   children,
 }: {
-  operator: Desk["operator"];
+  operator: ChangeControls["operator"];
   children: ReactNode;
 }) {
   const [shown, show] = useState<Shown | null>(null);
-  const [told, tell] = useState("");
+  const [confirmation, notify] = useState("");
   const { history } = useRouter();
   useEffect(() => history.subscribe(() => show(null)), [history]);
   useEffect(() => {
-    if (told === "") return;
-    const timer = setTimeout(() => tell(""), TOLD_MS);
+    if (confirmation === "") return;
+    const timer = setTimeout(() => notify(""), CONFIRMATION_MS);
     return () => clearTimeout(timer);
-  }, [told]);
+  }, [confirmation]);
   return (
-    <DeskContext value={{ operator, show, tell }}>
+    <ChangeControlsContext value={{ operator, show, notify }}>
       {children}
       <Dialog
         open={shown !== null}
@@ -88,18 +88,18 @@ export function Changes({
         {shown?.content}
       </Dialog>
       <div role="status" className="pointer-events-none fixed inset-x-0 bottom-5 z-40 text-center">
-        {told && (
+        {confirmation && (
           <State tone="good" className="panel px-4 py-2.5 shadow-lg">
-            {told}
+            {confirmation}
           </State>
         )}
       </div>
-    </DeskContext>
+    </ChangeControlsContext>
   );
 }
 
 export function ChangeButton<P extends ChangePath>(props: Props<P>) {
-  const { show } = useDesk();
+  const { show } = useChangeControls();
   const { path, label, title = label, kind, wide = false } = props;
   if (!useMay(path)) return null;
   return (
@@ -123,7 +123,7 @@ export function ShowButton({
   title: string;
   children: ReactNode;
 }) {
-  const { show } = useDesk();
+  const { show } = useChangeControls();
   return (
     <button
       type="button"
@@ -135,17 +135,17 @@ export function ShowButton({
   );
 }
 
-export const useOperator = () => useDesk().operator;
+export const useOperator = () => useChangeControls().operator;
 export const useMay = (path: ChangePath) => useOperator().may_post.includes(ADMIN + path);
 
-function useDesk(): Desk {
-  const desk = useContext(DeskContext);
-  if (desk === null) throw new Error("a part of the panel is drawn outside of it");
-  return desk;
+function useChangeControls(): ChangeControls {
+  const controls = useContext(ChangeControlsContext);
+  if (controls === null) throw new Error("a part of the panel is drawn outside of it");
+  return controls;
 }
 
 function ChangeForm<P extends ChangePath>(props: Props<P>) {
-  const { show, tell } = useDesk();
+  const { show, notify } = useChangeControls();
   const box = useRef<HTMLDivElement>(null);
   const send = async () => {
     const form = new FormData(box.current?.querySelector("form") ?? undefined);
@@ -154,11 +154,11 @@ function ChangeForm<P extends ChangePath>(props: Props<P>) {
   };
   const action = useAction<void, Done<P>>(send, {
     refresh: PANEL_KEY,
-    onDone: (answer) => {
-      const title = audit.kinds[(answer as Pick<Schemas["Changed"], "change">).change];
-      tell(title);
+    onDone: (response) => {
+      const title = audit.kinds[(response as Pick<Schemas["Changed"], "change">).change];
+      notify(title);
       props.onDone?.();
-      const content = props.result?.(answer);
+      const content = props.result?.(response);
       if (content) show({ title, content });
       // Another dialog may be open by now.
       else if (box.current) show(null);
@@ -173,7 +173,7 @@ function ChangeForm<P extends ChangePath>(props: Props<P>) {
         onSubmit={() => action.run()}
         beside={
           <Button kind="quiet" onClick={() => show(null)}>
-            {props.dismiss ?? words.cancel}
+            {props.dismiss ?? messages.cancel}
           </Button>
         }
       >
@@ -182,8 +182,8 @@ function ChangeForm<P extends ChangePath>(props: Props<P>) {
         {props.children}
         <TextField
           name="reason"
-          label={words.reason}
-          hint={props.isPublic ? words.reasonPublic : words.reasonKept(!props.defaultReason)}
+          label={messages.reason}
+          hint={props.isPublic ? messages.reasonPublic : messages.reasonKept(!props.defaultReason)}
           required={!props.defaultReason}
           placeholder={props.defaultReason}
           maxLength={500}

@@ -1,7 +1,7 @@
 // Where an address is paid: its wallet, or an account at a payment provider.
 
 import type { Schemas } from "@/api/panel";
-import { destinations as words } from "@/lib/messages/panel-gateways";
+import { destinations as messages } from "@/lib/messages/panel-gateways";
 import { PROVIDERS } from "@/lib/sale";
 import { State } from "@/ui/badge";
 import { When } from "@/ui/when";
@@ -10,21 +10,21 @@ import { Code } from "./parts";
 type Props = { destination: Schemas["PaymentDestination"] | null | undefined };
 
 export function Destination({ destination }: Props) {
-  if (!destination) return words.wallet;
+  if (!destination) return messages.wallet;
   const { provider, account, awaits_signature, effective_at_ms } = destination;
   return (
     <div>
       <p>
-        {PROVIDERS[provider]} {account ? <Code>{account}</Code> : words.unreadable}
+        {PROVIDERS[provider]} {account ? <Code>{account}</Code> : messages.unreadable}
       </p>
       {awaits_signature ? (
-        <State tone="warn">{words.unsigned}</State>
+        <State tone="warn">{messages.unsigned}</State>
       ) : effective_at_ms ? (
         <State tone="busy">
-          {words.pending} <When at_ms={effective_at_ms} />
+          {messages.pending} <When at_ms={effective_at_ms} />
         </State>
       ) : (
-        <State tone="good">{words.active}</State>
+        <State tone="good">{messages.active}</State>
       )}
     </div>
   );

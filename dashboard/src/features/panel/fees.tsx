@@ -3,7 +3,7 @@
 import { type Schemas, useRead } from "@/api/panel";
 import { plainAmount } from "@/lib/amount";
 import { columns, money } from "@/lib/messages/panel";
-import { income, fees as words } from "@/lib/messages/panel-finance";
+import { income, fees as messages } from "@/lib/messages/panel-finance";
 import { formatBasisPoints } from "@/lib/number";
 import { TextField } from "@/ui/field";
 import { Breakdown, FigureCard } from "@/ui/figure-card";
@@ -11,7 +11,7 @@ import { Loaded } from "@/ui/panel";
 import { Amount } from "@/ui/pool/amount";
 import { ChangeButton } from "./change";
 import { total, useDays } from "./income-days";
-import { Fact, figureOf, MinerLink } from "./parts";
+import { DetailItem, figureOf, MinerLink } from "./parts";
 import { atomicOf } from "./units";
 
 type Part = { label: string; atomic: bigint };
@@ -28,34 +28,34 @@ export function Fees() {
   const setAside = ({ retained_atomic }: Schemas["PoolFees"]) =>
     accounts && [
       ...PURPOSES.map((name) => ({
-        label: words.purposes[name],
+        label: messages.purposes[name],
         atomic: BigInt(accounts.find(({ account }) => account === name)?.amount_atomic ?? 0),
       })),
-      { label: words.retained, atomic: BigInt(retained_atomic) },
+      { label: messages.retained, atomic: BigInt(retained_atomic) },
     ];
   return (
     <Loaded query={useRead("/fees")} skeleton={<span className="skeleton h-40" />}>
       {(fees) => (
         <div className="grid gap-4 md:grid-cols-3">
-          <Sum label={words.earned} hint={words.earnedHint} parts={earned} price={price} />
+          <Sum label={messages.earned} hint={messages.earnedHint} parts={earned} price={price} />
           <Sum
-            label={words.setAside}
-            hint={words.setAsideHint}
+            label={messages.setAside}
+            hint={messages.setAsideHint}
             parts={setAside(fees)}
             price={price}
           />
           <FigureCard
-            label={words.available}
-            hint={fees.recipients.length > 0 ? words.automatic : words.manual}
+            label={messages.available}
+            hint={fees.recipients.length > 0 ? messages.automatic : messages.manual}
             {...figureOf(BigInt(fees.available_atomic), price)}
             isPrimary
           >
             {fees.recipients.length > 0 && (
               <dl>
                 {fees.recipients.map(({ address, share_bps }) => (
-                  <Fact key={address} name={<MinerLink address={address} />}>
-                    {words.daily(formatBasisPoints(share_bps))}
-                  </Fact>
+                  <DetailItem key={address} name={<MinerLink address={address} />}>
+                    {messages.daily(formatBasisPoints(share_bps))}
+                  </DetailItem>
                 ))}
               </dl>
             )}
@@ -94,7 +94,7 @@ function WithdrawButton({ available_atomic, next_withdrawal }: Schemas["PoolFees
   return (
     <ChangeButton
       path="/fees/withdraw"
-      {...words.withdraw}
+      {...messages.withdraw}
       body={(field) => ({
         address: field("address"),
         amount_atomic: atomicOf(field("amount")),

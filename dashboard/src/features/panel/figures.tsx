@@ -4,7 +4,7 @@ import { type Read, type Schemas, useRead } from "@/api/panel";
 import { formatShortAmount } from "@/lib/amount";
 import { type Coin, coin } from "@/lib/coin";
 import { formatPrice } from "@/lib/fiat";
-import { overview as words } from "@/lib/messages/panel-overview";
+import { overview as messages } from "@/lib/messages/panel-overview";
 import { formatCount, formatPercent, hashrate } from "@/lib/number";
 import { rates } from "@/lib/series";
 import { Breakdown, FigureCard } from "@/ui/figure-card";
@@ -38,7 +38,7 @@ export function Figures({ of }: { of: Coin }) {
         </h2>
         {query.data && (
           <SectionLink section="money" tab="price" coinName={of.name} className="link text-sm">
-            {price ? words.price(of.symbol, formatPrice(price)) : words.noPrice}
+            {price ? messages.price(of.symbol, formatPrice(price)) : messages.noPrice}
           </SectionLink>
         )}
       </header>
@@ -64,7 +64,7 @@ function Mining({ of, overview }: Props) {
   return (
     <>
       <FigureCard
-        label={labelOf(words.hashrate, of)}
+        label={labelOf(messages.hashrate, of)}
         {...hashrate(overview.hashrate)}
         isPrimary={of.name === coin.name}
         className="max-md:col-span-2"
@@ -72,14 +72,14 @@ function Mining({ of, overview }: Props) {
         <Sparkline values={points.rates} />
       </FigureCard>
       <FigureCard
-        label={labelOf(words.miners, of)}
+        label={labelOf(messages.miners, of)}
         value={formatCount(overview.active.miners)}
-        note={words.workers(overview.active.workers)}
+        note={messages.workers(overview.active.workers)}
       />
       <FigureCard
-        label={labelOf(words.rejected, of)}
+        label={labelOf(messages.rejected, of)}
         value={formatPercent(submitted > 0 ? rejected / submitted : null)}
-        note={words.rejectedOf(formatCount(rejected), formatCount(submitted))}
+        note={messages.rejectedOf(formatCount(rejected), formatCount(submitted))}
       >
         <Sparkline values={points.rejects.map(partOf)} top={REJECTED_TOP} />
       </FigureCard>
@@ -94,12 +94,12 @@ function Income({ of, overview: { price } }: Props) {
   return (
     <>
       <FigureCard
-        label={labelOf(words.today, of)}
+        label={labelOf(messages.today, of)}
         className={NARROW}
         {...figure(days?.at(-1)?.net_atomic)}
       />
       <FigureCard
-        label={labelOf(words.month, of)}
+        label={labelOf(messages.month, of)}
         className={NARROW}
         {...figure(days && total(days).net_atomic)}
       >
@@ -120,18 +120,18 @@ function Wallet({ of, overview }: Props) {
   const owed = `${formatShortAmount(overview.liabilities_atomic, { of })} ${of.symbol}`;
   return (
     <FigureCard
-      label={labelOf(words.wallet, of)}
-      hint={words.walletHint}
+      label={labelOf(messages.wallet, of)}
+      hint={messages.walletHint}
       value={health.isPending ? undefined : formatShortAmount(wallet?.wallet_atomic, { of })}
       unit={wallet && of.symbol}
       className="max-md:col-span-2"
     >
       <Breakdown
         rows={[
-          { label: words.liabilities, value: owed },
+          { label: messages.liabilities, value: owed },
           {
-            label: words.checked,
-            value: wallet ? <When at_ms={wallet.wallet_at_ms} /> : words.unchecked,
+            label: messages.checked,
+            value: wallet ? <When at_ms={wallet.wallet_at_ms} /> : messages.unchecked,
           },
         ]}
       />

@@ -15,19 +15,19 @@ import {
 } from "lucide-react";
 import { lazy, type ReactNode, Suspense } from "react";
 import { useAction } from "@/api/action";
-import { door } from "@/api/door";
+import { authApi } from "@/api/auth";
 import { panelCoinsQuery } from "@/api/panel";
 import { useStepUp } from "@/api/private";
 import { common } from "@/lib/messages";
 import {
   accounts,
   audit,
+  frame as messages,
   miners,
   money,
   payouts,
   roles,
   settings,
-  frame as words,
 } from "@/lib/messages/panel";
 import { branding } from "@/lib/messages/panel-branding";
 import { overview } from "@/lib/messages/panel-overview";
@@ -69,7 +69,7 @@ export function Frame({ warning, onOut }: { warning: ReactNode; onOut: () => voi
   const Page = SECTIONS.find(({ name }) => name === section)?.Page;
   const coins = useQuery(panelCoinsQuery).data?.coins ?? [];
   const hasSwitch = coins.length > 1;
-  const logOut = useAction(door.logOut, { onDone: onOut });
+  const logOut = useAction(authApi.logOut, { onDone: onOut });
   return (
     <>
       <a
@@ -87,12 +87,12 @@ export function Frame({ warning, onOut }: { warning: ReactNode; onOut: () => voi
           </span>
           <Tag>{roles[operator.role]}</Tag>
         </span>
-        <IconButton label={words.logOut} onClick={() => logOut.run()}>
+        <IconButton label={messages.logOut} onClick={() => logOut.run()}>
           <LogOut size={17} aria-hidden />
         </IconButton>
       </Header>
       <div className="mx-auto flex max-w-[84rem] gap-x-7 gap-y-4 px-6 pt-6 pb-16 max-lg:flex-col max-sm:px-3.5 max-sm:pt-3">
-        <nav aria-label={words.sections} className="shrink-0 lg:w-44">
+        <nav aria-label={messages.sections} className="shrink-0 lg:w-44">
           <ul className="grid grid-cols-4 gap-1 sm:grid-cols-8 lg:sticky lg:top-6 lg:grid-cols-1">
             {SECTIONS.map(({ name, title, Icon }) => (
               <li key={name}>
@@ -117,11 +117,11 @@ export function Frame({ warning, onOut }: { warning: ReactNode; onOut: () => voi
           <Problem>{logOut.error}</Problem>
           {warning}
           <Suspense fallback={<RowsSkeleton rows={5} />}>
-            {Page ? <Page /> : <Empty isPage title={words.unknown} />}
+            {Page ? <Page /> : <Empty isPage title={messages.unknown} />}
           </Suspense>
         </main>
       </div>
-      <StepUpDialog door={door} request={useStepUp()} />
+      <StepUpDialog door={authApi} request={useStepUp()} />
     </>
   );
 }
@@ -132,7 +132,7 @@ export function Header({ children }: { children?: ReactNode }) {
       <div className="mx-auto flex h-14 max-w-[84rem] items-center gap-2 px-6 max-sm:px-3.5">
         <span className="mr-auto flex shrink-0 items-center gap-2.5 font-semibold tracking-tight">
           <Logo />
-          {words.title}
+          {messages.title}
         </span>
         {children}
         <ThemeButton />

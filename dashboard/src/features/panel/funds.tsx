@@ -1,7 +1,7 @@
 // Moving funds between accounts, adjusting a miner's balance, and reversing either.
 
 import { useState } from "react";
-import { columns, money as words } from "@/lib/messages/panel";
+import { columns, money as messages } from "@/lib/messages/panel";
 import { CheckField, SelectField, TextField } from "@/ui/field";
 import { ChangeButton } from "./change";
 import { AmountField, Options } from "./parts";
@@ -23,7 +23,7 @@ const ROUTES: Record<string, string[]> = {
   bonus: ["fees_pplns", "reserve", "mature", ...CORRECTIONS],
 };
 
-export const accountName = (account: string) => words.accounts[account] ?? account;
+export const accountName = (account: string) => messages.accounts[account] ?? account;
 
 const named = (accounts: string[]) =>
   Object.fromEntries(accounts.map((account) => [account, accountName(account)]));
@@ -32,7 +32,7 @@ export function MoveButton() {
   return (
     <ChangeButton
       path="/funds/move"
-      {...words.move}
+      {...messages.move}
       body={(field) => ({
         from: field("from"),
         to: field("to"),
@@ -55,7 +55,7 @@ function MoveFields() {
     <>
       <SelectField
         name="from"
-        label={words.from}
+        label={messages.from}
         value={from}
         onChange={(event) => setFrom(event.target.value)}
       >
@@ -63,7 +63,7 @@ function MoveFields() {
       </SelectField>
       <SelectField
         name="to"
-        label={words.to}
+        label={messages.to}
         value={to}
         onChange={(event) => choose(event.target.value)}
       >
@@ -73,7 +73,7 @@ function MoveFields() {
         <TextField name="miner" label={columns.address} required spellCheck={false} />
       )}
       <AmountField />
-      {from === "deposits" && <Override label={words.skipWalletCheck} />}
+      {from === "deposits" && <Override label={messages.skipWalletCheck} />}
     </>
   );
 }
@@ -82,7 +82,7 @@ export function AdjustButton({ address }: { address: string }) {
   return (
     <ChangeButton
       path="/funds/move"
-      {...words.adjust}
+      {...messages.adjust}
       about={address}
       body={(field) => ({
         from: field("direction") === "credit" ? field("account") : "mature",
@@ -105,30 +105,35 @@ function AdjustFields() {
     <>
       <SelectField
         name="direction"
-        label={words.direction}
+        label={messages.direction}
         value={direction}
         onChange={(event) => setDirection(event.target.value)}
       >
-        <Options names={words.directions} />
+        <Options names={messages.directions} />
       </SelectField>
       <SelectField
         name="account"
-        label={isCredit ? words.from : words.to}
+        label={isCredit ? messages.from : messages.to}
         value={account}
         onChange={(event) => setAccount(event.target.value)}
       >
         <Options names={named(Object.keys(ROUTES))} />
       </SelectField>
       <AmountField />
-      {!isCredit && <Override label={words.allowDebt} />}
-      {isCredit && account === "deposits" && <Override label={words.skipWalletCheck} />}
+      {!isCredit && <Override label={messages.allowDebt} />}
+      {isCredit && account === "deposits" && <Override label={messages.skipWalletCheck} />}
     </>
   );
 }
 
 export function ReverseButton({ index, about }: { index: number; about: string }) {
   return (
-    <ChangeButton path="/funds/reverse" {...words.reverse} about={about} body={() => ({ index })} />
+    <ChangeButton
+      path="/funds/reverse"
+      {...messages.reverse}
+      about={about}
+      body={() => ({ index })}
+    />
   );
 }
 

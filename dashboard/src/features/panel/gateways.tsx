@@ -8,7 +8,7 @@ import { poolNow } from "@/lib/clock";
 import { coin } from "@/lib/coin";
 import { download } from "@/lib/download";
 import { columns, frame } from "@/lib/messages/panel";
-import { gateways as words } from "@/lib/messages/panel-gateways";
+import { gateways as messages } from "@/lib/messages/panel-gateways";
 import { formatMoney, formatSalePrice, PROVIDERS, SALE_TONES } from "@/lib/sale";
 import { State } from "@/ui/badge";
 import { TextField } from "@/ui/field";
@@ -17,7 +17,7 @@ import { Panel } from "@/ui/panel";
 import { Amount } from "@/ui/pool/amount";
 import { When } from "@/ui/when";
 import { ChangeButton, useOperator } from "./change";
-import { Code, Fact, MinerLink } from "./parts";
+import { Code, DetailItem, MinerLink } from "./parts";
 import { type Column, List, Table } from "./table";
 
 type Sale = Schemas["SaleDetail"];
@@ -31,11 +31,11 @@ const unsettledRefunds = ({ refunds, currency }: Sale) =>
     .join(" + ");
 
 const COLUMNS: Column<Sale>[] = [
-  { name: words.sale, cell: ({ id, provider }) => `${PROVIDERS[provider]} #${id}` },
+  { name: messages.sale, cell: ({ id, provider }) => `${PROVIDERS[provider]} #${id}` },
   { name: columns.address, cell: ({ address }) => <MinerLink address={address} /> },
   { name: columns.state, cell: (sale) => <SaleState sale={sale} /> },
   { name: columns.amount, isNumber: true, cell: (sale) => <Amount atomic={sale.amount_atomic} /> },
-  { name: words.payment, isNumber: true, cell: paymentOf },
+  { name: messages.payment, isNumber: true, cell: paymentOf },
   { name: columns.when, isNumber: true, cell: (sale) => <When at_ms={sale.changed_at_ms} /> },
 ];
 
@@ -54,13 +54,16 @@ export function PaymentDecisions({ status }: { status: Status }) {
   const { open_sales, refunded_sales = [] } = status;
   return (
     <>
-      <OpenSales title={words.waiting} sales={open_sales.filter(needsDecision)} />
+      <OpenSales title={messages.waiting} sales={open_sales.filter(needsDecision)} />
       {refunded_sales.length > 0 && (
-        <Panel title={words.refunded} note={words.refundedNote} flush>
+        <Panel title={messages.refunded} note={messages.refundedNote} flush>
           <Table
             rows={refunded_sales}
             keyOf={(sale) => sale.id}
-            columns={[...COLUMNS, { name: words.refunds, isNumber: true, cell: unsettledRefunds }]}
+            columns={[
+              ...COLUMNS,
+              { name: messages.refunds, isNumber: true, cell: unsettledRefunds },
+            ]}
           />
         </Panel>
       )}
@@ -81,7 +84,10 @@ export function Gateways({ status }: { status: Status }) {
           <Budget status={status} />
         </div>
       </Panel>
-      <OpenSales title={words.open} sales={status.open_sales.filter((it) => !needsDecision(it))} />
+      <OpenSales
+        title={messages.open}
+        sales={status.open_sales.filter((it) => !needsDecision(it))}
+      />
       <History />
     </>
   );
@@ -112,19 +118,19 @@ function Gateway({ gateway }: { gateway: Schemas["GatewayState"] }) {
     <div className="flex flex-col gap-1.5 text-sm">
       <div className="flex items-center justify-between gap-4">
         <State tone={isPaused ? "warn" : gateway.is_offered ? "good" : "off"}>
-          {words.state(name, isPaused, gateway.is_offered)}
+          {messages.state(name, isPaused, gateway.is_offered)}
         </State>
         {isPaused ? (
-          <ChangeButton path="/gateways/resume" {...words.resume(name)} body={body} />
+          <ChangeButton path="/gateways/resume" {...messages.resume(name)} body={body} />
         ) : (
-          <ChangeButton path="/gateways/pause" {...words.pause(name)} body={body} />
+          <ChangeButton path="/gateways/pause" {...messages.pause(name)} body={body} />
         )}
       </div>
       {paused_reason && <p className="first-letter:uppercase">{paused_reason}</p>}
       <p className="text-muted">
-        {words.reconciled} <When at_ms={reconciled_at_ms} />
+        {messages.reconciled} <When at_ms={reconciled_at_ms} />
       </p>
-      {gateway.must_reconcile && <Warning>{words.mustReconcile(gateway.holds_payouts)}</Warning>}
+      {gateway.must_reconcile && <Warning>{messages.mustReconcile(gateway.holds_payouts)}</Warning>}
       {[...new Set(gateway.differences)].map((difference) => (
         <Warning key={difference}>
           <span className="[overflow-wrap:anywhere]">{difference}</span>
@@ -139,16 +145,20 @@ function Budget({ status: { terms, budget } }: { status: Status }) {
     <dl>
       {terms && (
         <>
-          <Fact name={words.price}>
-            {terms.price_nano ? formatSalePrice(terms.price_nano, terms.currency) : words.noPrice}
-          </Fact>
-          <Fact name={words.used}>{formatMoney(budget.used, terms.currency)}</Fact>
-          <Fact name={words.remaining}>{formatMoney(budget.remaining, terms.currency)}</Fact>
+          <DetailItem name={messages.price}>
+            {terms.price_nano
+              ? formatSalePrice(terms.price_nano, terms.currency)
+              : messages.noPrice}
+          </DetailItem>
+          <DetailItem name={messages.used}>{formatMoney(budget.used, terms.currency)}</DetailItem>
+          <DetailItem name={messages.remaining}>
+            {formatMoney(budget.remaining, terms.currency)}
+          </DetailItem>
         </>
       )}
-      <Fact name={words.bought}>
+      <DetailItem name={messages.bought}>
         <Amount atomic={budget.bought_atomic} />
-      </Fact>
+      </DetailItem>
     </dl>
   );
 }
@@ -159,8 +169,8 @@ function SaleState({ sale }: { sale: Sale }) {
     <>
       <State tone={sale.awaits_approval ? "warn" : SALE_TONES[status]}>
         {sale.awaits_approval
-          ? words.approvals(approvals.length, approvals_needed)
-          : words.states[status]}
+          ? messages.approvals(approvals.length, approvals_needed)
+          : messages.states[status]}
       </State>
       {sale.reason && <span className="block text-sm text-muted">{sale.reason}</span>}
     </>
@@ -173,7 +183,7 @@ function Decisions({ sale }: { sale: Sale }) {
   const sum = `${formatAmount(sale.amount_atomic)} ${coin.symbol}`;
   const key = (
     <p>
-      {words.key} <Code>{sale.key}</Code>
+      {messages.key} <Code>{sale.key}</Code>
     </p>
   );
   const resolution = { sale_id: id, from: "unknown" } as const;
@@ -182,7 +192,7 @@ function Decisions({ sale }: { sale: Sale }) {
       {sale.awaits_approval && !sale.approvals.some(({ author }) => author === name) && (
         <ChangeButton
           path="/sales/approve"
-          {...words.approve(id, sum, paymentOf(sale))}
+          {...messages.approve(id, sum, paymentOf(sale))}
           about={address}
           kind="primary"
           defaultReason={frame.approved}
@@ -192,7 +202,7 @@ function Decisions({ sale }: { sale: Sale }) {
       {status === "reserved" && (
         <ChangeButton
           path="/sales/reject"
-          {...words.reject(id)}
+          {...messages.reject(id)}
           about={address}
           kind="danger"
           isPublic
@@ -203,7 +213,7 @@ function Decisions({ sale }: { sale: Sale }) {
         <>
           <ChangeButton
             path="/sales/resolve"
-            {...words.markPaid(id, paymentOf(sale))}
+            {...messages.markPaid(id, paymentOf(sale))}
             isPublic
             body={(field) => ({
               ...resolution,
@@ -214,7 +224,7 @@ function Decisions({ sale }: { sale: Sale }) {
             {key}
             <TextField
               name="provider_id"
-              label={words.providerId}
+              label={messages.providerId}
               defaultValue={sale.provider_id ?? ""}
               required
               autoComplete="off"
@@ -222,7 +232,7 @@ function Decisions({ sale }: { sale: Sale }) {
           </ChangeButton>
           <ChangeButton
             path="/sales/resolve"
-            {...words.markReturned(id, sum)}
+            {...messages.markReturned(id, sum)}
             kind="danger"
             isPublic
             body={() => ({ ...resolution, to: "returned" as const })}
@@ -243,14 +253,14 @@ function History() {
   const form = (
     <Form
       action={save}
-      submit={words.export}
+      submit={messages.export}
       kind="plain"
       onSubmit={() => save.run()}
       className="sm:flex-row sm:items-center"
     >
       <TextField
         type="month"
-        label={words.month}
+        label={messages.month}
         labelHidden
         required
         value={month}
@@ -259,10 +269,10 @@ function History() {
     </Form>
   );
   return (
-    <Panel title={words.history} actions={form} flush>
+    <Panel title={messages.history} actions={form} flush>
       <List
         list={useList("/sales", { limit: 10 }, (page) => page.items)}
-        empty={words.noHistory}
+        empty={messages.noHistory}
         keyOf={(sale) => sale.id}
         columns={COLUMNS}
       />

@@ -1,7 +1,7 @@
 // Addresses whose payouts are on hold.
 
 import { useList } from "@/api/panel";
-import { columns, payouts as words } from "@/lib/messages/panel";
+import { columns, payouts as messages } from "@/lib/messages/panel";
 import { TextField } from "@/ui/field";
 import { Panel } from "@/ui/panel";
 import { When } from "@/ui/when";
@@ -9,23 +9,23 @@ import { ChangeButton } from "./change";
 import { MinerLink } from "./parts";
 import { List } from "./table";
 
-export function Holds() {
+export function ChallengeExpiry() {
   const hold = (
     <ChangeButton
       path="/holds"
-      {...words.hold}
-      label={words.holdAny}
-      submit={words.hold.label}
+      {...messages.hold}
+      label={messages.holdAny}
+      submit={messages.hold.label}
       body={(field) => ({ address: field("address"), is_held: true })}
     >
       <TextField name="address" label={columns.address} required spellCheck={false} />
     </ChangeButton>
   );
   return (
-    <Panel title={words.holds} actions={hold} flush>
+    <Panel title={messages.holds} actions={hold} flush>
       <List
         list={useList("/holds", { limit: 10 }, (page) => page.items)}
-        empty={words.noHolds}
+        empty={messages.noHolds}
         keyOf={(row) => row.address}
         columns={[
           { name: columns.address, cell: (row) => <MinerLink address={row.address} /> },
@@ -47,7 +47,7 @@ export function HoldButton({ address, isHeld }: { address: string; isHeld: boole
   return (
     <ChangeButton
       path="/holds"
-      {...(isHeld ? words.unhold : words.hold)}
+      {...(isHeld ? messages.unhold : messages.hold)}
       about={address}
       body={() => ({ address, is_held: !isHeld })}
     />

@@ -1,6 +1,6 @@
 // Converts incentive rules to and from form rows in display units.
 
-import { incentives as words } from "@/lib/messages/panel";
+import { incentives as messages } from "@/lib/messages/panel";
 import { edited, type Field, type PoolSettings, shown, type Typed, textOf } from "./setting-fields";
 
 type Rules = {
@@ -13,37 +13,41 @@ export type RulesDraft = { tiers: Typed[]; addresses: Typed[]; rest: Typed };
 
 const PERCENT = { kind: "number", of: 2 } as const;
 const WHOLE = { kind: "number", of: 0 } as const;
-const HASHRATE: Field = { key: "hashrate_min", label: words.hashrate, input: { kind: "hashrate" } };
-const REBATE: Field = { key: "rebate_bps", label: words.rebate, input: PERCENT };
+const HASHRATE: Field = {
+  key: "hashrate_min",
+  label: messages.hashrate,
+  input: { kind: "hashrate" },
+};
+const REBATE: Field = { key: "rebate_bps", label: messages.rebate, input: PERCENT };
 export const TIER: Field[] = [
   HASHRATE,
-  { key: "days_min", label: words.loyalDays, input: WHOLE },
+  { key: "days_min", label: messages.loyalDays, input: WHOLE },
   REBATE,
 ];
 export const ADDRESS: Field[] = [
-  { key: "address", label: words.address, input: { kind: "address" } },
+  { key: "address", label: messages.address, input: { kind: "address" } },
   REBATE,
 ];
 const ALWAYS: Field[] = [
-  { key: "referral_bps", ...words.referral, input: PERCENT },
+  { key: "referral_bps", ...messages.referral, input: PERCENT },
   {
     key: "period",
-    label: words.bonus,
-    input: { kind: "one_of", of: Object.entries(words.periods) },
+    label: messages.bonus,
+    input: { kind: "one_of", of: Object.entries(messages.periods) },
   },
 ];
 const WITH_BONUS: Field[] = [
   ...ALWAYS,
-  { key: "fee_part_bps", ...words.feePart, input: PERCENT },
-  { key: "mark_bps", ...words.mark, input: PERCENT },
-  { key: "days_min", ...words.days, input: WHOLE },
+  { key: "fee_part_bps", ...messages.feePart, input: PERCENT },
+  { key: "mark_bps", ...messages.mark, input: PERCENT },
+  { key: "days_min", ...messages.days, input: WHOLE },
   {
     key: "pot_min_atomic",
     // The panel loads this file before it has selected its coin.
     get label() {
-      return words.potMin.label;
+      return messages.potMin.label;
     },
-    hint: words.potMin.hint,
+    hint: messages.potMin.hint,
     input: { kind: "amount" },
   },
 ];
@@ -75,7 +79,7 @@ export function rulesOf(draft: RulesDraft): { rules: Rules; errors: RulesDraft; 
   const rest = edited(restFields(draft.rest), {}, draft.rest);
   const rebates = new Map<unknown, unknown>();
   for (const { after, errors } of addresses) {
-    if (rebates.has(after.address)) errors.address ??= words.twice;
+    if (rebates.has(after.address)) errors.address ??= messages.twice;
     rebates.set(after.address, after.rebate_bps);
   }
   const { referral_bps, ...bonus } = rest.after;
@@ -102,11 +106,11 @@ export function ruleLines(settings: PoolSettings): [string, string][] {
   return [
     ...tiers.map((row, place) =>
       line(
-        words.tiers.row(place + 1),
-        words.tier(shown(REBATE, row), shown(HASHRATE, row), Number(row.days_min)),
+        messages.tiers.row(place + 1),
+        messages.tier(shown(REBATE, row), shown(HASHRATE, row), Number(row.days_min)),
       ),
     ),
-    ...addresses.map((row) => line(row.address, words.back(shown(REBATE, row)))),
+    ...addresses.map((row) => line(row.address, messages.back(shown(REBATE, row)))),
     ...restFields(rest).map((field) => line(field.label, shown(field, rest))),
   ];
 }

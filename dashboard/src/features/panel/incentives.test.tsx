@@ -15,12 +15,14 @@ test("the forecast is requested until the node has read all miners", async () =>
     miners_with_rebate: 7,
   };
   const costs = [null, null, cost];
-  const asked = serve({
+  const requests = serve({
     "POST /admin/v1/settings/forecast": () => ({ cost: costs.shift(), miners_read: 1 }),
   });
   renderPage(<Cost settings={{ donation_bps: 1 }} />);
   const together = (await screen.findByText("Total")).parentElement;
   expect(together?.textContent).toMatch(/1\.50000000 XEL18\.75\s?%/);
   await screen.findByText("7 of 900");
-  expect(asked.map(({ body }) => body)).toEqual(Array(3).fill({ settings: { donation_bps: 1 } }));
+  expect(requests.map(({ body }) => body)).toEqual(
+    Array(3).fill({ settings: { donation_bps: 1 } }),
+  );
 });

@@ -3,25 +3,25 @@
 import { Trash2 } from "lucide-react";
 import { ApiError } from "@/api/client";
 import { useForecast } from "@/api/panel";
-import { incentives as words } from "@/lib/messages/panel";
+import { incentives as messages } from "@/lib/messages/panel";
 import { formatCount, formatPercent } from "@/lib/number";
 import { Button, IconButton } from "@/ui/button";
 import { Problem } from "@/ui/form";
 import { Loaded } from "@/ui/panel";
 import { Amount } from "@/ui/pool/amount";
 import { ADDRESS, type RulesDraft, restFields, rulesOf, TIER } from "./incentive-fields";
-import { Fact } from "./parts";
+import { DetailItem } from "./parts";
 import type { Field, PoolSettings, Typed } from "./setting-fields";
 import { Inputs } from "./setting-inputs";
 
 const TIERS = {
-  ...words.tiers,
+  ...messages.tiers,
   fields: TIER,
   rows_max: 16,
   fresh: { hashrate_min: "0", days_min: "0", rebate_bps: "0" },
 };
 const ADDRESSES = {
-  ...words.addresses,
+  ...messages.addresses,
   fields: ADDRESS,
   rows_max: 200,
   fresh: { address: "", rebate_bps: "0" },
@@ -70,7 +70,7 @@ function Rows({
   errors,
   onChange,
 }: {
-  table: typeof words.tiers & { fields: Field[]; rows_max: number; fresh: Typed };
+  table: typeof messages.tiers & { fields: Field[]; rows_max: number; fresh: Typed };
   rows: Typed[];
   errors: Typed[];
   onChange: (rows: Typed[]) => void;
@@ -98,7 +98,7 @@ function Rows({
               }
             />
             <IconButton
-              label={words.remove}
+              label={messages.remove}
               className="mt-6"
               onClick={() => onChange(rows.filter((_, at) => at !== place))}
             >
@@ -125,27 +125,27 @@ export function Cost({ settings }: { settings: PoolSettings }) {
     return <Problem>{query.error.message}</Problem>;
   return (
     <section className="rounded-lg border border-line p-3">
-      <h2 className="mb-1 font-medium">{words.cost}</h2>
+      <h2 className="mb-1 font-medium">{messages.cost}</h2>
       <Loaded
         query={query}
-        skeleton={<p className="text-sm text-muted">{words.reading(formatCount(minersRead))}</p>}
+        skeleton={<p className="text-sm text-muted">{messages.reading(formatCount(minersRead))}</p>}
       >
         {(cost) =>
           cost.fees_atomic === "0" ? (
-            <p className="text-sm text-muted">{words.noFees}</p>
+            <p className="text-sm text-muted">{messages.noFees}</p>
           ) : (
             <dl>
-              {words.costs.map(([key, name]) => (
-                <Fact key={key} name={name}>
+              {messages.costs.map(([key, name]) => (
+                <DetailItem key={key} name={name}>
                   <Amount atomic={cost[key]} />
                   <span className="inline-block w-20 text-muted">
                     {formatPercent(Number(cost[key]) / Number(cost.fees_atomic), { digits: 2 })}
                   </span>
-                </Fact>
+                </DetailItem>
               ))}
-              <Fact name={words.withRebate}>
-                {words.of(formatCount(cost.miners_with_rebate), formatCount(cost.miners))}
-              </Fact>
+              <DetailItem name={messages.withRebate}>
+                {messages.of(formatCount(cost.miners_with_rebate), formatCount(cost.miners))}
+              </DetailItem>
             </dl>
           )
         }

@@ -2,14 +2,14 @@
 
 import { type Schemas, useIncome } from "@/api/panel";
 import { coin } from "@/lib/coin";
-import { income as words } from "@/lib/messages/panel-finance";
+import { income as messages } from "@/lib/messages/panel-finance";
 import { SPAN } from "@/lib/time";
 import { useOperator } from "./change";
 import { fixed } from "./units";
 
-export type Amounts = Record<keyof typeof words.columns, bigint>;
+export type Amounts = Record<keyof typeof messages.columns, bigint>;
 export type Day = Amounts & { day: number };
-export const COLUMNS = Object.keys(words.columns) as (keyof Amounts)[];
+export const COLUMNS = Object.keys(messages.columns) as (keyof Amounts)[];
 
 /** The income of the last `count` days, including today. */
 export function useDays(count: number, coinName?: string) {

@@ -4,7 +4,7 @@ import { useState } from "react";
 import { formatAmount, formatShortAmount } from "@/lib/amount";
 import { coin, DEFAULT_COIN } from "@/lib/coin";
 import { download } from "@/lib/download";
-import { income as words } from "@/lib/messages/panel-finance";
+import { income as messages } from "@/lib/messages/panel-finance";
 import { formatDay } from "@/lib/time";
 import { Button } from "@/ui/button";
 import { DailyBars } from "@/ui/chart/daily-bars";
@@ -26,23 +26,23 @@ import { Table } from "./table";
 type Row = Amounts & { name: string };
 
 export function Income() {
-  const [period, setPeriod] = useState<(typeof words.periods)[number][0]>("30");
+  const [period, setPeriod] = useState<(typeof messages.periods)[number][0]>("30");
   const query = useDays(Number(period));
   const days = query.data;
   return (
     <Panel
-      title={words.title}
-      note={days && words.summary(formatShortAmount(total(days).net_atomic))}
+      title={messages.title}
+      note={days && messages.summary(formatShortAmount(total(days).net_atomic))}
       actions={
         <>
           <Segmented
-            label={words.period}
+            label={messages.period}
             value={period}
-            options={words.periods}
+            options={messages.periods}
             onChange={setPeriod}
           />
           <Button disabled={!days} onClick={() => days && save(days)}>
-            {words.export}
+            {messages.export}
           </Button>
         </>
       }
@@ -52,8 +52,8 @@ export function Income() {
           <>
             <DailyBars
               days={drawnDays(rows).map(({ day, net_atomic }) => ({ day, amount: net_atomic }))}
-              label={words.columns.net_atomic}
-              empty={words.empty}
+              label={messages.columns.net_atomic}
+              empty={messages.empty}
             />
             <Days days={rows} />
           </>
@@ -77,16 +77,16 @@ function Days({ days }: { days: Day[] }) {
   const cellOf = (atomic: bigint) =>
     atomic === 0n ? "–" : <span title={formatAmount(atomic)}>{formatShortAmount(atomic)}</span>;
   return (
-    <Disclosure title={words.byDay} className="mt-2">
-      <p className="text-sm text-muted">{words.note}</p>
+    <Disclosure title={messages.byDay} className="mt-2">
+      <p className="text-sm text-muted">{messages.note}</p>
       <div className="-mx-5 max-sm:-mx-4">
         <Table<Row>
-          rows={[{ ...total(days), name: words.total }, ...rows]}
+          rows={[{ ...total(days), name: messages.total }, ...rows]}
           keyOf={(row) => row.name}
           columns={[
-            { name: words.day, cell: (row) => row.name },
+            { name: messages.day, cell: (row) => row.name },
             ...keys.map((key) => ({
-              name: words.columns[key],
+              name: messages.columns[key],
               isNumber: true,
               cell: (row: Row) => cellOf(row[key]),
             })),

@@ -2,7 +2,7 @@
 
 import { useRead } from "@/api/panel";
 import { columns, roles } from "@/lib/messages/panel";
-import { invitations as words } from "@/lib/messages/panel-invitations";
+import { invitations as messages } from "@/lib/messages/panel-invitations";
 import { CopyLine } from "@/ui/copy";
 import { SelectField, TextField } from "@/ui/field";
 import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
@@ -13,27 +13,27 @@ import { Table } from "./table";
 
 export function Invitations() {
   return (
-    <Panel title={words.title} actions={<Invite />} flush>
+    <Panel title={messages.title} actions={<Invite />} flush>
       <Loaded query={useRead("/invitations")} skeleton={<RowsSkeleton rows={1} cells={1} />}>
         {({ items }) => (
           <Table
             rows={items}
-            empty={words.none}
+            empty={messages.none}
             keyOf={(row) => row.name}
             columns={[
-              { name: words.username, cell: (row) => <span translate="no">{row.name}</span> },
-              { name: words.role, cell: (row) => roles[row.role] },
+              { name: messages.username, cell: (row) => <span translate="no">{row.name}</span> },
+              { name: messages.role, cell: (row) => roles[row.role] },
               {
-                name: words.invitedBy,
+                name: messages.invitedBy,
                 cell: (row) => <span translate="no">{row.invited_by}</span>,
               },
-              { name: words.expires, cell: (row) => <When at_ms={row.expires_at_ms} /> },
+              { name: messages.expires, cell: (row) => <When at_ms={row.expires_at_ms} /> },
               {
                 name: columns.actions,
                 cell: ({ name }) => (
                   <ChangeButton
                     path="/invitations/revoke"
-                    {...words.revoke}
+                    {...messages.revoke}
                     about={name}
                     kind="danger"
                     body={() => ({ name })}
@@ -52,15 +52,15 @@ function Invite() {
   return (
     <ChangeButton
       path="/invitations/create"
-      {...words.invite}
+      {...messages.invite}
       body={(field) => ({ name: field("name"), role: field("role") })}
       result={({ secret }) => (
         <>
-          <p className="mb-3">{words.shownOnce}</p>
+          <p className="mb-3">{messages.shownOnce}</p>
           {/* Browsers do not send the fragment, so no proxy logs the secret. */}
           <CopyLine
             text={`${location.origin}/panel/invitation#${secret}`}
-            label={words.copy}
+            label={messages.copy}
             wrap
           />
         </>
@@ -68,13 +68,13 @@ function Invite() {
     >
       <TextField
         name="name"
-        label={words.username}
+        label={messages.username}
         required
         autoComplete="off"
         autoCapitalize="none"
         spellCheck={false}
       />
-      <SelectField name="role" label={words.role} defaultValue="viewer">
+      <SelectField name="role" label={messages.role} defaultValue="viewer">
         <Options names={roles} />
       </SelectField>
     </ChangeButton>

@@ -1,6 +1,6 @@
 import { fireEvent, screen } from "@testing-library/react";
 import { expect, test } from "vitest";
-import { invitee as words } from "@/lib/messages/panel-invitations";
+import { invitee as messages } from "@/lib/messages/panel-invitations";
 import { problem, renderPage, serve } from "@/testing/render";
 import { Invitee } from "./invitee";
 
@@ -8,18 +8,20 @@ const PATH = "/admin/v1/invitation";
 const invitation = { name: "carl", role: "cashier", invited_by: "ann", expires_at_ms: 1 };
 
 test.each([true, false])("2FA follows the password (required: %s)", async (isRequired) => {
-  const asked = serve({
+  const requests = serve({
     [PATH]: { invitation, requires_second_factor: isRequired, password_chars_min: 15 },
     [`${PATH}/accept`]: {},
     "/api/v1/account/session": {},
   });
   renderPage(<Invitee />, "/panel/invitation#AB12.");
   const password = "kettle marble orbit";
-  fireEvent.change(await screen.findByLabelText(words.password), { target: { value: password } });
-  fireEvent.click(screen.getByText(words.accept));
-  await screen.findByText(words.setUp);
-  expect(screen.queryByText(words.skip) === null).toBe(isRequired);
-  expect(asked.map(({ body }) => body)).toEqual([
+  fireEvent.change(await screen.findByLabelText(messages.password), {
+    target: { value: password },
+  });
+  fireEvent.click(screen.getByText(messages.accept));
+  await screen.findByText(messages.setUp);
+  expect(screen.queryByText(messages.skip) === null).toBe(isRequired);
+  expect(requests.map(({ body }) => body)).toEqual([
     { secret: "ab12" },
     { secret: "ab12", password },
     { name: "carl", password },
@@ -30,5 +32,5 @@ test("a used link says so and asks for no password", async () => {
   serve({ [PATH]: problem(404, "not_found", "this invitation has expired") });
   renderPage(<Invitee />, "/panel/invitation#ab12");
   await screen.findByText(/this invitation has expired/i);
-  expect(screen.queryByLabelText(words.password)).toBeNull();
+  expect(screen.queryByLabelText(messages.password)).toBeNull();
 });

@@ -5,13 +5,13 @@ import { Link, useLocation, useNavigate } from "@tanstack/react-router";
 import { useState } from "react";
 import { offerTotp, setTotp } from "@/api/account-security";
 import { useAction } from "@/api/action";
+import { authApi } from "@/api/auth";
 import { isMissing } from "@/api/client";
-import { door } from "@/api/door";
 import { ADMIN, type Schemas } from "@/api/panel";
-import { ask, useStepUp } from "@/api/private";
+import { panelRequest, useStepUp } from "@/api/private";
 import { entry } from "@/lib/messages/account";
 import { roles } from "@/lib/messages/panel";
-import { invitee as words } from "@/lib/messages/panel-invitations";
+import { invitee as messages } from "@/lib/messages/panel-invitations";
 import { Button } from "@/ui/button";
 import { Card } from "@/ui/card";
 import { TextField } from "@/ui/field";
@@ -38,7 +38,7 @@ export function Invitee() {
   const [isAccepted, setAccepted] = useState(false);
   const query = useQuery({
     queryKey: ["invitation", secret],
-    queryFn: ({ signal }) => ask<Offer>("POST", `${ADMIN}/invitation`, { secret }, signal),
+    queryFn: ({ signal }) => panelRequest<Offer>("POST", `${ADMIN}/invitation`, { secret }, signal),
     // It is gone once it is accepted.
     enabled: !isAccepted,
     staleTime: Number.POSITIVE_INFINITY,
@@ -47,14 +47,14 @@ export function Invitee() {
   });
   const toPanel = (
     <Link to="/panel" className="link">
-      {words.toPanel}
+      {messages.toPanel}
     </Link>
   );
   return (
     <>
       <Header />
       <main className="p-3.5">
-        <Card title={words.title} footer={query.isError && toPanel}>
+        <Card title={messages.title} footer={query.isError && toPanel}>
           {isMissing(query.error) ? (
             <Problem>{query.error?.message}</Problem>
           ) : (
@@ -92,22 +92,22 @@ function Accept({
   const [password, setPassword] = useState("");
   const toPanel = useToPanel();
   const action = useAction(async () => {
-    await ask("POST", `${ADMIN}/invitation/accept`, { secret, password });
+    await panelRequest("POST", `${ADMIN}/invitation/accept`, { secret, password });
     // The link is used up now, so a failed login continues at the login form.
-    await door.logIn({ name, password }).then(onLoggedIn, toPanel);
+    await authApi.logIn({ name, password }).then(onLoggedIn, toPanel);
   });
   return (
-    <Form action={action} submit={words.accept} onSubmit={() => action.run()}>
-      <p>{words.offer(invited_by, roles[role])}</p>
+    <Form action={action} submit={messages.accept} onSubmit={() => action.run()}>
+      <p>{messages.offer(invited_by, roles[role])}</p>
       <TextField
-        label={words.username}
+        label={messages.username}
         name="username"
         autoComplete="username"
         value={name}
         readOnly
       />
       <NewPasswordField
-        label={words.password}
+        label={messages.password}
         hint={entry.passwordHint(offer.password_chars_min)}
         value={password}
         onChange={setPassword}
@@ -121,22 +121,22 @@ function SecondFactor({ isRequired }: { isRequired: boolean }) {
   const [offer, setOffer] = useState<Awaited<ReturnType<typeof offerTotp>> | null>(null);
   const [codes, setCodes] = useState<string[]>([]);
   const begin = useAction(offerTotp, { onDone: setOffer });
-  const confirm = useAction(setTotp, { onDone: (made) => setCodes(made.recovery_codes) });
+  const confirm = useAction(setTotp, { onDone: (created) => setCodes(created.recovery_codes) });
   return (
     <>
-      <p role="status">{isRequired ? words.required : words.optional}</p>
+      <p role="status">{isRequired ? messages.required : messages.optional}</p>
       {offer ? (
         <TotpForm offer={offer} action={confirm} />
       ) : (
-        <Form action={begin} submit={words.setUp} onSubmit={() => begin.run()} />
+        <Form action={begin} submit={messages.setUp} onSubmit={() => begin.run()} />
       )}
       {!isRequired && (
         <Button kind="quiet" onClick={toPanel}>
-          {words.skip}
+          {messages.skip}
         </Button>
       )}
       <CodesDialog codes={codes} onDone={toPanel} />
-      <StepUpDialog door={door} request={useStepUp()} />
+      <StepUpDialog door={authApi} request={useStepUp()} />
     </>
   );
 }

@@ -4,7 +4,7 @@ import { type Read, useList, useRead } from "@/api/panel";
 import { checkAddress } from "@/lib/address";
 import { plainAmount } from "@/lib/amount";
 import { addresses } from "@/lib/messages";
-import { columns, settings, miners as words } from "@/lib/messages/panel";
+import { columns, miners as messages, settings } from "@/lib/messages/panel";
 import { destinations } from "@/lib/messages/panel-gateways";
 import { topMiners } from "@/lib/messages/panel-miners";
 import { State, Tag } from "@/ui/badge";
@@ -20,7 +20,7 @@ import { ChangeButton } from "./change";
 import { Destination } from "./destination";
 import { AdjustButton } from "./funds";
 import { HoldButton } from "./holds";
-import { Back, Fact, MinerLink, Options, Search, usePlace } from "./parts";
+import { Back, DetailItem, MinerLink, Options, Search, useUrlState } from "./parts";
 import { List } from "./table";
 import { TokenRules, Tokens } from "./tokens";
 import { TopMiners } from "./top-miners";
@@ -28,7 +28,7 @@ import { atomicOf } from "./units";
 import { Workers } from "./workers";
 
 export function Miners() {
-  const { q, id } = usePlace();
+  const { q, id } = useUrlState();
   // An address can get tokens before it has mined, when the search does not find it.
   const whole = checkAddress(q);
   const address = id ?? (whole.ok ? whole.address : undefined);
@@ -38,21 +38,21 @@ export function Miners() {
 function Found({ search }: { search: string }) {
   return (
     <>
-      <PageTitle title={words.title}>
-        <Search label={words.search} />
+      <PageTitle title={messages.title}>
+        <Search label={messages.search} />
       </PageTitle>
       {search === "" && <TopMiners />}
       <Panel title={search === "" ? topMiners.all : undefined} flush>
         <List
           list={useList("/miners", { search, limit: 15 }, (page) => page.items)}
-          empty={words.none}
+          empty={messages.none}
           keyOf={(row) => row.address}
           columns={[
             {
               name: columns.address,
               cell: (row) => (
                 <span>
-                  <MinerLink address={row.address} /> {row.is_held && <Tag>{words.held}</Tag>}
+                  <MinerLink address={row.address} /> {row.is_held && <Tag>{messages.held}</Tag>}
                 </span>
               ),
             },
@@ -62,12 +62,12 @@ function Found({ search }: { search: string }) {
               cell: (row) => <Amount atomic={row.balance_atomic} />,
             },
             {
-              name: words.paid,
+              name: messages.paid,
               isNumber: true,
               cell: (row) => <Amount atomic={row.paid_atomic} />,
             },
             {
-              name: words.lastShare,
+              name: messages.lastShare,
               isNumber: true,
               cell: (row) => <When at_ms={row.last_share_ms || null} />,
             },
@@ -87,8 +87,8 @@ function Found({ search }: { search: string }) {
 function Miner({ address }: { address: string }) {
   return (
     <>
-      <PageTitle title={words.one}>
-        <Back>{words.back}</Back>
+      <PageTitle title={messages.one}>
+        <Back>{messages.back}</Back>
       </PageTitle>
       <CopyLine text={address} label={addresses.copy} wrap />
       <Loaded
@@ -100,7 +100,7 @@ function Miner({ address }: { address: string }) {
       <Workers address={address} />
       <Bans address={address} />
       <Tokens address={address} />
-      <Panel title={words.accounts} flush>
+      <Panel title={messages.accounts} flush>
         <AccountList query={{ search: address }} />
       </Panel>
     </>
@@ -113,7 +113,7 @@ function Terms({ address, preferences, hold, ...miner }: Read<"/miners/{address}
     <>
       <ChangeButton
         path="/miners/preferences"
-        label={words.setTerms}
+        label={messages.setTerms}
         about={address}
         body={(field) => ({
           address,
@@ -123,13 +123,17 @@ function Terms({ address, preferences, hold, ...miner }: Read<"/miners/{address}
       >
         <TextField
           name="threshold"
-          label={words.ownThreshold}
-          hint={words.thresholdHint}
+          label={messages.ownThreshold}
+          hint={messages.thresholdHint}
           inputMode="decimal"
           defaultValue={own ? plainAmount(BigInt(own)) : ""}
         />
-        <SelectField name="scheme" label={words.scheme} defaultValue={preferences.own_scheme ?? ""}>
-          <option value="">{words.poolDefault}</option>
+        <SelectField
+          name="scheme"
+          label={messages.scheme}
+          defaultValue={preferences.own_scheme ?? ""}
+        >
+          <option value="">{messages.poolDefault}</option>
           <Options names={settings.schemes} />
         </SelectField>
       </ChangeButton>
@@ -138,37 +142,38 @@ function Terms({ address, preferences, hold, ...miner }: Read<"/miners/{address}
     </>
   );
   return (
-    <Panel title={words.terms} actions={actions}>
+    <Panel title={messages.terms} actions={actions}>
       {hold && (
         <p className="mb-2 flex flex-wrap gap-x-3">
-          <State tone="warn">{words.held}</State>
+          <State tone="warn">{messages.held}</State>
           <span className="min-w-0">
             {hold.author}, <When at_ms={hold.since_ms} />: {hold.reason}
           </span>
         </p>
       )}
       <dl>
-        <Fact name={columns.balance}>
+        <DetailItem name={columns.balance}>
           <Amount atomic={miner.balance_atomic} />
-        </Fact>
+        </DetailItem>
         {BigInt(miner.debt_atomic ?? 0) > 0n && (
-          <Fact name={words.debt}>
+          <DetailItem name={messages.debt}>
             <Amount atomic={miner.debt_atomic ?? 0n} />
-          </Fact>
+          </DetailItem>
         )}
-        <Fact name={words.inFlight}>
+        <DetailItem name={messages.inFlight}>
           <Amount atomic={miner.in_flight_atomic} />
-        </Fact>
-        <Fact name={words.threshold}>
-          {!own && <Tag>{words.poolDefault}</Tag>} <Amount atomic={preferences.threshold_atomic} />
-        </Fact>
-        <Fact name={words.scheme}>
-          {!preferences.own_scheme && <Tag>{words.poolDefault}</Tag>}{" "}
+        </DetailItem>
+        <DetailItem name={messages.threshold}>
+          {!own && <Tag>{messages.poolDefault}</Tag>}{" "}
+          <Amount atomic={preferences.threshold_atomic} />
+        </DetailItem>
+        <DetailItem name={messages.scheme}>
+          {!preferences.own_scheme && <Tag>{messages.poolDefault}</Tag>}{" "}
           {settings.schemes[preferences.scheme]}
-        </Fact>
-        <Fact name={destinations.title}>
+        </DetailItem>
+        <DetailItem name={destinations.title}>
           <Destination destination={miner.destination} />
-        </Fact>
+        </DetailItem>
       </dl>
     </Panel>
   );

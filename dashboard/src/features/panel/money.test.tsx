@@ -2,7 +2,7 @@ import { fireEvent, screen } from "@testing-library/react";
 import type { ReactNode } from "react";
 import { expect, test } from "vitest";
 import { renderPanel, set, submit } from "@/testing/panel";
-import type { Answers } from "@/testing/render";
+import type { MockResponses } from "@/testing/render";
 import vectors from "../../../../node/xelis/chain/testdata/addresses.json";
 import { Audit } from "./audit";
 import { AdjustButton, MoveButton } from "./funds";
@@ -11,7 +11,7 @@ import { Strays } from "./strays";
 const MINER = vectors.integrated[0]?.address ?? "";
 
 /** Renders for an owner, and returns a function that submits the dialog and gives the request. */
-function renderAsOwner(element: ReactNode, responses: Answers = {}) {
+function renderAsOwner(element: ReactNode, responses: MockResponses = {}) {
   const { requests } = renderPanel(element, {
     "POST /admin/v1/": { change: "funds_moved" },
     ...responses,

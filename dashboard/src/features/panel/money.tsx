@@ -4,7 +4,7 @@ import { useState } from "react";
 import { type Schemas, useRead } from "@/api/panel";
 import { formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
-import { money as words } from "@/lib/messages/panel";
+import { money as messages } from "@/lib/messages/panel";
 import { accountList } from "@/lib/messages/panel-finance";
 import { formatPercent } from "@/lib/number";
 import { State } from "@/ui/badge";
@@ -17,7 +17,7 @@ import { StatSheet } from "@/ui/stat";
 import { Fees } from "./fees";
 import { accountName, MoveButton } from "./funds";
 import { Income } from "./income";
-import { Fact, usePlace } from "./parts";
+import { DetailItem, useUrlState } from "./parts";
 import { Price } from "./price";
 import { Strays } from "./strays";
 
@@ -44,10 +44,10 @@ function groupOf(account: Account): string {
 
 export function Money() {
   const query = useRead("/accounts");
-  const { tab } = usePlace();
+  const { tab } = useUrlState();
   return (
     <>
-      <PageTitle title={words.title}>
+      <PageTitle title={messages.title}>
         <MoveButton />
       </PageTitle>
       {/* A link from the to-do list leads to one part, which then comes first. */}
@@ -63,7 +63,7 @@ export function Money() {
         </Loaded>
       </Disclosure>
       {tab !== "strays" && (
-        <Disclosure title={words.strays} className="-mt-3">
+        <Disclosure title={messages.strays} className="-mt-3">
           <Strays />
         </Disclosure>
       )}
@@ -78,16 +78,16 @@ function Accounts({ accounts }: { accounts: Schemas["AccountAmount"][] }) {
     <>
       <CheckField label={accountList.showZero} isOn={showsZero} onChange={setShowsZero} />
       <div className="my-2 grid gap-4 md:grid-cols-2">
-        {Object.entries(words.groups).map(([group, title]) => {
+        {Object.entries(messages.groups).map(([group, title]) => {
           const rows = shown.filter(({ account }) => groupOf(account) === group);
           if (rows.length === 0) return null;
           return (
             <Panel key={group} title={title} className="md:even:row-span-2">
               <dl>
                 {rows.map(({ account, amount_atomic }) => (
-                  <Fact key={account} name={accountName(account)}>
+                  <DetailItem key={account} name={accountName(account)}>
                     <Amount atomic={group === "sources" ? -BigInt(amount_atomic) : amount_atomic} />
-                  </Fact>
+                  </DetailItem>
                 ))}
               </dl>
             </Panel>
@@ -103,13 +103,16 @@ function Reserve({ level, held_atomic, required_atomic, ruin_per_million }: Sche
   return (
     <StatSheet
       stats={[
-        { label: words.reserve, value: <State tone={TONES[level]}>{words.levels[level]}</State> },
-        { label: words.holds, ...figure(held_atomic) },
         {
-          label: words.required,
-          ...(required_atomic ? figure(required_atomic) : { value: words.noneEnough }),
+          label: messages.reserve,
+          value: <State tone={TONES[level]}>{messages.levels[level]}</State>,
         },
-        { label: words.ruin, value: formatPercent(ruin_per_million / 1e6, { digits: 4 }) },
+        { label: messages.holds, ...figure(held_atomic) },
+        {
+          label: messages.required,
+          ...(required_atomic ? figure(required_atomic) : { value: messages.noneEnough }),
+        },
+        { label: messages.ruin, value: formatPercent(ruin_per_million / 1e6, { digits: 4 }) },
       ]}
     />
   );

@@ -2,12 +2,12 @@
 
 import { ChevronRight } from "lucide-react";
 import type { Schemas } from "@/api/panel";
-import { nodes as words } from "@/lib/messages/panel-overview";
+import { nodes as messages } from "@/lib/messages/panel-overview";
 import { formatCount, formatHashrate } from "@/lib/number";
 import { State } from "@/ui/badge";
 import { Panel } from "@/ui/panel";
 import { Since, When } from "@/ui/when";
-import { Code, Fact } from "./parts";
+import { Code, DetailItem } from "./parts";
 
 const ROLE_TONES = {
   leader: "good",
@@ -20,7 +20,7 @@ const ROLE_TONES = {
 
 export function Nodes({ cluster }: { cluster: Schemas["ClusterStatus"] }) {
   return (
-    <Panel title={words.title} flush>
+    <Panel title={messages.title} flush>
       <ul className="divide-y divide-line">
         {cluster.nodes.map((node) => (
           <li key={node.id}>
@@ -37,26 +37,26 @@ function Node({ node, isResponding }: { node: Schemas["ClusterNode"]; isRespondi
     <details className="group px-5 max-sm:px-4">
       <summary className="flex min-h-12 list-none items-center gap-3 [&::-webkit-details-marker]:hidden">
         <ChevronRight size={15} aria-hidden className="shrink-0 text-muted group-open:rotate-90" />
-        <b className="font-semibold whitespace-nowrap">{words.node(node.id)}</b>
+        <b className="font-semibold whitespace-nowrap">{messages.node(node.id)}</b>
         <span className="min-w-0 flex-1 truncate text-muted max-sm:invisible">
           {node.public?.region ?? node.public?.name}
         </span>
         {node.reachable && (
           <>
             <span className="text-muted max-sm:hidden">
-              {words.connections(node.connections ?? 0)}
+              {messages.connections(node.connections ?? 0)}
             </span>
             <span className="text-right sm:w-28">{formatHashrate(node.hashrate)}</span>
           </>
         )}
         <State tone={ROLE_TONES[node.role]} className="w-24 sm:ml-6">
-          {words.roles[node.role]}
+          {messages.roles[node.role]}
         </State>
       </summary>
       <dl className="gap-x-12 pb-3 md:columns-2 [&>*]:break-inside-avoid">
-        <Fact name={words.address}>
-          {node.address} {isResponding && words.responding}
-        </Fact>
+        <DetailItem name={messages.address}>
+          {node.address} {isResponding && messages.responding}
+        </DetailItem>
         {node.reachable && <Consensus {...node} />}
         {node.vitals && <Vitals {...node.vitals} />}
       </dl>
@@ -67,19 +67,19 @@ function Node({ node, isResponding }: { node: Schemas["ClusterNode"]; isRespondi
 function Consensus(node: Schemas["ClusterNode"]) {
   return (
     <>
-      <Fact name={words.version}>
+      <DetailItem name={messages.version}>
         {node.version} {node.revision && `(${node.revision})`}
-      </Fact>
-      <Fact name={words.uptime}>
+      </DetailItem>
+      <DetailItem name={messages.uptime}>
         <Since at_ms={node.started_at_ms} />
-      </Fact>
-      <Fact name={words.term}>{formatCount(node.term)}</Fact>
-      <Fact name={words.index}>{formatCount(node.applied_index)}</Fact>
-      <Fact name={words.lag}>{formatCount(node.lag)}</Fact>
+      </DetailItem>
+      <DetailItem name={messages.term}>{formatCount(node.term)}</DetailItem>
+      <DetailItem name={messages.index}>{formatCount(node.applied_index)}</DetailItem>
+      <DetailItem name={messages.lag}>{formatCount(node.lag)}</DetailItem>
       {node.digest && (
-        <Fact name={words.digest}>
+        <DetailItem name={messages.digest}>
           <Code>{node.digest.slice(0, 16)}</Code>
-        </Fact>
+        </DetailItem>
       )}
     </>
   );
@@ -89,35 +89,37 @@ function Vitals({ daemons, gauges }: Schemas["Vitals"]) {
   return (
     <>
       {daemons.map(({ name, healthy, height }) => (
-        <Fact key={name} name={words.daemon(name)}>
+        <DetailItem key={name} name={messages.daemon(name)}>
           <State tone={healthy ? "good" : "bad"} className="align-top">
-            {healthy ? words.height(formatCount(height)) : words.unused}
+            {healthy ? messages.height(formatCount(height)) : messages.unused}
           </State>
-        </Fact>
+        </DetailItem>
       ))}
       {gauges.verification_capacity && (
-        <Fact name={words.verification}>
-          {words.utilization(
+        <DetailItem name={messages.verification}>
+          {messages.utilization(
             gauges.verification_percent ?? 0,
             formatCount(gauges.verification_capacity),
           )}
-        </Fact>
+        </DetailItem>
       )}
       {gauges.share_interval_ms && (
-        <Fact name={words.shareInterval}>{words.seconds(gauges.share_interval_ms / 1_000)}</Fact>
+        <DetailItem name={messages.shareInterval}>
+          {messages.seconds(gauges.share_interval_ms / 1_000)}
+        </DetailItem>
       )}
-      <Fact name={words.backup}>
-        {gauges.backup_at_ms ? <When at_ms={gauges.backup_at_ms} /> : words.none}
-      </Fact>
+      <DetailItem name={messages.backup}>
+        {gauges.backup_at_ms ? <When at_ms={gauges.backup_at_ms} /> : messages.none}
+      </DetailItem>
       {gauges.backup_copied_at_ms && (
-        <Fact name={words.copied}>
+        <DetailItem name={messages.copied}>
           <When at_ms={gauges.backup_copied_at_ms} />
-        </Fact>
+        </DetailItem>
       )}
       {gauges.certificates.map(({ purpose, expires_at_ms }) => (
-        <Fact key={purpose} name={words.certificates[purpose] ?? purpose}>
+        <DetailItem key={purpose} name={messages.certificates[purpose] ?? purpose}>
           <When at_ms={expires_at_ms} />
-        </Fact>
+        </DetailItem>
       ))}
     </>
   );

@@ -3,7 +3,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { panelCoinsQuery, useRead } from "@/api/panel";
 import { coin } from "@/lib/coin";
-import { overview as words } from "@/lib/messages/panel-overview";
+import { overview as messages } from "@/lib/messages/panel-overview";
 import { PageTitle } from "@/ui/page-title";
 import { Figures } from "./figures";
 import { Nodes } from "./nodes";
@@ -15,7 +15,7 @@ export function Overview() {
   const cluster = useRead("/health").data?.cluster;
   return (
     <>
-      <PageTitle title={words.title} />
+      <PageTitle title={messages.title} />
       <Todo coins={coins} />
       {coins.map((each) => (
         <Figures key={each.name} of={each} />

@@ -3,15 +3,15 @@
 import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { useParams } from "@tanstack/react-router";
 import { lazy, type ReactNode, Suspense, useEffect, useState } from "react";
+import { authApi } from "@/api/auth";
 import { ApiError, isMissing } from "@/api/client";
-import { door } from "@/api/door";
 import { PANEL_KEY, panelCoinsQuery, useRead } from "@/api/panel";
-import { forgetPrivate, useSessionLost } from "@/api/private";
+import { clearPrivateData, useSessionLost } from "@/api/private";
 import { serviceQuery } from "@/api/service";
 import { setPoolTime } from "@/lib/clock";
 import { coin, loadAdapter, samePageIn, selectCoin, splitPath } from "@/lib/coin";
 import { coins as coinWords } from "@/lib/messages";
-import { frame as words } from "@/lib/messages/panel";
+import { frame as messages } from "@/lib/messages/panel";
 import { Card } from "@/ui/card";
 import { CoinList } from "@/ui/coins";
 import { Warning } from "@/ui/form";
@@ -41,7 +41,7 @@ function Session() {
   const isOut = knownOut ?? (service.data?.is_panel === true && !service.data.is_logged_in);
   useSessionLost(() => setOut(true));
   useEffect(() => {
-    if (isOut) forgetPrivate(queryClient);
+    if (isOut) clearPrivateData(queryClient);
   }, [isOut, queryClient]);
   if (!service.isFetched) {
     return (
@@ -58,7 +58,7 @@ function Session() {
     );
   return (
     <Outside>
-      <LoginForm door={door} onDone={() => setOut(false)} />
+      <LoginForm door={authApi} onDone={() => setOut(false)} />
     </Outside>
   );
 }
@@ -84,7 +84,7 @@ function WithCoin({ children }: { children: ReactNode }) {
   // Reading the result subscribes to it, so this renders again once the coin is selected.
   const { data, error } = query;
   if (name === coin.name) return children;
-  if (isMissing(error)) return <Outside>{words.elsewhere}</Outside>;
+  if (isMissing(error)) return <Outside>{messages.elsewhere}</Outside>;
   return (
     <Outside>
       {data && <p>{coinWords.unknown}</p>}
@@ -102,7 +102,7 @@ function Inside({ onOut }: { onOut: () => void }) {
     if (operator) setPoolTime(operator.now_ms);
   }, [operator]);
   const isCutOff = error instanceof ApiError && error.code === "not_confirmed";
-  const warning = isCutOff && <Warning>{words.noMajority}</Warning>;
+  const warning = isCutOff && <Warning>{messages.noMajority}</Warning>;
   if (operator) {
     return (
       <Changes operator={operator}>
@@ -110,7 +110,7 @@ function Inside({ onOut }: { onOut: () => void }) {
       </Changes>
     );
   }
-  if (isMissing(error)) return <Outside>{words.elsewhere}</Outside>;
+  if (isMissing(error)) return <Outside>{messages.elsewhere}</Outside>;
   return (
     <Outside>
       {warning}
@@ -126,7 +126,7 @@ function Outside({ children }: { children: ReactNode }) {
     <>
       <Header />
       <main className="p-3.5">
-        <Card title={words.title} intro={words.intro}>
+        <Card title={messages.title} intro={messages.intro}>
           {children}
         </Card>
       </main>

@@ -7,7 +7,7 @@ import { shortAddress } from "@/lib/address";
 import { atomicPerCoin, formatShortAmount } from "@/lib/amount";
 import { coin, prefixOf } from "@/lib/coin";
 import { formatFiat, type Price, toFiat } from "@/lib/fiat";
-import { money, frame as words } from "@/lib/messages/panel";
+import { frame as messages, money } from "@/lib/messages/panel";
 import { trimmed } from "@/lib/typed";
 import { Button, buttonClass } from "@/ui/button";
 import { TextField } from "@/ui/field";
@@ -82,7 +82,7 @@ export function Back({ children }: { children: ReactNode }) {
 }
 
 /** A row of a `dl`. */
-export function Fact({ name, children }: { name: ReactNode; children: ReactNode }) {
+export function DetailItem({ name, children }: { name: ReactNode; children: ReactNode }) {
   return (
     <div className="flex flex-wrap items-center justify-between gap-x-4 border-t border-line py-1.5 text-[0.92rem] first:border-0">
       <dt className="min-w-0 text-muted">{name}</dt>
@@ -92,13 +92,13 @@ export function Fact({ name, children }: { name: ReactNode; children: ReactNode 
 }
 
 /** The search text, the open item and the open tab, which the URL keeps. */
-export function usePlace(): { q: string; id: string | undefined; tab: string | undefined } {
+export function useUrlState(): { q: string; id: string | undefined; tab: string | undefined } {
   const { q = "", id, tab } = useSearch({ strict: false });
   return { q, id, tab };
 }
 
 export function Search({ label }: { label: string }) {
-  const { q } = usePlace();
+  const { q } = useUrlState();
   const navigate = useNavigate();
   return (
     <form
@@ -120,7 +120,7 @@ export function Search({ label }: { label: string }) {
         autoCapitalize="none"
         spellCheck={false}
       />
-      <Button type="submit">{words.search}</Button>
+      <Button type="submit">{messages.search}</Button>
     </form>
   );
 }

@@ -1,7 +1,7 @@
 // A payout's payees and state.
 
 import type { Schemas } from "@/api/panel";
-import { columns, payouts as words } from "@/lib/messages/panel";
+import { columns, payouts as messages } from "@/lib/messages/panel";
 import { State } from "@/ui/badge";
 import { Amount } from "@/ui/pool/amount";
 import { MinerLink } from "./parts";
@@ -26,9 +26,13 @@ export function Payees({ transfers }: { transfers: readonly Schemas["Transfer"][
       keyOf={(row) => row.address}
       columns={[
         { name: columns.address, cell: (row) => <MinerLink address={row.address} isWhole /> },
-        { name: words.debit, isNumber: true, cell: (row) => <Amount atomic={row.debit_atomic} /> },
         {
-          name: words.transfer,
+          name: messages.debit,
+          isNumber: true,
+          cell: (row) => <Amount atomic={row.debit_atomic} />,
+        },
+        {
+          name: messages.transfer,
           isNumber: true,
           cell: (row) => <Amount atomic={row.transfer_atomic} />,
         },
@@ -38,6 +42,6 @@ export function Payees({ transfers }: { transfers: readonly Schemas["Transfer"][
 }
 
 export function PayoutState({ payout }: { payout: Schemas["PayoutSummary"] }) {
-  if (payout.awaits_approval) return <State tone="warn">{words.waits}</State>;
-  return <State tone={TONES[payout.status]}>{words.states[payout.status]}</State>;
+  if (payout.awaits_approval) return <State tone="warn">{messages.waits}</State>;
+  return <State tone={TONES[payout.status]}>{messages.states[payout.status]}</State>;
 }

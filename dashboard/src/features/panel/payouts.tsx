@@ -2,7 +2,7 @@
 
 import { type Read, type Schemas, useList, useRead } from "@/api/panel";
 import { formatAmount } from "@/lib/amount";
-import { columns, frame, payouts as words } from "@/lib/messages/panel";
+import { columns, frame, payouts as messages } from "@/lib/messages/panel";
 import { gateways as gatewayWords } from "@/lib/messages/panel-gateways";
 import { State } from "@/ui/badge";
 import { PageTitle } from "@/ui/page-title";
@@ -11,8 +11,8 @@ import { Amount } from "@/ui/pool/amount";
 import { When } from "@/ui/when";
 import { ChangeButton, ShowButton, useOperator } from "./change";
 import { Gateways, hasGateways, PaymentDecisions } from "./gateways";
-import { Holds } from "./holds";
-import { Code, Fact } from "./parts";
+import { ChallengeExpiry } from "./holds";
+import { Code, DetailItem } from "./parts";
 import { Payees, PayoutState } from "./payees";
 import { SectionTabs } from "./section-tabs";
 import { NextPayout } from "./simulation";
@@ -31,7 +31,7 @@ export function Payouts() {
       .map((payout) => <Open key={payout.id} payout={payout} />);
   return (
     <>
-      <PageTitle title={words.title} />
+      <PageTitle title={messages.title} />
       {cards(true)}
       {gateways && <PaymentDecisions status={gateways} />}
       <Loaded query={query} skeleton={<RowsSkeleton rows={1} />}>
@@ -39,11 +39,11 @@ export function Payouts() {
       </Loaded>
       {cards(false)}
       <SectionTabs
-        label={words.title}
+        label={messages.title}
         tabs={[
-          { value: "history", name: words.history, content: () => <History /> },
-          { value: "next", name: words.next, content: () => <NextPayout /> },
-          { value: "holds", name: words.holds, content: () => <Holds /> },
+          { value: "history", name: messages.history, content: () => <History /> },
+          { value: "next", name: messages.next, content: () => <NextPayout /> },
+          { value: "holds", name: messages.holds, content: () => <ChallengeExpiry /> },
           ...(gateways && hasGateways(gateways)
             ? [
                 {
@@ -65,14 +65,19 @@ function Pause({ status }: { status: Status }) {
     <div className="panel flex items-center justify-between gap-4 px-5 py-3.5 max-sm:px-4">
       <div className="min-w-0">
         <State tone={reason === null ? "good" : "warn"}>
-          {reason === null ? words.running : words.paused}
+          {reason === null ? messages.running : messages.paused}
         </State>
         <p className="text-sm text-muted first-letter:uppercase">{reason ?? status.payout_step}</p>
       </div>
       {reason === null ? (
-        <ChangeButton path="/payouts/pause" {...words.pause} isPublic body={() => ({})} />
+        <ChangeButton path="/payouts/pause" {...messages.pause} isPublic body={() => ({})} />
       ) : (
-        <ChangeButton path="/payouts/resume" {...words.resume} kind="primary" body={() => ({})} />
+        <ChangeButton
+          path="/payouts/resume"
+          {...messages.resume}
+          kind="primary"
+          body={() => ({})}
+        />
       )}
     </div>
   );
@@ -82,18 +87,18 @@ function Open({ payout }: { payout: Schemas["OpenPayout"] }) {
   const { id, awaits_approval, approvals, approvals_needed } = payout;
   const { name } = useOperator();
   const hasApproved = approvals.some(({ author }) => author === name);
-  const sum = words.sum(formatAmount(payout.transfer_atomic), payout.payees);
+  const sum = messages.sum(formatAmount(payout.transfer_atomic), payout.payees);
   const fee =
     payout.debit_atomic === payout.transfer_atomic
-      ? words.poolPaysFee
-      : words.minersPayFee(formatAmount(payout.debit_atomic));
+      ? messages.poolPaysFee
+      : messages.minersPayFee(formatAmount(payout.debit_atomic));
   const body = () => ({ payout_id: id });
   const actions = awaits_approval ? (
     <>
       {!hasApproved && (
         <ChangeButton
           path="/payouts/approve"
-          {...words.approve(id, `${sum}. ${fee}`, approvals.length + 1 >= approvals_needed)}
+          {...messages.approve(id, `${sum}. ${fee}`, approvals.length + 1 >= approvals_needed)}
           kind="primary"
           defaultReason={frame.approved}
           body={body}
@@ -101,7 +106,7 @@ function Open({ payout }: { payout: Schemas["OpenPayout"] }) {
       )}
       <ChangeButton
         path="/payouts/reject"
-        {...words.reject(id)}
+        {...messages.reject(id)}
         kind="danger"
         isPublic
         body={body}
@@ -109,28 +114,28 @@ function Open({ payout }: { payout: Schemas["OpenPayout"] }) {
     </>
   ) : (
     payout.status === "reserved" && (
-      <ChangeButton path="/payouts/release" {...words.release(id)} isPublic body={body} />
+      <ChangeButton path="/payouts/release" {...messages.release(id)} isPublic body={body} />
     )
   );
   return (
-    <Panel title={words.number(id)} note={`${sum}. ${fee}`} actions={actions} flush>
+    <Panel title={messages.number(id)} note={`${sum}. ${fee}`} actions={actions} flush>
       <div className="space-y-1 border-b border-line px-5 py-3 text-[0.92rem] max-sm:px-4">
         <p className="flex flex-wrap gap-x-4">
           <PayoutState payout={payout} />
           {approvals_needed > 1 && (
-            <span>{words.approvals(approvals.length, approvals_needed)}</span>
+            <span>{messages.approvals(approvals.length, approvals_needed)}</span>
           )}
-          {awaits_approval && hasApproved && <span className="text-muted">{words.another}</span>}
+          {awaits_approval && hasApproved && <span className="text-muted">{messages.another}</span>}
         </p>
         {approvals.map(({ author, reason, approved_at_ms }) => (
           <p key={author}>
-            {words.approvedBy} <b className="font-semibold">{author}</b>{" "}
+            {messages.approvedBy} <b className="font-semibold">{author}</b>{" "}
             <When at_ms={approved_at_ms} />: {reason}
           </p>
         ))}
         {payout.variants.map(({ tx_hash }) => (
           <p key={tx_hash}>
-            {words.transaction} <Code>{tx_hash}</Code>
+            {messages.transaction} <Code>{tx_hash}</Code>
           </p>
         ))}
       </div>
@@ -146,22 +151,22 @@ function History() {
     <Panel flush>
       <List
         list={useList("/payouts", { limit: 10 }, (page) => page.items)}
-        empty={words.noHistory}
+        empty={messages.noHistory}
         keyOf={(row) => row.id}
         columns={[
           {
-            name: words.payout,
+            name: messages.payout,
             cell: ({ id }) => (
-              <ShowButton label={words.number(id)} title={words.number(id)}>
+              <ShowButton label={messages.number(id)} title={messages.number(id)}>
                 <Past id={id} />
               </ShowButton>
             ),
           },
           { name: columns.state, cell: (row) => <PayoutState payout={row} /> },
-          { name: words.approvedBy, cell: (row) => row.approved_by },
-          { name: words.payees, isNumber: true, cell: (row) => row.payees },
+          { name: messages.approvedBy, cell: (row) => row.approved_by },
+          { name: messages.payees, isNumber: true, cell: (row) => row.payees },
           {
-            name: words.transfer,
+            name: messages.transfer,
             isNumber: true,
             cell: (row) => <Amount atomic={row.transfer_atomic} />,
           },
@@ -184,15 +189,17 @@ function Past({ id }: { id: number }) {
         payout && (
           <>
             <dl>
-              <Fact name={columns.state}>
+              <DetailItem name={columns.state}>
                 <PayoutState payout={payout} />
-              </Fact>
+              </DetailItem>
               {payout.tx_hash && (
-                <Fact name={words.transaction}>
+                <DetailItem name={messages.transaction}>
                   <Code>{payout.tx_hash}</Code>
-                </Fact>
+                </DetailItem>
               )}
-              {payout.release_reason && <Fact name={columns.reason}>{payout.release_reason}</Fact>}
+              {payout.release_reason && (
+                <DetailItem name={columns.reason}>{payout.release_reason}</DetailItem>
+              )}
             </dl>
             <div className="-mx-5">
               <Payees transfers={payout.transfers ?? []} />

@@ -3,7 +3,7 @@
 import type { ReactNode } from "react";
 import { type Read, type Schemas, useRead } from "@/api/panel";
 import { formatExactPrice } from "@/lib/fiat";
-import { price as words } from "@/lib/messages/panel-finance";
+import { price as messages } from "@/lib/messages/panel-finance";
 import { SPAN } from "@/lib/time";
 import { State } from "@/ui/badge";
 import { TextField } from "@/ui/field";
@@ -11,7 +11,7 @@ import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { useNow, When } from "@/ui/when";
 import { ChangeButton, useMay, useOperator } from "./change";
 import { Override } from "./funds";
-import { Fact } from "./parts";
+import { DetailItem } from "./parts";
 import { durationOf, fiatOf } from "./units";
 
 const NANO_DIGITS = 9;
@@ -22,30 +22,30 @@ export function Price() {
   const isRestricted = !useMay("/price") && role === "owner";
   return (
     <Panel
-      title={words.title}
-      note={`${words.note} ${isRestricted ? words.restricted : ""}`}
+      title={messages.title}
+      note={`${messages.note} ${isRestricted ? messages.restricted : ""}`}
       actions={query.data && <SetButton {...query.data} />}
     >
       <Loaded query={query} skeleton={<RowsSkeleton rows={1} cells={1} />}>
         {({ current, manual, feed, held }) => (
           <>
-            {!current && <p>{words.none}</p>}
+            {!current && <p>{messages.none}</p>}
             <dl>
               {manual && (
-                <Origin name={words.origins.manual} price={manual} current={current}>
+                <Origin name={messages.origins.manual} price={manual} current={current}>
                   <ChangeButton
                     path="/price"
-                    {...words.clear}
+                    {...messages.clear}
                     body={() => ({ change: "clear" as const })}
                   />
                 </Origin>
               )}
-              {feed && <Origin name={words.origins.feed} price={feed} current={current} />}
+              {feed && <Origin name={messages.origins.feed} price={feed} current={current} />}
               {held && (
-                <Origin name={words.origins.held} price={held} current={null}>
+                <Origin name={messages.origins.held} price={held} current={null}>
                   <ChangeButton
                     path="/price"
-                    {...words.accept(formatExactPrice(held))}
+                    {...messages.accept(formatExactPrice(held))}
                     body={() => ({ change: { accept: held } })}
                   />
                 </Origin>
@@ -72,16 +72,16 @@ function Origin({
   const isInUse = current?.set_at_ms === price.set_at_ms && current.price_nano === price.price_nano;
   const hasExpired = price.expires_at_ms <= useNow();
   return (
-    <Fact name={name}>
+    <DetailItem name={name}>
       <span className="flex flex-wrap items-center justify-end gap-x-4">
-        {isInUse && <State tone="good">{words.inUse}</State>}
+        {isInUse && <State tone="good">{messages.inUse}</State>}
         <b className="font-semibold">{formatExactPrice(price)}</b>
         <span className="text-muted">
-          {hasExpired ? words.expired : words.expires} <When at_ms={price.expires_at_ms} />
+          {hasExpired ? messages.expired : messages.expires} <When at_ms={price.expires_at_ms} />
         </span>
         {children}
       </span>
-    </Fact>
+    </DetailItem>
   );
 }
 
@@ -89,7 +89,7 @@ function SetButton({ current, manual, feed }: Read<"/price">) {
   return (
     <ChangeButton
       path="/price"
-      {...words.set}
+      {...messages.set}
       body={(field) => {
         const currency = field("currency").toUpperCase();
         const set = {
@@ -103,25 +103,25 @@ function SetButton({ current, manual, feed }: Read<"/price">) {
     >
       <TextField
         name="price"
-        label={words.amount}
+        label={messages.amount}
         required
         inputMode="decimal"
         autoComplete="off"
       />
       <TextField
         name="currency"
-        label={words.currency}
+        label={messages.currency}
         defaultValue={(current ?? manual ?? feed)?.currency ?? "USD"}
         required
       />
       <TextField
         name="hours"
-        label={words.lifetime}
+        label={messages.lifetime}
         defaultValue="24"
         required
         inputMode="decimal"
       />
-      <Override label={words.confirm} />
+      <Override label={messages.confirm} />
     </ChangeButton>
   );
 }

@@ -3,14 +3,14 @@
 import { useNavigate } from "@tanstack/react-router";
 import type { ComponentProps } from "react";
 import { Tabs } from "@/ui/tabs";
-import { usePlace } from "./parts";
+import { useUrlState } from "./parts";
 
 /** Panels inside a tab are separated by lines, instead of being cards within a card. */
 const FLAT =
   "[&>.panel]:border-x-0 [&>.panel]:border-b-0 [&>.panel:first-child]:border-t-0 [&>.panel]:rounded-t-none [&>.panel:not(:last-child)]:rounded-b-none";
 
 export function SectionTabs({ label, tabs }: Pick<ComponentProps<typeof Tabs>, "label" | "tabs">) {
-  const { tab } = usePlace();
+  const { tab } = useUrlState();
   const navigate = useNavigate();
   const open = tabs.find(({ value }) => value === tab) ?? tabs[0];
   return (

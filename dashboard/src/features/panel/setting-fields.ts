@@ -3,7 +3,7 @@
 import type { Schemas } from "@/api/panel";
 import { checkAddress } from "@/lib/address";
 import { coin } from "@/lib/coin";
-import { settings as words } from "@/lib/messages/panel";
+import { settings as messages } from "@/lib/messages/panel";
 import { recipients } from "@/lib/messages/panel-finance";
 import { formatMoney } from "@/lib/sale";
 import { formatDuration, SPAN } from "@/lib/time";
@@ -128,12 +128,12 @@ export function shown(field: Field, settings: PoolSettings): string {
   const text = textOf(field, settings);
   if (field.input.kind === "recipients") {
     const lines = recipientRows(text).map((row) => recipients.line(...row));
-    return lines.join(", ") || words.unset;
+    return lines.join(", ") || messages.unset;
   }
   if (field.input.kind === "money") return formatMoney(text, currencyOf(settings));
   const duration = durationText(field, text);
   if (duration) return `${text} (${duration})`;
   const choices = Object.entries(choicesOf(field) ?? {});
   const chosen = choices.filter(([value]) => text.split(",").includes(value));
-  return chosen.map(([, label]) => label).join(", ") || text || words.unset;
+  return chosen.map(([, label]) => label).join(", ") || text || messages.unset;
 }

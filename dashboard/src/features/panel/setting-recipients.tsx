@@ -1,6 +1,6 @@
 // The input for the fee recipients: an address and a share per row.
 
-import { recipients as words } from "@/lib/messages/panel-finance";
+import { recipients as messages } from "@/lib/messages/panel-finance";
 import { Button } from "@/ui/button";
 import { TextField } from "@/ui/field";
 import { Problem } from "@/ui/form";
@@ -27,31 +27,31 @@ export function RecipientsInput({
         // biome-ignore lint/suspicious/noArrayIndexKey: the rows are controlled and have no identity
         <div key={at} className="grid items-end gap-3 sm:grid-cols-[1fr_8rem_auto]">
           <TextField
-            label={words.address(at + 1)}
+            label={messages.address(at + 1)}
             autoCapitalize="none"
             spellCheck={false}
             value={address}
             onChange={(event) => replace(at, [event.target.value, percent])}
           />
           <TextField
-            label={words.share(at + 1)}
+            label={messages.share(at + 1)}
             inputMode="decimal"
             value={percent}
             onChange={(event) => replace(at, [address, event.target.value])}
           />
           <Button
             kind="quiet"
-            aria-label={words.removeOne(at + 1)}
+            aria-label={messages.removeOne(at + 1)}
             onClick={() => set(rows.filter((_, i) => i !== at))}
           >
-            {words.remove}
+            {messages.remove}
           </Button>
         </div>
       ))}
       <Problem>{error}</Problem>
       <div>
         <Button onClick={() => set([...rows, ["", rows.length === 0 ? "100" : ""]])}>
-          {words.add}
+          {messages.add}
         </Button>
       </div>
     </div>

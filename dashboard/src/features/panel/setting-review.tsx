@@ -1,9 +1,9 @@
 // Settings for reading: their values, and the differences between two versions.
 
-import { settings as words } from "@/lib/messages/panel";
+import { settings as messages } from "@/lib/messages/panel";
 import { useOperator } from "./change";
 import { ruleLines } from "./incentive-fields";
-import { Fact } from "./parts";
+import { DetailItem } from "./parts";
 import { type Field, type PoolSettings, shown } from "./setting-fields";
 import { Table } from "./table";
 
@@ -17,12 +17,12 @@ export function Difference({ before, after }: { before: PoolSettings; after: Poo
     <div className="-mx-5">
       <Table
         rows={differing(useFields(), before, after)}
-        empty={words.changed(0)}
+        empty={messages.changed(0)}
         keyOf={(row) => row.name}
         columns={[
-          { name: words.setting, cell: (row) => row.name },
-          { name: words.before, cell: (row) => <span className="text-muted">{row.was}</span> },
-          { name: words.after, cell: (row) => <b className="font-semibold">{row.is}</b> },
+          { name: messages.setting, cell: (row) => row.name },
+          { name: messages.before, cell: (row) => <span className="text-muted">{row.was}</span> },
+          { name: messages.after, cell: (row) => <b className="font-semibold">{row.is}</b> },
         ]}
       />
     </div>
@@ -34,9 +34,9 @@ export function Values({ settings, fields }: { settings: PoolSettings; fields?: 
   return (
     <dl className="[overflow-wrap:anywhere]">
       {linesOf(fields ?? all, settings).map(([name, text]) => (
-        <Fact key={name} name={name}>
+        <DetailItem key={name} name={name}>
           {text}
-        </Fact>
+        </DetailItem>
       ))}
     </dl>
   );
@@ -54,6 +54,10 @@ export function differing(fields: Field[], before: PoolSettings, after: PoolSett
   const was = new Map(linesOf(fields, before));
   const is = new Map(linesOf(fields, after));
   return [...new Set([...is.keys(), ...was.keys()])]
-    .map((name) => ({ name, was: was.get(name) ?? words.unset, is: is.get(name) ?? words.unset }))
+    .map((name) => ({
+      name,
+      was: was.get(name) ?? messages.unset,
+      is: is.get(name) ?? messages.unset,
+    }))
     .filter((row) => row.was !== row.is);
 }

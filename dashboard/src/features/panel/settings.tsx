@@ -5,7 +5,7 @@ import { useBlocker } from "@tanstack/react-router";
 import { useState } from "react";
 import { ApiError } from "@/api/client";
 import { type Done, useRead, useSettingsReview } from "@/api/panel";
-import { settings as words } from "@/lib/messages/panel";
+import { settings as messages } from "@/lib/messages/panel";
 import { unsaved } from "@/lib/messages/panel-finance";
 import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
@@ -27,10 +27,10 @@ type Outcome = ReturnType<typeof useOutcome>;
 export function Settings() {
   return (
     <>
-      <PageTitle title={words.title} />
+      <PageTitle title={messages.title} />
       <Loaded query={useRead("/settings")} skeleton={<RowsSkeleton rows={8} cells={1} />}>
         {({ settings }) =>
-          settings ? <Editor inForce={settings} /> : <Empty title={words.notSetUp} />
+          settings ? <Editor inForce={settings} /> : <Empty title={messages.notSetUp} />
         }
       </Loaded>
     </>
@@ -67,7 +67,7 @@ function Editor({ inForce }: { inForce: PoolSettings }) {
       />
     );
   };
-  const tabs = Object.entries(words.subjects).map(([value, name]) => {
+  const tabs = Object.entries(messages.subjects).map(([value, name]) => {
     const fields = outcome.fields.filter(({ key }) => subjectOf(key) === value);
     const groups = [...new Set(fields.map((field) => field.group))];
     const content = () =>
@@ -81,9 +81,9 @@ function Editor({ inForce }: { inForce: PoolSettings }) {
   return (
     <>
       {mayChange && needsTwoApprovals(inForce) && (
-        <p className="-mt-2 text-muted">{words.twoApprovals}</p>
+        <p className="-mt-2 text-muted">{messages.twoApprovals}</p>
       )}
-      <SectionTabs label={words.title} tabs={tabs} />
+      <SectionTabs label={messages.title} tabs={tabs} />
       {begun && (
         <Review {...outcome} draft={draft} inForce={inForce} onEnd={() => setDraft(null)} />
       )}
@@ -119,7 +119,7 @@ const keyOf = ({ field }: Rejection) => (field ?? "").replace(/^incentives\..*/,
 
 function sentenceOf({ field, problem, is_restricted }: Rejection): string {
   const sentence = `${problem.charAt(0).toUpperCase()}${problem.slice(1)}.`;
-  return is_restricted ? sentence.replaceAll("`", "") : (words.limits[field ?? ""] ?? sentence);
+  return is_restricted ? sentence.replaceAll("`", "") : (messages.limits[field ?? ""] ?? sentence);
 }
 
 function Review({
@@ -136,21 +136,21 @@ function Review({
   const isOvertaken = differing(useFields(), before, inForce).length > 0;
   const [invalid] = Object.keys(errors).map((key) => {
     const label = fields.find((field) => field.key === key)?.label;
-    return label ? words.invalid(label, words.subjects[subjectOf(key)]) : errors[key];
+    return label ? messages.invalid(label, messages.subjects[subjectOf(key)]) : errors[key];
   });
-  const obstacle = isOvertaken ? words.overtaken : invalid;
+  const obstacle = isOvertaken ? messages.overtaken : invalid;
   return (
     <div className="panel sticky bottom-3 flex flex-wrap items-center justify-end gap-2 border-line-strong px-4 py-2.5 shadow-lg">
       <p role="status" className="flex-1 basis-40 font-medium">
-        {obstacle ?? words.changed(changes)}
+        {obstacle ?? messages.changed(changes)}
       </p>
       {(invalid || changes > 0) && <LeaveGuard />}
       <Button kind="quiet" onClick={onEnd}>
-        {words.discard}
+        {messages.discard}
       </Button>
       <ChangeButton
         path="/settings"
-        {...words.review}
+        {...messages.review}
         kind="primary"
         wide
         disabled={Boolean(obstacle) || isChecking || changes === 0}
@@ -160,7 +160,7 @@ function Review({
         <Warnings settings={after} />
         <Difference before={before} after={after} />
         {draft.incentives && isOn(after) && <Cost settings={after} />}
-        <p className="text-sm text-muted">{words.updateFiles}</p>
+        <p className="text-sm text-muted">{messages.updateFiles}</p>
       </ChangeButton>
     </div>
   );

@@ -3,7 +3,7 @@
 import { useMutation } from "@tanstack/react-query";
 import { type Read, readOnce } from "@/api/panel";
 import { formatAmount } from "@/lib/amount";
-import { columns, payouts as words } from "@/lib/messages/panel";
+import { columns, payouts as messages } from "@/lib/messages/panel";
 import { Button } from "@/ui/button";
 import { Problem, Warning } from "@/ui/form";
 import { Panel } from "@/ui/panel";
@@ -17,10 +17,10 @@ export function NextPayout() {
   const run = useMutation({ mutationFn: () => readOnce("/payouts/simulation") });
   return (
     <Panel
-      title={words.next}
+      title={messages.next}
       actions={
         <Button aria-busy={run.isPending} onClick={() => run.isPending || run.mutate()}>
-          {words.simulate}
+          {messages.simulate}
         </Button>
       }
       flush
@@ -29,7 +29,7 @@ export function NextPayout() {
         <Simulated run={run.data} />
       ) : (
         <div className="px-5 py-4 text-muted max-sm:px-4">
-          {run.error ? <Problem>{run.error.message}</Problem> : words.nextNote}
+          {run.error ? <Problem>{run.error.message}</Problem> : messages.nextNote}
         </div>
       )}
     </Panel>
@@ -44,11 +44,11 @@ function Simulated({ run }: { run: Read<"/payouts/simulation"> }) {
       <div className="space-y-2 px-5 py-4 max-sm:px-4">
         <p>
           {run.payees.length === 0
-            ? words.nobody
-            : `${words.sum(formatAmount(sent), run.payees.length)}.`}{" "}
-          {run.needs_approval && words.wouldWait} {!run.is_complete && words.incomplete}{" "}
+            ? messages.nobody
+            : `${messages.sum(formatAmount(sent), run.payees.length)}.`}{" "}
+          {run.needs_approval && messages.wouldWait} {!run.is_complete && messages.incomplete}{" "}
           <span className="text-muted">
-            {words.simulated} <When at_ms={run.ledger_time_ms} />
+            {messages.simulated} <When at_ms={run.ledger_time_ms} />
           </span>
         </p>
         {run.obstacles.map((obstacle) => (
@@ -60,7 +60,7 @@ function Simulated({ run }: { run: Read<"/payouts/simulation"> }) {
       </div>
       {leftOut > 0 && (
         <details className="border-t border-line">
-          <summary className="px-5 py-3 max-sm:px-4">{words.leftOut(leftOut)}</summary>
+          <summary className="px-5 py-3 max-sm:px-4">{messages.leftOut(leftOut)}</summary>
           <Table
             rows={run.left_out}
             keyOf={(row) => row.address}
@@ -69,7 +69,7 @@ function Simulated({ run }: { run: Read<"/payouts/simulation"> }) {
               {
                 name: columns.reason,
                 cell: (row) => (
-                  <span title={row.detail ?? undefined}>{words.leftOutReasons[row.reason]}</span>
+                  <span title={row.detail ?? undefined}>{messages.leftOutReasons[row.reason]}</span>
                 ),
               },
               {

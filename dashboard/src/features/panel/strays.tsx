@@ -4,7 +4,7 @@ import { useState } from "react";
 import { type Schemas, useRead } from "@/api/panel";
 import { checkAddress } from "@/lib/address";
 import { formatAmount } from "@/lib/amount";
-import { columns, settings, money as words } from "@/lib/messages/panel";
+import { columns, money as messages, settings } from "@/lib/messages/panel";
 import { formatCount } from "@/lib/number";
 import { formatAbsolute } from "@/lib/time";
 import { SelectField, TextField } from "@/ui/field";
@@ -12,7 +12,7 @@ import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { Amount } from "@/ui/pool/amount";
 import { ChangeButton } from "./change";
 import { Override } from "./funds";
-import { AmountField, Code, Fact, MinerLink, Options } from "./parts";
+import { AmountField, Code, DetailItem, MinerLink, Options } from "./parts";
 import { Table } from "./table";
 import { atomicOf } from "./units";
 
@@ -20,15 +20,15 @@ export function Strays() {
   const confirm = (
     <ChangeButton
       path="/blocks/confirm"
-      {...words.confirm}
+      {...messages.confirm}
       body={(field) => ({ hash: field("hash"), amount_atomic: atomicOf(field("amount")) })}
     >
-      <TextField name="hash" label={words.hash} required spellCheck={false} />
+      <TextField name="hash" label={messages.hash} required spellCheck={false} />
       <AmountField />
     </ChangeButton>
   );
   return (
-    <Panel title={words.strays} note={words.straysNote} actions={confirm} flush>
+    <Panel title={messages.strays} note={messages.straysNote} actions={confirm} flush>
       <Loaded
         query={useRead("/blocks/stray", { isOnce: true })}
         skeleton={<RowsSkeleton rows={1} />}
@@ -36,11 +36,11 @@ export function Strays() {
         {({ blocks }) => (
           <Table
             rows={blocks}
-            empty={words.noStrays}
+            empty={messages.noStrays}
             keyOf={(row) => row.hash}
             columns={[
-              { name: words.block, cell: (row) => <Code>{row.hash}</Code> },
-              { name: words.height, isNumber: true, cell: (row) => formatCount(row.height) },
+              { name: messages.block, cell: (row) => <Code>{row.hash}</Code> },
+              { name: messages.height, isNumber: true, cell: (row) => formatCount(row.height) },
               {
                 name: columns.amount,
                 isNumber: true,
@@ -60,7 +60,7 @@ function Actions({ hash, acknowledged_by, reason }: Schemas["StrayBlock"]) {
     <div className="flex flex-wrap items-center gap-2">
       <ChangeButton
         path="/blocks/distribution"
-        {...words.distribute}
+        {...messages.distribute}
         about={hash}
         wide
         body={(field) => ({
@@ -71,14 +71,14 @@ function Actions({ hash, acknowledged_by, reason }: Schemas["StrayBlock"]) {
         })}
       >
         <DistributeFields hash={hash} />
-        {acknowledged_by && <Override label={words.skipWalletCheck} />}
+        {acknowledged_by && <Override label={messages.skipWalletCheck} />}
       </ChangeButton>
       {acknowledged_by ? (
         `${acknowledged_by}: ${reason}`
       ) : (
         <ChangeButton
           path="/blocks/acknowledge"
-          label={words.acknowledge}
+          label={messages.acknowledge}
           about={hash}
           body={() => ({ hash })}
         />
@@ -96,7 +96,7 @@ function DistributeFields({ hash }: { hash: string }) {
     <>
       <SelectField
         name="scheme"
-        label={words.foundUnder}
+        label={messages.foundUnder}
         value={scheme}
         onChange={(event) => setScheme(event.target.value)}
       >
@@ -105,7 +105,7 @@ function DistributeFields({ hash }: { hash: string }) {
       {isSolo && (
         <TextField
           name="miner"
-          label={words.finder}
+          label={messages.finder}
           value={typed}
           onChange={(event) => setTyped(event.target.value)}
           required
@@ -126,20 +126,20 @@ function Preview({ query }: { query: Record<string, string> }) {
     >
       {(plan) => (
         <dl>
-          <Fact name={words.minedAt}>{formatAbsolute(plan.mined_at_ms)}</Fact>
+          <DetailItem name={messages.minedAt}>{formatAbsolute(plan.mined_at_ms)}</DetailItem>
           {plan.weights_at_ms !== null && (
-            <Fact name={words.weightsAt}>{formatAbsolute(plan.weights_at_ms)}</Fact>
+            <DetailItem name={messages.weightsAt}>{formatAbsolute(plan.weights_at_ms)}</DetailItem>
           )}
-          <Fact name={words.credited(plan.miners)}>
+          <DetailItem name={messages.credited(plan.miners)}>
             <Amount atomic={plan.credited_atomic} />
-          </Fact>
+          </DetailItem>
           {plan.parts.map(({ miner, amount_atomic, already_paid_atomic: paid }) => (
-            <Fact key={miner} name={<MinerLink address={miner} />}>
+            <DetailItem key={miner} name={<MinerLink address={miner} />}>
               <Amount atomic={amount_atomic} />
               {paid !== "0" && (
-                <p className="text-muted">{words.alreadyPaid(formatAmount(paid))}</p>
+                <p className="text-muted">{messages.alreadyPaid(formatAmount(paid))}</p>
               )}
-            </Fact>
+            </DetailItem>
           ))}
         </dl>
       )}

@@ -1,7 +1,7 @@
 // Tables defined by columns, and lists with loading, error and empty states.
 
 import type { ComponentProps, ReactNode } from "react";
-import { columns as names, frame as words } from "@/lib/messages/panel";
+import { frame as messages, columns as names } from "@/lib/messages/panel";
 import { LoadMore } from "@/ui/load-more";
 import { Loaded, type Loading, RowsSkeleton } from "@/ui/panel";
 import { TableHead } from "@/ui/table-head";
@@ -47,7 +47,7 @@ export function List<Row>({
     <Loaded query={list} skeleton={<RowsSkeleton rows={2} cells={shape.columns.length} />}>
       {(rows) => (
         <>
-          <Table rows={rows} {...shape} {...(list.hasNextPage && { empty: words.nothingYet })} />
+          <Table rows={rows} {...shape} {...(list.hasNextPage && { empty: messages.nothingYet })} />
           <LoadMore query={list} />
         </>
       )}

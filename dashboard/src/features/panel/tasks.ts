@@ -4,7 +4,7 @@ import type { Read, Schemas } from "@/api/panel";
 import { formatAmount } from "@/lib/amount";
 import type { Coin } from "@/lib/coin";
 import { payouts } from "@/lib/messages/panel";
-import { nodes, todo as words } from "@/lib/messages/panel-overview";
+import { todo as messages, nodes } from "@/lib/messages/panel-overview";
 import { formatMoney, PROVIDERS } from "@/lib/sale";
 import { fixed } from "./units";
 
@@ -47,8 +47,8 @@ export function findingTasks({ findings, cluster }: Read<"/health">): Task[] {
       const text = node_id === null ? summary : `${nodes.node(node_id)}: ${summary}`;
       const plain =
         runbook === "NodeDown" && node_id !== null
-          ? words.offline(node_id, isMining)
-          : words.findings[runbook ?? ""];
+          ? messages.offline(node_id, isMining)
+          : messages.findings[runbook ?? ""];
       const texts = plain ? { title: plain, detail: text } : { title: text.replace(/\.?$/, ".") };
       return { key, severity, ...texts, runbook, coinName: coin, target: TARGETS[runbook ?? ""] };
     });
@@ -65,7 +65,7 @@ export function payoutTasks(of: Coin, status: Read<"/status">): Task[] {
     .filter((payout) => payout.awaits_approval)
     .map(({ id, transfer_atomic, payees }) => {
       const sum = payouts.sum(formatAmount(transfer_atomic, { of }), payees, of.symbol);
-      return approval(of, "ApprovalWanted", id, words.payout(id, sum));
+      return approval(of, "ApprovalWanted", id, messages.payout(id, sum));
     });
 }
 
@@ -79,7 +79,7 @@ export function paymentTasks(of: Coin, { open_sales }: Read<"/gateways">): Task[
     // The API writes all amounts of a currency with the same number of decimals.
     const minor = group.reduce((sum, { net }) => sum + BigInt(net.replace(".", "")), 0n);
     const sum = formatMoney(fixed(minor, sale.net.split(".")[1]?.length ?? 0), currency);
-    const title = words.payments(group.length, PROVIDERS[provider], sum);
+    const title = messages.payments(group.length, PROVIDERS[provider], sum);
     return [approval(of, "SaleApprovalWanted", id, title)];
   });
 }
@@ -91,16 +91,16 @@ function approval({ name }: Coin, runbook: string, id: number, title: string): T
 
 export function accountTasks({ items, next_after }: Read<"/users">): Task[] {
   if (items.length === 0) return [];
-  const title = words.accounts(items.length, Boolean(next_after));
+  const title = messages.accounts(items.length, Boolean(next_after));
   const target = { section: "accounts", tab: "pending" };
   return [{ key: "accounts", severity: "info", title, target }];
 }
 
 export function operatorTasks({ has_second_factor, site_url }: Read<"/operator">): Task[] {
   if (has_second_factor) return [];
-  const texts = { title: words.secondFactor, detail: words.secondFactorText };
+  const texts = { title: messages.secondFactor, detail: messages.secondFactorText };
   const target = site_url
-    ? { href: `${site_url}/account/settings`, label: words.setUp }
+    ? { href: `${site_url}/account/settings`, label: messages.setUp }
     : undefined;
   return [{ key: "second factor", severity: "warning", ...texts, target }];
 }

@@ -3,7 +3,7 @@
 import { useQueries } from "@tanstack/react-query";
 import { type Read, readQuery, useRead } from "@/api/panel";
 import type { Coin } from "@/lib/coin";
-import { todo as words } from "@/lib/messages/panel-overview";
+import { todo as messages } from "@/lib/messages/panel-overview";
 import { State, Tag } from "@/ui/badge";
 import { buttonClass } from "@/ui/button";
 import { Disclosure } from "@/ui/disclosure";
@@ -50,12 +50,12 @@ export function Todo({ coins }: { coins: readonly Coin[] }) {
   ];
   const sorted = Object.keys(TONES).flatMap((is) => tasks.filter((task) => task.severity === is));
   return (
-    <Panel title={words.title} flush>
+    <Panel title={messages.title} flush>
       <ol className="divide-y divide-line">
         {isStale && (
           <li className={ROW}>
-            <State tone="warn">{words.unknown}</State>
-            <p className="text-sm text-muted">{words.unknownText}</p>
+            <State tone="warn">{messages.unknown}</State>
+            <p className="text-sm text-muted">{messages.unknownText}</p>
           </li>
         )}
         {sorted.map((task) => (
@@ -70,7 +70,7 @@ export function Todo({ coins }: { coins: readonly Coin[] }) {
             {isLoading ? (
               <span className="skeleton my-1 h-4 w-64" />
             ) : (
-              <State tone="good">{words.none}</State>
+              <State tone="good">{messages.none}</State>
             )}
           </li>
         )}
@@ -84,21 +84,21 @@ function Row({ task, of }: { task: Task; of: Coin | undefined }) {
   return (
     <li className="flex flex-wrap items-start gap-x-3 px-5 py-1.5 max-sm:px-4">
       <State tone={TONES[severity]} className="min-h-10">
-        <span className="sr-only">{words.severities[severity]}</span>
+        <span className="sr-only">{messages.severities[severity]}</span>
       </State>
       <div className="flex min-w-0 flex-1 basis-3/4 flex-wrap items-center gap-x-4 sm:basis-0">
         <p className="py-2 first-letter:uppercase">
           {inline(title)} {of && <Tag>{of.display_name}</Tag>}
         </p>
         {detail && (
-          <Disclosure title={words.details} className="open:basis-full open:pb-2">
+          <Disclosure title={messages.details} className="open:basis-full open:pb-2">
             <p className="text-sm text-muted [overflow-wrap:anywhere]">{inline(detail)}</p>
           </Disclosure>
         )}
       </div>
       <div className="ml-auto flex min-h-10 items-center gap-4 text-sm empty:hidden">
         {runbook && (
-          <ShowButton label={words.runbook} title={runbook}>
+          <ShowButton label={messages.runbook} title={runbook}>
             <Runbook name={runbook} />
           </ShowButton>
         )}
@@ -113,7 +113,7 @@ function Row({ task, of }: { task: Task; of: Coin | undefined }) {
               coinName={coinName}
               className={buttonClass(severity === "info" ? "plain" : "primary")}
             >
-              {words.review}
+              {messages.review}
             </SectionLink>
           ))}
       </div>

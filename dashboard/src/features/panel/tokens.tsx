@@ -3,7 +3,7 @@
 import { useList, useRead } from "@/api/panel";
 import { poolNow } from "@/lib/clock";
 import { columns } from "@/lib/messages/panel";
-import { tokens as words } from "@/lib/messages/panel-miners";
+import { tokens as messages } from "@/lib/messages/panel-miners";
 import { SPAN } from "@/lib/time";
 import { Tag } from "@/ui/badge";
 import { CopyLine } from "@/ui/copy";
@@ -17,18 +17,18 @@ import { durationOf } from "./units";
 
 export function TokenRules() {
   return (
-    <Panel title={words.rules} flush>
+    <Panel title={messages.rules} flush>
       <List
         list={useList("/tokens", { limit: 10 }, (page) => page.items)}
-        empty={words.none}
+        empty={messages.none}
         keyOf={(row) => row.address}
         columns={[
           { name: columns.address, cell: (row) => <MinerLink address={row.address} /> },
           {
             name: columns.state,
-            cell: (row) => (row.is_required ? words.required : words.optional),
+            cell: (row) => (row.is_required ? messages.required : messages.optional),
           },
-          { name: words.title, isNumber: true, cell: (row) => row.tokens },
+          { name: messages.title, isNumber: true, cell: (row) => row.tokens },
         ]}
       />
     </Panel>
@@ -43,35 +43,35 @@ export function Tokens({ address }: { address: string }) {
     >
       {({ is_required, items }) => (
         <Panel
-          title={words.title}
-          note={is_required ? words.required : words.optional}
+          title={messages.title}
+          note={is_required ? messages.required : messages.optional}
           actions={<Actions address={address} isRequired={is_required} />}
           flush
         >
           <Table
             rows={items}
-            empty={words.none}
+            empty={messages.none}
             keyOf={(row) => row.id}
             columns={[
               {
-                name: words.token,
+                name: messages.token,
                 cell: (row) => (
                   <span>
-                    <Code>…{row.ending}</Code> {row.is_restored && <Tag>{words.restored}</Tag>}
+                    <Code>…{row.ending}</Code> {row.is_restored && <Tag>{messages.restored}</Tag>}
                   </span>
                 ),
               },
-              { name: words.label, cell: (row) => row.label || null },
-              { name: columns.worker, cell: (row) => row.worker ?? words.anyWorker },
+              { name: messages.label, cell: (row) => row.label || null },
+              { name: columns.worker, cell: (row) => row.worker ?? messages.anyWorker },
               {
                 name: columns.until,
                 cell: (row) =>
                   row.expires_at_ms === null ? (
-                    words.never
+                    messages.never
                   ) : (
                     <span>
                       <When at_ms={row.expires_at_ms} />{" "}
-                      {row.is_expired && <Tag>{words.expired}</Tag>}
+                      {row.is_expired && <Tag>{messages.expired}</Tag>}
                     </span>
                   ),
               },
@@ -81,7 +81,7 @@ export function Tokens({ address }: { address: string }) {
                 cell: ({ id, ending }) => (
                   <ChangeButton
                     path="/tokens/revoke"
-                    {...words.revoke}
+                    {...messages.revoke}
                     about={`…${ending}`}
                     kind="danger"
                     body={() => ({ address, id })}
@@ -101,7 +101,7 @@ function Actions({ address, isRequired }: { address: string; isRequired: boolean
     <>
       <ChangeButton
         path="/tokens/make"
-        label={words.make}
+        label={messages.make}
         about={address}
         body={(field) => ({
           address,
@@ -111,23 +111,23 @@ function Actions({ address, isRequired }: { address: string; isRequired: boolean
         })}
         result={({ token }) => (
           <>
-            <p className="mb-3">{words.shownOnce}</p>
-            <CopyLine text={token} label={words.copy} wrap />
+            <p className="mb-3">{messages.shownOnce}</p>
+            <CopyLine text={token} label={messages.copy} wrap />
           </>
         )}
       >
-        <TextField name="label" label={words.label} />
+        <TextField name="label" label={messages.label} />
         <TextField
           name="worker"
           label={columns.worker}
-          hint={words.workerHint}
+          hint={messages.workerHint}
           autoCapitalize="none"
         />
-        <TextField name="days" label={words.days} hint={words.daysHint} inputMode="decimal" />
+        <TextField name="days" label={messages.days} hint={messages.daysHint} inputMode="decimal" />
       </ChangeButton>
       <ChangeButton
         path="/tokens/require"
-        {...(isRequired ? words.waive : words.require)}
+        {...(isRequired ? messages.waive : messages.require)}
         about={address}
         body={() => ({ address, is_required: !isRequired })}
       />

@@ -2,7 +2,7 @@
 
 import { useList } from "@/api/panel";
 import { columns } from "@/lib/messages/panel";
-import { topMiners as words } from "@/lib/messages/panel-miners";
+import { topMiners as messages } from "@/lib/messages/panel-miners";
 import { formatCount, formatHashrate, formatPercent } from "@/lib/number";
 import { Panel } from "@/ui/panel";
 import { Amount } from "@/ui/pool/amount";
@@ -11,16 +11,16 @@ import { List } from "./table";
 
 export function TopMiners() {
   return (
-    <Panel title={words.title} flush>
+    <Panel title={messages.title} flush>
       <List
         list={useList("/miners/top", { limit: 10 }, (page) => page.items)}
-        empty={words.none}
+        empty={messages.none}
         keyOf={(row) => row.address}
         columns={[
           { name: columns.address, cell: (row) => <MinerLink address={row.address} /> },
-          { name: words.hashrate, isNumber: true, cell: (row) => formatHashrate(row.hashrate) },
-          { name: words.share, isNumber: true, cell: (row) => formatPercent(row.share_of_pool) },
-          { name: words.workers, isNumber: true, cell: (row) => formatCount(row.workers) },
+          { name: messages.hashrate, isNumber: true, cell: (row) => formatHashrate(row.hashrate) },
+          { name: messages.share, isNumber: true, cell: (row) => formatPercent(row.share_of_pool) },
+          { name: messages.workers, isNumber: true, cell: (row) => formatCount(row.workers) },
           {
             name: columns.balance,
             isNumber: true,

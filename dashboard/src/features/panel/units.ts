@@ -3,7 +3,7 @@
 
 import { withoutSymbol } from "@/lib/amount";
 import { coin } from "@/lib/coin";
-import { typed as words } from "@/lib/messages/panel";
+import { typed as messages } from "@/lib/messages/panel";
 import { trimmed, typedNumber, typedWhole } from "@/lib/typed";
 
 /** Parses the input times 10^`digits`; throws if it is invalid. */
@@ -13,10 +13,10 @@ export function scaled(typed: string, digits: number): bigint {
 
 function scaledBare(bare: string, digits: number): bigint {
   const number = (digits === 0 ? typedWhole(bare) : null) ?? typedNumber(bare);
-  if (number === null) throw new Error(words.noNumber(digits));
+  if (number === null) throw new Error(messages.noNumber(digits));
   const fits = (text: string) => !/[1-9]/.test(text.split(".")[1]?.slice(digits) ?? "");
-  if (typeof number !== "string") throw new Error(words.ambiguous(number.filter(fits)));
-  if (!fits(number)) throw new Error(words.tooPrecise(digits));
+  if (typeof number !== "string") throw new Error(messages.ambiguous(number.filter(fits)));
+  if (!fits(number)) throw new Error(messages.tooPrecise(digits));
   const [whole = "0", fraction = ""] = number.split(".");
   return BigInt(whole + fraction.slice(0, digits).padEnd(digits, "0"));
 }
@@ -51,7 +51,7 @@ export function unscaled(value: bigint, digits: number): string {
 
 /** Converts to a JSON number, which must be exact. */
 export function exact(value: bigint): number {
-  if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw new Error(words.tooLarge);
+  if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw new Error(messages.tooLarge);
   return Number(value);
 }
 

@@ -2,7 +2,7 @@
 
 import { type Schemas, useList } from "@/api/panel";
 import { columns } from "@/lib/messages/panel";
-import { workers as words } from "@/lib/messages/panel-miners";
+import { workers as messages } from "@/lib/messages/panel-miners";
 import { formatHashrate } from "@/lib/number";
 import { Panel } from "@/ui/panel";
 import { WorkerState } from "@/ui/pool/worker-state";
@@ -16,10 +16,10 @@ export function Workers({ address }: { address: string }) {
   const list = useList(path, { limit: 25 }, (page) => page.items, address);
   const unavailable = list.first?.unavailable_node_ids ?? [];
   return (
-    <Panel title={words.title} flush>
+    <Panel title={messages.title} flush>
       <List
         list={list}
-        empty={words.none}
+        empty={messages.none}
         keyOf={(row) => row.name}
         columns={[
           { name: columns.worker, cell: (row) => <Code>{row.name}</Code> },
@@ -27,10 +27,10 @@ export function Workers({ address }: { address: string }) {
             name: columns.state,
             cell: (row) => <WorkerState state={row.state} detail={row.state_detail} />,
           },
-          { name: words.connections, cell: (row) => <Sources sources={row.sources} /> },
-          { name: words.hashrate, isNumber: true, cell: (row) => formatHashrate(row.hashrate) },
+          { name: messages.connections, cell: (row) => <Sources sources={row.sources} /> },
+          { name: messages.hashrate, isNumber: true, cell: (row) => formatHashrate(row.hashrate) },
           {
-            name: words.lastShare,
+            name: messages.lastShare,
             isNumber: true,
             cell: (row) => <When at_ms={row.last_share_at_ms} />,
           },
@@ -44,7 +44,9 @@ export function Workers({ address }: { address: string }) {
         ]}
       />
       {unavailable.length > 0 && (
-        <p className="px-5 py-3 text-sm text-muted max-sm:px-4">{words.unavailable(unavailable)}</p>
+        <p className="px-5 py-3 text-sm text-muted max-sm:px-4">
+          {messages.unavailable(unavailable)}
+        </p>
       )}
     </Panel>
   );
@@ -56,7 +58,8 @@ function Sources({ sources }: { sources: readonly Schemas["WorkerSource"][] }) {
     <ul>
       {sources.map(({ ip, node_id, connections }) => (
         <li key={`${node_id} ${ip}`}>
-          <Code>{ip}</Code> <span className="text-muted">{words.node(node_id, connections)}</span>
+          <Code>{ip}</Code>{" "}
+          <span className="text-muted">{messages.node(node_id, connections)}</span>
         </li>
       ))}
     </ul>

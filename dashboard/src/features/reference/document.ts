@@ -86,7 +86,7 @@ export function operations(): Operation[] {
 }
 
 function operationOf(method: string, path: string, operation: RawOperation): Operation {
-  const answer = operation.responses?.["200"] ?? operation.responses?.["201"];
+  const response = operation.responses?.["200"] ?? operation.responses?.["201"];
   return {
     id: `${method}-${path.replace(/[^a-z0-9]+/gi, "-").replace(/^-|-$/g, "")}`,
     method: method.toUpperCase(),
@@ -97,7 +97,7 @@ function operationOf(method: string, path: string, operation: RawOperation): Ope
     parameters: (operation.parameters ?? []).map(parameterOf),
     statuses: Object.keys(operation.responses ?? {}),
     body: fieldsIn(operation.requestBody),
-    fields: fieldsIn(answer),
+    fields: fieldsIn(response),
     isForOwners: operation.security !== undefined,
     isOfAccounts: path.startsWith("/api/v1/account"),
   };

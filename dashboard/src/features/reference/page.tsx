@@ -67,7 +67,7 @@ export default function ReferencePage() {
 }
 
 function fits(operation: Operation, wanted: string): boolean {
-  const words = wanted.toLowerCase().split(/\s+/).filter(Boolean);
+  const messages = wanted.toLowerCase().split(/\s+/).filter(Boolean);
   const text = `${operation.path} ${operation.summary} ${operation.description}`.toLowerCase();
-  return words.every((word) => text.includes(word));
+  return messages.every((word) => text.includes(word));
 }

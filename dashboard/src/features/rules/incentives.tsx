@@ -2,7 +2,7 @@ import { Link } from "@tanstack/react-router";
 import type { Incentives } from "@/api/incentives";
 import { describeBonus } from "@/lib/bonus";
 import { schemes } from "@/lib/messages";
-import { bonus, referral, tiers, incentiveRules as words } from "@/lib/messages/incentives";
+import { bonus, incentiveRules as messages, referral, tiers } from "@/lib/messages/incentives";
 import { formatBasisPoints, formatFee, formatHashrate } from "@/lib/number";
 import { type ColumnOf, Rows } from "@/ui/rows";
 
@@ -12,22 +12,22 @@ type Tier = Incentives["tiers"][number];
 export function incentiveSection(incentives: Incentives | undefined, hasAccounts: boolean) {
   const questions = [];
   if (incentives?.tiers.length) {
-    questions.push({ id: "tiers", question: words.tiers, answer: <Tiers {...incentives} /> });
+    questions.push({ id: "tiers", question: messages.tiers, answer: <Tiers {...incentives} /> });
   }
   if (incentives?.referral) {
     const { commission_bps, lasts_days, bind_within_days } = incentives.referral;
     const answer = (
       <p>
         {referral.terms(formatBasisPoints(commission_bps), lasts_days)}{" "}
-        {words.binding(bind_within_days)}{" "}
+        {messages.binding(bind_within_days)}{" "}
         {hasAccounts && (
           <Link to="/account/payouts" search={{ view: "fees" }} className="link">
-            {words.toCode}
+            {messages.toCode}
           </Link>
         )}
       </p>
     );
-    questions.push({ id: "referrals", question: words.referrals, answer });
+    questions.push({ id: "referrals", question: messages.referrals, answer });
   }
   if (incentives?.bonus) {
     const answer = (
@@ -38,33 +38,33 @@ export function incentiveSection(incentives: Incentives | undefined, hasAccounts
         </Link>
       </p>
     );
-    questions.push({ id: "bonus", question: words.bonus, answer });
+    questions.push({ id: "bonus", question: messages.bonus, answer });
   }
-  return { id: "incentives", title: words.title, questions };
+  return { id: "incentives", title: messages.title, questions };
 }
 
 function Tiers({ tiers: items, hashrate_days, loyalty_days }: Incentives) {
   const columns: ColumnOf<Tier>[] = [
     {
-      name: words.hashrateFrom,
+      name: messages.hashrateFrom,
       cell: ({ hashrate_min }) =>
-        Number(hashrate_min) > 0 ? formatHashrate(hashrate_min) : words.any,
+        Number(hashrate_min) > 0 ? formatHashrate(hashrate_min) : messages.any,
     },
-    { name: words.daysFrom, cell: ({ days_min }) => days_min || words.any },
+    { name: messages.daysFrom, cell: ({ days_min }) => days_min || messages.any },
     { name: tiers.rebate, isNumber: true, cell: (tier) => formatBasisPoints(tier.rebate_bps) },
     ...(items[0]?.fees ?? []).map(({ scheme }, place) => ({
-      name: words.feeOf(schemes.names[scheme] ?? scheme),
+      name: messages.feeOf(schemes.names[scheme] ?? scheme),
       isNumber: true,
       cell: ({ fees }: Tier) => formatFee(fees[place]?.effective_fee),
     })),
   ];
   return (
     <>
-      <p>{words.tiersText}</p>
+      <p>{messages.tiersText}</p>
       <div className="panel my-3 overflow-hidden text-ink">
         <Rows items={items} columns={columns} />
       </div>
-      <p>{words.measures(hashrate_days, loyalty_days)}</p>
+      <p>{messages.measures(hashrate_days, loyalty_days)}</p>
     </>
   );
 }

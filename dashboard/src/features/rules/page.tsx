@@ -10,7 +10,7 @@ import { rules, schemes } from "@/lib/messages";
 import { formatBasisPoints, formatCount, toNumber } from "@/lib/number";
 import { formatDuration } from "@/lib/time";
 import { PageTitle } from "@/ui/page-title";
-import { InForce } from "./in-force";
+import { CurrentValues } from "./current-values";
 import { incentiveSection } from "./incentives";
 
 type Question = { id: string; question: string; answer: ReactNode };
@@ -46,7 +46,7 @@ function Rules({
   );
   return (
     <>
-      <InForce pool={pool} />
+      <CurrentValues pool={pool} />
       <div className="grid items-start gap-x-12 gap-y-6 lg:grid-cols-[15rem_1fr]">
         <nav aria-label={rules.contents} className="text-[0.92rem] lg:sticky lg:top-20">
           <p className="eyebrow mb-1.5">{rules.contents}</p>
@@ -96,48 +96,51 @@ function sectionsOf(
 ): { id: string; title: string; questions: Question[] }[] {
   const { questions, sections } = rules;
   const { words } = adapter;
-  const ask = (id: keyof typeof questions, answer: ReactNode): Question => ({
+  const question = (id: keyof typeof questions, answer: ReactNode): Question => ({
     id,
     question: questions[id],
     answer,
   });
   return [
-    { id: "pay", title: sections.pay, questions: payQuestions(pool, ask) },
+    { id: "pay", title: sections.pay, questions: payQuestions(pool, question) },
     incentiveSection(incentives, hasAccounts),
     {
       id: "safety",
       title: sections.safety,
       questions: isSingleNode
-        ? [ask("lostShare", rules.singleNode.lostShare), ask("paidTwice", words.paidTwiceOnOneNode)]
+        ? [
+            question("lostShare", rules.singleNode.lostShare),
+            question("paidTwice", words.paidTwiceOnOneNode),
+          ]
         : [
-            ask("nodeDies", rules.nodeDies),
-            ask("lostShare", rules.lostShare),
-            ask("paidTwice", words.paidTwice),
-            ask("noMajority", rules.noMajority),
+            question("nodeDies", rules.nodeDies),
+            question("lostShare", rules.lostShare),
+            question("paidTwice", words.paidTwice),
+            question("noMajority", rules.noMajority),
           ],
     },
     {
       id: "mining",
       title: sections.mining,
       questions: [
-        ...(hasAccounts ? [ask("alerts", rules.alerts)] : []),
-        ask("stale", rules.stale),
-        ...(words.late ? [ask("late", words.late.shares)] : []),
-        ask("difficulty", rules.difficulty),
-        ask("bans", rules.bans),
+        ...(hasAccounts ? [question("alerts", rules.alerts)] : []),
+        question("stale", rules.stale),
+        ...(words.late ? [question("late", words.late.shares)] : []),
+        question("difficulty", rules.difficulty),
+        question("bans", rules.bans),
       ],
     },
     {
       id: "data",
       title: sections.data,
-      questions: [ask("kept", hasAccounts ? rules.keptWithAccounts : rules.kept)],
+      questions: [question("kept", hasAccounts ? rules.keptWithAccounts : rules.kept)],
     },
   ];
 }
 
 function payQuestions(
   pool: Pool | undefined,
-  ask: (id: keyof typeof rules.questions, answer: ReactNode) => Question,
+  question: (id: keyof typeof rules.questions, answer: ReactNode) => Question,
 ): Question[] {
   const settings = pool?.settings;
   const window = toNumber(pool?.window.blocks_of_work_max);
@@ -146,7 +149,7 @@ function payQuestions(
   const minimum = rules.minimum(formatAmount(settings?.payout_threshold_atomic), every);
   const fee = rules.networkFee[settings?.network_fee_payer ?? ""] ?? "";
   return [
-    ask(
+    question(
       "schemes",
       <ul className="flex list-disc flex-col gap-1 pl-5">
         {settings?.schemes.map((offered) => (
@@ -162,13 +165,13 @@ function payQuestions(
         ))}
       </ul>,
     ),
-    ...(other ? [ask("choose", rules.choose(`scheme=${other.name}`))] : []),
+    ...(other ? [question("choose", rules.choose(`scheme=${other.name}`))] : []),
     ...(settings?.schemes.some(({ name }) => name === "pplns")
-      ? [ask("window", rules.window(formatCount(window)))]
+      ? [question("window", rules.window(formatCount(window)))]
       : []),
-    ask("minimum", [minimum, fee, adapter.words.payees].filter(Boolean).join(" ")),
-    ...(settings?.has_gateways ? [ask("fiat", rules.fiat)] : []),
-    ask("orphan", rules.orphan(pool ? String(pool.node.stability_heights) : "–")),
-    ask("proof", rules.proof),
+    question("minimum", [minimum, fee, adapter.words.payees].filter(Boolean).join(" ")),
+    ...(settings?.has_gateways ? [question("fiat", rules.fiat)] : []),
+    question("orphan", rules.orphan(pool ? String(pool.node.stability_heights) : "–")),
+    question("proof", rules.proof),
   ];
 }

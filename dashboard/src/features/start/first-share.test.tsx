@@ -1,25 +1,25 @@
 import { act, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, test } from "vitest";
-import { type MinerNews, minerNews } from "@/api/live";
+import { type MinerUpdate, minerUpdates } from "@/api/live";
 import { renderPage, serve } from "@/testing/render";
 import { FirstShare } from "./first-share";
 
 const ADDRESS = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
-const hear = (address: string, shares: number) =>
-  act(() => minerNews.set(new Map([[address, newsOf(address, shares)]])));
-const newsOf = (address: string, shares: number) =>
+const notify = (address: string, shares: number) =>
+  act(() => minerUpdates.set(new Map([[address, updateFor(address, shares)]])));
+const updateFor = (address: string, shares: number) =>
   ({
     address,
     miner: { shares },
     workers: [{ name: "rig1", difficulty: "300" }],
-  }) as unknown as MinerNews;
+  }) as unknown as MinerUpdate;
 
 /** Waits until the page has the initial share count. */
 const settle = () =>
   waitFor(() => expect(screen.getByRole("status").dataset.state).toBe("waiting"));
 
 afterEach(() => {
-  minerNews.set(new Map());
+  minerUpdates.set(new Map());
 });
 
 test("it waits, and turns green with the first share of that address", async () => {
@@ -27,7 +27,7 @@ test("it waits, and turns green with the first share of that address", async () 
   renderPage(<FirstShare address={ADDRESS} />);
   expect(await screen.findByText("Waiting for your first share…")).toBeTruthy();
   await settle();
-  hear(ADDRESS, 1);
+  notify(ADDRESS, 1);
   expect(screen.getByRole("status").dataset.state).toBe("arrived");
   expect(screen.getByText(/share from “rig1” \(difficulty 300\)/)).toBeTruthy();
 });
@@ -37,8 +37,8 @@ test("the first share of a worker with a fixed difficulty offers alerts and show
   renderPage(<FirstShare address={ADDRESS} />);
   await settle();
   expect(screen.queryByText("Alert me")).toBeNull();
-  const news = { ...newsOf(ADDRESS, 1), workers: [{ name: "rig1", difficulty: null }] };
-  act(() => minerNews.set(new Map([[ADDRESS, news as unknown as MinerNews]])));
+  const update = { ...updateFor(ADDRESS, 1), workers: [{ name: "rig1", difficulty: null }] };
+  act(() => minerUpdates.set(new Map([[ADDRESS, update as unknown as MinerUpdate]])));
   screen.getByText(/share from “rig1” is stored/);
   await screen.findByRole("link", { name: "Alert me" });
 });
@@ -48,7 +48,7 @@ test("another miner's share changes nothing", async () => {
   renderPage(<FirstShare address={ADDRESS} />);
   await screen.findByText("Waiting for your first share…");
   await settle();
-  hear("xel:somebodyelse", 9);
+  notify("xel:somebodyelse", 9);
   expect(screen.getByRole("status").dataset.state).toBe("waiting");
 });
 
@@ -56,9 +56,9 @@ test("an address that already mines is reported, and a new share is still awaite
   serve({ "/api/v1/miners/": { shares: 12, workers: { count: 2 } } });
   renderPage(<FirstShare address={ADDRESS} />);
   expect(await screen.findByText("This address already mines here.")).toBeTruthy();
-  hear(ADDRESS, 12);
+  notify(ADDRESS, 12);
   expect(screen.getByRole("status").dataset.state).toBe("waiting");
-  hear(ADDRESS, 13);
+  notify(ADDRESS, 13);
   expect(screen.getByRole("status").dataset.state).toBe("arrived");
 });
 

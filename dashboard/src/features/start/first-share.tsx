@@ -3,7 +3,7 @@ import { Link } from "@tanstack/react-router";
 import { ArrowRight, CircleCheckBig, Radio } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { isMissing } from "@/api/client";
-import { minerNews } from "@/api/live";
+import { minerUpdates } from "@/api/live";
 import { minerQuery } from "@/api/queries";
 import { useHasAccounts } from "@/api/service";
 import { useStore } from "@/api/store";
@@ -18,7 +18,7 @@ import { AlertLink } from "@/ui/pool/alert-link";
 
 const SLOW_AFTER_MS = 90_000;
 /** Polling backs up the live event, in case the stream is blocked. */
-const ASK_EVERY_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 
 /** Waits for a share of an address and turns green when it comes. */
 export function FirstShare({ address }: { address: string | null }) {
@@ -35,21 +35,25 @@ export function FirstShare({ address }: { address: string | null }) {
 
 function Watch({ address }: { address: string }) {
   useTopic(`miner:${address}`);
-  const news = useStore(minerNews).get(address);
-  const [asked, setAsked] = useState<number | null>(null);
-  const miner = useQuery({ ...minerQuery(address), retry: false, refetchInterval: ASK_EVERY_MS });
+  const update = useStore(minerUpdates).get(address);
+  const [baseline, setBaseline] = useState<number | null>(null);
+  const miner = useQuery({
+    ...minerQuery(address),
+    retry: false,
+    refetchInterval: POLL_INTERVAL_MS,
+  });
   const hasAccounts = useHasAccounts();
   const isSlow = useLater(SLOW_AFTER_MS);
   const missing = miner.error && isMissing(miner.error) ? 0 : null;
-  const answered = miner.data?.shares ?? missing;
+  const reported = miner.data?.shares ?? missing;
   // The first response is the baseline; any further shares are new.
   useEffect(() => {
-    if (asked === null && answered !== null) setAsked(answered);
-  }, [asked, answered]);
-  const shares = Math.max(news?.miner?.shares ?? 0, answered ?? 0);
-  const hasArrived = asked !== null && shares > asked;
-  const isKnown = (asked ?? 0) > 0;
-  const newest = news?.workers[0];
+    if (baseline === null && reported !== null) setBaseline(reported);
+  }, [baseline, reported]);
+  const shares = Math.max(update?.miner?.shares ?? 0, reported ?? 0);
+  const hasArrived = baseline !== null && shares > baseline;
+  const isKnown = (baseline ?? 0) > 0;
+  const newest = update?.workers[0];
   const { waiting } = start;
   const link = (
     <Link
@@ -61,7 +65,10 @@ function Watch({ address }: { address: string }) {
     </Link>
   );
   return (
-    <div role="status" data-state={hasArrived ? "arrived" : asked === null ? "asking" : "waiting"}>
+    <div
+      role="status"
+      data-state={hasArrived ? "arrived" : baseline === null ? "asking" : "waiting"}
+    >
       {hasArrived ? (
         <Line good icon={<CircleCheckBig size={22} aria-hidden />} title={waiting.arrived}>
           {newest &&

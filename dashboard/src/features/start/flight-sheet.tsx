@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { hiveos as words } from "@/lib/messages/hiveos";
+import { hiveos as messages } from "@/lib/messages/hiveos";
 import type { FlightSheet } from "@/lib/programs";
 import { CopyLine } from "@/ui/copy";
 
@@ -9,7 +9,7 @@ const INSTALLATION_URL = "Installation URL";
 export function FlightSheetFields({ sheet, miner }: { sheet: FlightSheet; miner: string }) {
   return (
     <div className="flex flex-col gap-3 text-sm">
-      <p>{words.intro}</p>
+      <p>{messages.intro}</p>
       <dl className="flex flex-wrap gap-x-8 gap-y-2" translate="no">
         {Object.entries(sheet.choices).map(([name, value]) => (
           <Field key={name} name={name}>
@@ -17,16 +17,16 @@ export function FlightSheetFields({ sheet, miner }: { sheet: FlightSheet; miner:
           </Field>
         ))}
       </dl>
-      <p>{words.config}</p>
+      <p>{messages.config}</p>
       <dl className="flex flex-col gap-2.5">
-        {sheet.isCustom && <Field name={INSTALLATION_URL}>{words.installation(miner)}</Field>}
+        {sheet.isCustom && <Field name={INSTALLATION_URL}>{messages.installation(miner)}</Field>}
         {Object.entries(sheet.config).map(([name, value]) => (
           <Field key={name} name={name}>
-            <CopyLine text={value} label={words.copy(name)} wrap />
+            <CopyLine text={value} label={messages.copy(name)} wrap />
           </Field>
         ))}
       </dl>
-      <p className="text-[0.83rem] text-muted">{words.templates}</p>
+      <p className="text-[0.83rem] text-muted">{messages.templates}</p>
     </div>
   );
 }

@@ -1,10 +1,10 @@
 import { getRouteApi } from "@tanstack/react-router";
 import { useIncentives } from "@/api/incentives";
-import { forgetInvitation, useInvitation } from "@/api/invitation";
+import { clearInvitation, useInvitation } from "@/api/invitation";
 import { useReferral } from "@/api/referral";
 import { pageUrl } from "@/lib/coin";
 import { start } from "@/lib/messages";
-import { referral as words } from "@/lib/messages/incentives";
+import { referral as messages } from "@/lib/messages/incentives";
 import { useRecentAddresses } from "@/lib/recent";
 import { InvitationNote } from "@/ui/incentives/invitation";
 import { PageQr } from "@/ui/page-qr";
@@ -44,10 +44,10 @@ export default function StartPage() {
         ) : (
           <div className="flex min-w-0 flex-col gap-5 max-sm:gap-4">
             {referral && (
-              <InvitationNote code={referral.code} onDecline={forgetInvitation}>
+              <InvitationNote code={referral.code} onDecline={clearInvitation}>
                 {referral.appliesAtLogin
-                  ? words.inCommand
-                  : terms && words.afterShare(terms.bind_within_days)}
+                  ? messages.inCommand
+                  : terms && messages.afterShare(terms.bind_within_days)}
               </InvitationNote>
             )}
             <CommandPanel

@@ -1,6 +1,6 @@
 import { screen } from "@testing-library/react";
 import { expect, test, vi } from "vitest";
-import { noteInvitation } from "@/api/invitation";
+import { captureInvitation } from "@/api/invitation";
 import { start } from "@/lib/messages";
 import { CODE, ON } from "@/testing/incentives";
 import { renderPage, serve } from "@/testing/render";
@@ -18,7 +18,7 @@ test.each([
   ["before the upgrade is finalized, the code is not in the command", true, false],
   ["an invented code is neither announced nor in the command", false, false],
 ])("%s", async (_, is_valid, applies_at_login) => {
-  noteInvitation(`?ref=${CODE}`);
+  captureInvitation(`?ref=${CODE}`);
   const endpoint = { protocol: "stratum", host: "a", port: 1, encryption: "plain" };
   serve({
     ...ON,

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { renderPage, serve } from "@/testing/render";
 import { IncidentsPanel } from "./incidents-panel";
 
-const answer = (items: unknown[]) => ({
+const response = (items: unknown[]) => ({
   "/api/v1/incidents": { index: 9, ledger_time_ms: 2, items, next_before: null },
 });
 const incident = (what: string, more: object) => ({
@@ -22,7 +22,7 @@ afterEach(() => {
 
 test("incidents are described with the pause reason and the payout", async () => {
   serve(
-    answer([
+    response([
       incident("payouts_paused", { reason: "the daemon is on a fork" }),
       incident("payout_abandoned", { payout_id: 7 }),
     ]),
@@ -40,7 +40,7 @@ test("a settings change says what changed", async () => {
     { key: "schemes", before: "pplns,solo", after: "pplns" },
     { key: "incentives", before: null, after: null },
   ];
-  serve(answer([incident("settings_changed", { settings })]));
+  serve(response([incident("settings_changed", { settings })]));
   renderPage(<IncidentsPanel />);
   await screen.findByText(/^PPLNS fee: 0\.9\s?% → 1\.5\s?%$/);
   screen.getByText("Reward schemes: PPLNS, Solo → PPLNS");
@@ -48,7 +48,7 @@ test("a settings change says what changed", async () => {
 });
 
 test("a pool without incidents shows an empty state", async () => {
-  serve(answer([]));
+  serve(response([]));
   renderPage(<IncidentsPanel />);
   expect(await screen.findByText("No events yet")).toBeTruthy();
 });

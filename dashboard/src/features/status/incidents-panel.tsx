@@ -10,18 +10,18 @@ import { LoadMore } from "@/ui/load-more";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { When } from "@/ui/when";
 
-const words = status.incidents;
+const messages = status.incidents;
 
 /** The incidents that the ledger has recorded, newest first. */
 export function IncidentsPanel() {
   const query = useInfiniteQuery(incidentsQuery);
   return (
-    <Panel title={words.title} note={words.note} flush>
+    <Panel title={messages.title} note={messages.note} flush>
       <Loaded query={query} skeleton={<RowsSkeleton rows={3} cells={2} />}>
         {({ pages }) => {
           const items = pages.flatMap((page) => page.items);
           if (items.length === 0 && !query.hasNextPage) {
-            return <Empty title={words.none.title}>{words.none.text}</Empty>;
+            return <Empty title={messages.none.title}>{messages.none.text}</Empty>;
           }
           return (
             <>
@@ -44,16 +44,18 @@ function Row({ incident }: { incident: Incident }) {
   return (
     <li className="flex flex-wrap items-baseline justify-between gap-x-4 gap-y-1 px-5 py-3">
       <span className="min-w-0">
-        {words.what[what]}
+        {messages.what[what]}
         {payout_id !== null && (
-          <span className="text-muted"> · {words.payout(formatCount(payout_id))}</span>
+          <span className="text-muted"> · {messages.payout(formatCount(payout_id))}</span>
         )}
         {reason !== null && <span className="block text-[0.92rem] text-muted">{reason}</span>}
         {settings?.map(({ key, before, after }) => {
-          const name = words.settings[key] ?? key;
+          const name = messages.settings[key] ?? key;
           return (
             <span key={key} className="block text-[0.92rem] text-muted">
-              {before && after ? words.changed(name, shown(key, before), shown(key, after)) : name}
+              {before && after
+                ? messages.changed(name, shown(key, before), shown(key, after))
+                : name}
             </span>
           );
         })}
@@ -71,6 +73,6 @@ function shown(key: string, value: string): string {
   if (key.endsWith("_atomic")) return formatAmount(value);
   if (key.endsWith("_ms")) return formatDuration(Number(value));
   if (key.endsWith("_milli")) return (Number(value) / 1_000).toLocaleString(LOCALE);
-  const names = value.split(",").map((name) => words.values[name] ?? name.toUpperCase());
+  const names = value.split(",").map((name) => messages.values[name] ?? name.toUpperCase());
   return names.join(", ");
 }

@@ -52,8 +52,8 @@ export function NodesTable({ items }: { items: readonly PoolNode[] }) {
 }
 
 function nameOf(node: PoolNode): string {
-  const words = connection.node(node.id);
-  return words.charAt(0).toUpperCase() + words.slice(1);
+  const messages = connection.node(node.id);
+  return messages.charAt(0).toUpperCase() + messages.slice(1);
 }
 
 function NodeState({ node }: { node: PoolNode }) {

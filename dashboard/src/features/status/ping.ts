@@ -13,12 +13,12 @@ export const pingQuery = (url: string | null) =>
       url === null
         ? skipToken
         : async () => {
-            const ask = () =>
+            const request = () =>
               fetch(`${url}/livez`, { cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MS) });
             // The first request may open a connection, which must not be measured.
-            await ask();
+            await request();
             const start = performance.now();
-            await ask();
+            await request();
             return Math.max(1, Math.round(performance.now() - start));
           },
     refetchInterval: EVERY_MS,

@@ -1,6 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { client, dataOf } from "@/api/client";
-import { terms as words } from "@/lib/messages/terms";
+import { terms as messages } from "@/lib/messages/terms";
 import { PageTitle } from "@/ui/page-title";
 import { Loaded, RowsSkeleton } from "@/ui/panel";
 
@@ -11,11 +11,11 @@ export default function TermsPage() {
   });
   return (
     <div className="flex max-w-[48rem] flex-col gap-5">
-      <PageTitle title={words.title} />
+      <PageTitle title={messages.title} />
       <Loaded query={query} skeleton={<RowsSkeleton rows={6} cells={1} />}>
         {({ lines }) => (
           <p className="panel p-6 leading-relaxed whitespace-pre-wrap max-sm:p-4">
-            {lines.join("\n") || words.none}
+            {lines.join("\n") || messages.none}
           </p>
         )}
       </Loaded>

@@ -2,15 +2,15 @@ import { type ReactNode, useState } from "react";
 import type { OwnReferral } from "@/api/incentives";
 import { formatShortAmount } from "@/lib/amount";
 import { poolNow } from "@/lib/clock";
-import { referral as words } from "@/lib/messages/incentives";
+import { referral as messages } from "@/lib/messages/incentives";
 import { formatDay, formatMoment } from "@/lib/time";
 import { TextField } from "../field";
 import { Form } from "../form";
 
 /** Describes a referral to the referred miner. */
 export function describeBinding(binding: NonNullable<OwnReferral["binding"]>): string {
-  const say = binding.ends_at_ms > poolNow() ? words.bound : words.wasBound;
-  return say(formatDay(binding.last_day), formatShortAmount(binding.commission_atomic));
+  const format = binding.ends_at_ms > poolNow() ? messages.bound : messages.wasBound;
+  return format(formatDay(binding.last_day), formatShortAmount(binding.commission_atomic));
 }
 
 /** Submits the code as entered; the node parses and validates it. */
@@ -29,14 +29,14 @@ export function BindForm({
   return (
     <Form
       action={action}
-      submit={words.bind}
+      submit={messages.bind}
       onSubmit={() => action.run(code)}
       className="max-w-[28rem]"
     >
       {children}
       <TextField
-        label={words.field}
-        hint={words.until(formatMoment(until_ms))}
+        label={messages.field}
+        hint={messages.until(formatMoment(until_ms))}
         required
         autoComplete="off"
         autoCapitalize="none"

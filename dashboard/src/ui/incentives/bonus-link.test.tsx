@@ -10,10 +10,12 @@ test.each([
   ["500000000", 50.5, "5.00 XEL, paid in 2 d 2 h"],
   ["99000000", 50.5, "0.99 XEL, period ends in 2 d 2 h"],
   ["500000000", -1, "5.00 XEL, period ended"],
-])("a pot of %s with %d hours left is announced as %s", async (pot_atomic, hours, words) => {
+])("a pot of %s with %d hours left is announced as %s", async (pot_atomic, hours, messages) => {
   const ends_at_ms = poolNow() + hours * SPAN.HOUR;
   renderPage(<BonusLink bonus={{ ...ANNOUNCED, pot_atomic, ends_at_ms }} className="" />);
-  expect((await screen.findByText(`Weekly bonus: ${words}`)).getAttribute("href")).toBe("/bonus");
+  expect((await screen.findByText(`Weekly bonus: ${messages}`)).getAttribute("href")).toBe(
+    "/bonus",
+  );
 });
 
 test("a bonus pool that reads 0.00 XEL is not advertised", () => {

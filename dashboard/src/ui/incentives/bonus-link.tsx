@@ -2,7 +2,7 @@ import { Link } from "@tanstack/react-router";
 import type { AnnouncedBonus, PastBonus } from "@/api/incentives";
 import { atomicPerCoin, formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
-import { bonus as words } from "@/lib/messages/incentives";
+import { bonus as messages } from "@/lib/messages/incentives";
 import { formatDays, formatDuration } from "@/lib/time";
 import { useNow } from "../when";
 
@@ -15,11 +15,15 @@ export function isWorthAdvertising({ pot_atomic }: AnnouncedBonus): boolean {
 export function BonusLink({ bonus, className }: { bonus: AnnouncedBonus; className: string }) {
   const left_ms = bonus.ends_at_ms - useNow();
   const isEnough = BigInt(bonus.pot_atomic) >= BigInt(bonus.rules.pot_min_atomic);
-  const countdown = (isEnough ? words.sharedIn : words.endsIn)(formatDuration(left_ms));
+  const countdown = (isEnough ? messages.sharedIn : messages.endsIn)(formatDuration(left_ms));
   const pot = `${formatShortAmount(bonus.pot_atomic)} ${coin.symbol}`;
   return (
     <Link to="/bonus" className={className}>
-      {words.line(words.names[bonus.rules.period], pot, left_ms > 0 ? countdown : words.due)}
+      {messages.line(
+        messages.names[bonus.rules.period],
+        pot,
+        left_ms > 0 ? countdown : messages.due,
+      )}
     </Link>
   );
 }

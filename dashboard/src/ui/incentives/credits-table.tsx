@@ -1,6 +1,6 @@
 import type { DayCredit, FullCredit } from "@/api/incentives";
 import { formatAmount } from "@/lib/amount";
-import { tiers, credits as words } from "@/lib/messages/incentives";
+import { credits as messages, tiers } from "@/lib/messages/incentives";
 import { formatBasisPoints, formatHashrate } from "@/lib/number";
 import { formatDay } from "@/lib/time";
 import { Empty } from "../panel";
@@ -10,15 +10,15 @@ import { type ColumnOf, type Paged, PagedRows } from "../rows";
 type Credit = DayCredit & Partial<FullCredit>;
 
 const COLUMNS: ColumnOf<Credit>[] = [
-  { name: words.day, cell: ({ day }) => formatDay(day) },
+  { name: messages.day, cell: ({ day }) => formatDay(day) },
   {
-    name: words.standing,
+    name: messages.standing,
     cell: ({ hashrate, loyal_days }) =>
       loyal_days === null
-        ? words.withOthers
-        : words.standingOf(formatHashrate(hashrate), loyal_days),
+        ? messages.withOthers
+        : messages.standingOf(formatHashrate(hashrate), loyal_days),
   },
-  { name: words.computation, isNumber: true, cell: (credit) => <Computation {...credit} /> },
+  { name: messages.computation, isNumber: true, cell: (credit) => <Computation {...credit} /> },
   {
     name: tiers.rebate,
     isNumber: true,
@@ -28,9 +28,9 @@ const COLUMNS: ColumnOf<Credit>[] = [
 
 /** Columns that are empty for most miners. */
 const RARE = [
-  ["commission_atomic", words.commission],
-  ["to_referrer_atomic", words.toReferrer],
-  ["to_pot_atomic", words.toPot],
+  ["commission_atomic", messages.commission],
+  ["to_referrer_atomic", messages.toReferrer],
+  ["to_pot_atomic", messages.toPot],
 ] as const;
 
 /** Each day's credit with what it was computed from. */
@@ -42,7 +42,7 @@ export function CreditsTable({ query }: { query: Paged<Credit> }) {
     isNumber: true,
     cell: (credit: Credit) => <Amount atomic={credit[field] ?? "0"} />,
   }));
-  const empty = <Empty title={words.empty}>{words.emptyText}</Empty>;
+  const empty = <Empty title={messages.empty}>{messages.emptyText}</Empty>;
   return <PagedRows query={query} columns={[...COLUMNS, ...more]} empty={empty} />;
 }
 
@@ -53,7 +53,7 @@ function Computation({ fee_atomic, rebate_bps, set_aside_atomic }: Credit) {
       {`${formatAmount(fee_atomic, { isPadded: true })} × ${formatBasisPoints(rebate_bps)}`}
       {isCapped && (
         <span className="block text-sm text-muted">
-          {words.capped(formatAmount(set_aside_atomic, { isPadded: true }))}
+          {messages.capped(formatAmount(set_aside_atomic, { isPadded: true }))}
         </span>
       )}
     </span>

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { referral as words } from "@/lib/messages/incentives";
+import { referral as messages } from "@/lib/messages/incentives";
 import { Button } from "../button";
 
 /** Reminds a visitor of their referral code; the children explain the next step. */
@@ -15,13 +15,13 @@ export function InvitationNote({
   return (
     <div className="panel flex flex-wrap items-center gap-x-6 gap-y-2 !border-accent px-5 py-3 max-sm:px-4">
       <p className="flex-1 basis-72">
-        {words.invited}{" "}
+        {messages.invited}{" "}
         <code translate="no" className="font-mono">
           {code}
         </code>
-        . {words.costsNothing} {children}
+        . {messages.costsNothing} {children}
       </p>
-      <Button onClick={onDecline}>{words.decline}</Button>
+      <Button onClick={onDecline}>{messages.decline}</Button>
     </div>
   );
 }

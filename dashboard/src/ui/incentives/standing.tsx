@@ -94,12 +94,12 @@ function Goal(goal: {
   const { name, format, lacking = tiers.lacking } = goal;
   const [have, need] = [Number(goal.have), Number(goal.need)];
   if (need === 0) return null;
-  const say = have < need ? lacking : tiers.reached;
+  const send = have < need ? lacking : tiers.reached;
   return (
     <div className="mt-2">
       <p className="mb-1 flex flex-wrap justify-between gap-x-4 text-sm">
         <span className="text-muted">{name}</span>
-        <span>{say(format(have), format(need), format(need - have))}</span>
+        <span>{send(format(have), format(need), format(need - have))}</span>
       </p>
       <Progress value={have} max={need} label={name} />
     </div>

@@ -1,8 +1,8 @@
 import { useMutation } from "@tanstack/react-query";
 import { KeyRound } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import type { Door, SecondFactor, Verdict } from "@/api/door";
-import { login as words } from "@/lib/messages/login";
+import type { AuthApi, AuthResult, SecondFactor } from "@/api/auth";
+import { login as messages } from "@/lib/messages/login";
 import { canUsePasskeys } from "@/lib/passkey";
 import { trimmed } from "@/lib/typed";
 import { Button } from "../button";
@@ -18,24 +18,24 @@ export function FactorsForm({
   onDone,
   children,
 }: {
-  door: Door;
-  send: (second: SecondFactor) => Promise<Verdict>;
+  door: AuthApi;
+  send: (second: SecondFactor) => Promise<AuthResult>;
   submit: string;
   /** Whether a passkey is offered from the start. */
   isPasskeyEnough?: boolean;
   onDone: () => unknown;
   children: ReactNode;
 }) {
-  const [isAsked, setAsked] = useState(false);
+  const [needsSecondFactor, setNeedsSecondFactor] = useState(false);
   const [typed, setTyped] = useState("");
   const code = trimmed(typed);
   const { mutate, isPending, error } = useMutation({
     mutationFn: async (by: "fields" | "passkey") =>
       send(by === "passkey" ? { passkey: await door.passkey() } : code ? { code } : {}),
     gcTime: 0,
-    onSuccess: (verdict) => (verdict === "proved" ? onDone() : setAsked(true)),
+    onSuccess: (verdict) => (verdict === "proved" ? onDone() : setNeedsSecondFactor(true)),
   });
-  const hasPasskeys = (isPasskeyEnough || isAsked) && canUsePasskeys();
+  const hasPasskeys = (isPasskeyEnough || needsSecondFactor) && canUsePasskeys();
   return (
     <Form
       action={{ isBusy: isPending, error: error?.message }}
@@ -44,16 +44,16 @@ export function FactorsForm({
       beside={
         hasPasskeys && (
           <Button onClick={() => !isPending && mutate("passkey")}>
-            <KeyRound size={15} aria-hidden /> {words.passkey.use}
+            <KeyRound size={15} aria-hidden /> {messages.passkey.use}
           </Button>
         )
       }
     >
       {children}
-      {isAsked && (
+      {needsSecondFactor && (
         <TextField
-          label={words.code}
-          hint={`${words.secondFactor} ${words.codeHint}`}
+          label={messages.code}
+          hint={`${messages.secondFactor} ${messages.codeHint}`}
           autoComplete="one-time-code"
           autoCapitalize="none"
           spellCheck={false}

@@ -1,5 +1,5 @@
 import { useState } from "react";
-import { login as words } from "@/lib/messages/login";
+import { login as messages } from "@/lib/messages/login";
 import { CheckField, TextField } from "../field";
 
 type Typed = { value: string; onChange: (value: string) => void; hint?: string };
@@ -7,7 +7,7 @@ type Typed = { value: string; onChange: (value: string) => void; hint?: string }
 export function NameField({ value, onChange, hint }: Typed) {
   return (
     <TextField
-      label={words.name}
+      label={messages.name}
       hint={hint}
       name="username"
       autoComplete="username"
@@ -23,7 +23,7 @@ export function NameField({ value, onChange, hint }: Typed) {
 export function PasswordField({ value, onChange }: Typed) {
   return (
     <TextField
-      label={words.password}
+      label={messages.password}
       type="password"
       name="password"
       autoComplete="current-password"
@@ -51,7 +51,7 @@ export function NewPasswordField({ label, value, onChange, hint }: Typed & { lab
         value={value}
         onChange={(event) => onChange(event.target.value)}
       />
-      <CheckField label={words.showPassword} isOn={isShown} onChange={setShown} />
+      <CheckField label={messages.showPassword} isOn={isShown} onChange={setShown} />
     </div>
   );
 }

@@ -1,12 +1,12 @@
 import { useState } from "react";
-import type { Door } from "@/api/door";
-import { login as words } from "@/lib/messages/login";
+import type { AuthApi } from "@/api/auth";
+import { login as messages } from "@/lib/messages/login";
 import { trimmed } from "@/lib/typed";
 import { FactorsForm } from "./factors-form";
 import { NameField, PasswordField } from "./fields";
 
 /** Logs in by name, password and code, or by a passkey alone. */
-export function LoginForm({ door, onDone }: { door: Door; onDone: () => unknown }) {
+export function LoginForm({ door, onDone }: { door: AuthApi; onDone: () => unknown }) {
   const [name, setName] = useState("");
   const [password, setPassword] = useState("");
   return (
@@ -15,11 +15,11 @@ export function LoginForm({ door, onDone }: { door: Door; onDone: () => unknown 
       send={(second) =>
         door.logIn(second.passkey ? second : { name: trimmed(name), password, ...second })
       }
-      submit={words.submit}
+      submit={messages.submit}
       isPasskeyEnough
       onDone={onDone}
     >
-      <NameField hint={words.orMailbox} value={name} onChange={setName} />
+      <NameField hint={messages.orMailbox} value={name} onChange={setName} />
       <PasswordField value={password} onChange={setPassword} />
     </FactorsForm>
   );

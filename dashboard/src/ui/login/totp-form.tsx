@@ -7,7 +7,7 @@ import { TextField } from "../field";
 import { Form } from "../form";
 import QrCode from "../qr";
 
-const words = security.totp;
+const messages = security.totp;
 
 /** Shows a new secret for an authenticator app, and takes the code that confirms it. */
 export function TotpForm({
@@ -21,19 +21,19 @@ export function TotpForm({
   return (
     <Form
       action={action}
-      submit={words.submit}
+      submit={messages.submit}
       onSubmit={() => action.run({ secret, code: withoutBlanks(code) })}
     >
-      <p className="text-sm text-muted">{words.scan}</p>
+      <p className="text-sm text-muted">{messages.scan}</p>
       <div className="mx-auto w-52">
-        <QrCode text={uri} label={words.qr} />
+        <QrCode text={uri} label={messages.qr} />
       </div>
       <a href={uri} className="link mx-auto py-1 text-sm">
-        {words.open}
+        {messages.open}
       </a>
-      <CopyLine text={secret} label={words.copy} wrap isKey />
+      <CopyLine text={secret} label={messages.copy} wrap isKey />
       <TextField
-        label={words.code}
+        label={messages.code}
         inputMode="numeric"
         autoComplete="one-time-code"
         required

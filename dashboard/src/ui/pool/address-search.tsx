@@ -5,7 +5,7 @@ import { checkAddress, shortAddress } from "@/lib/address";
 import { adapter, type Coin, prefixOf } from "@/lib/coin";
 import { findForeignAddress } from "@/lib/foreign-address";
 import { addresses } from "@/lib/messages";
-import { forgetAddresses, useRecentAddresses } from "@/lib/recent";
+import { clearAddresses, useRecentAddresses } from "@/lib/recent";
 import { Button } from "../button";
 import { TextField } from "../field";
 
@@ -76,7 +76,7 @@ export function AddressSearch({
           <button
             type="button"
             className="min-h-6 text-muted hover:text-ink hover:underline"
-            onClick={forgetAddresses}
+            onClick={clearAddresses}
           >
             {addresses.clear}
           </button>

@@ -1,4 +1,4 @@
-import { workerStates as words } from "@/lib/messages/workers";
+import { workerStates as messages } from "@/lib/messages/workers";
 import { formatHashrate } from "@/lib/number";
 import { SPAN } from "@/lib/time";
 import type { ListedWorker } from "@/lib/worker-order";
@@ -15,6 +15,6 @@ export function AverageRate<Period extends keyof typeof LENGTHS_MS>({
   period: Period;
 }) {
   const isWarmingUp = useNow() - (hashrates.started_ms ?? 0) < LENGTHS_MS[period];
-  if (isWarmingUp) return <span className="font-normal text-muted">{words.warmingUp}</span>;
+  if (isWarmingUp) return <span className="font-normal text-muted">{messages.warmingUp}</span>;
   return formatHashrate(hashrates[period]);
 }

@@ -17,11 +17,11 @@ export function heightsPassed(height: number, top: ChainTop | undefined): number
 export function Maturity({ height, top }: { height: number; top: ChainTop | undefined }) {
   const passed = heightsPassed(height, top);
   if (passed === null || !top) return <>{blocks.states.maturing}</>;
-  const words = blocks.passed(passed, top.stability_heights);
+  const messages = blocks.passed(passed, top.stability_heights);
   return (
     <span className="flex w-full max-w-44 items-center gap-2.5 max-sm:max-w-40">
       <Progress value={passed} max={top.stability_heights} label={blocks.maturity} />
-      <span className="shrink-0 text-[0.83rem] text-muted">{words}</span>
+      <span className="shrink-0 text-[0.83rem] text-muted">{messages}</span>
     </span>
   );
 }

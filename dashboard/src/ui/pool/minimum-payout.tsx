@@ -3,13 +3,13 @@ import type { MinimumPayout } from "@/api/minimum-payout";
 import type { MinerSettings } from "@/api/ownership";
 import { formatAmount, parseAmount, parseAtomic, plainAmount } from "@/lib/amount";
 import { feePart } from "@/lib/fee";
-import { numbers, settings as words } from "@/lib/messages";
+import { settings as messages, numbers } from "@/lib/messages";
 import { formatPercent } from "@/lib/number";
 import { Button } from "../button";
 import { ChangeNote } from "../change-note";
 import { TextField } from "../field";
 
-const { threshold } = words;
+const { threshold } = messages;
 
 /** The owner's minimum payout, with the network fee that it implies. */
 export function MinimumPayoutForm({
@@ -49,7 +49,7 @@ export function MinimumPayoutForm({
       </div>
       <div className="flex flex-wrap items-center gap-x-3 gap-y-2">
         <Button kind="primary" type="submit" disabled={typed === null || problem !== undefined}>
-          {words.change.save}
+          {messages.change.save}
         </Button>
         {own !== null && <Button onClick={() => change.send(null)}>{threshold.usePool}</Button>}
         <ChangeNote change={change} />

@@ -3,7 +3,7 @@
 import type { ReactNode } from "react";
 import type { MinerSale } from "@/api/miner";
 import type { MinerPayout } from "@/api/types";
-import { payoutHistory as words } from "@/lib/messages/payout-states";
+import { payoutHistory as messages } from "@/lib/messages/payout-states";
 import { PROVIDERS } from "@/lib/sale";
 import { LoadMore } from "../load-more";
 import { Loaded, RowsSkeleton } from "../panel";
@@ -95,20 +95,24 @@ export function PayoutRows<Sale extends MinerSale>({
       items={rows}
       columns={[
         {
-          name: words.method,
+          name: messages.method,
           cell: (row) => (
             <span className="flex flex-wrap items-center gap-x-3 text-muted">
               <span className="font-medium text-ink">
-                {"sale" in row ? PROVIDERS[row.sale.provider] : words.wallet}
+                {"sale" in row ? PROVIDERS[row.sale.provider] : messages.wallet}
               </span>
               {detailOf(row)}
             </span>
           ),
         },
-        { name: words.time, cell: ({ at_ms }) => <When at_ms={at_ms} /> },
-        { name: words.amount, isNumber: true, cell: (row) => <Amount atomic={row.atomic} short /> },
+        { name: messages.time, cell: ({ at_ms }) => <When at_ms={at_ms} /> },
         {
-          name: words.status,
+          name: messages.amount,
+          isNumber: true,
+          cell: (row) => <Amount atomic={row.atomic} short />,
+        },
+        {
+          name: messages.status,
           isNumber: true,
           cell: (row) =>
             "sale" in row ? (

@@ -1,6 +1,6 @@
 import type { MinerSale } from "@/api/miner";
 import type { Payout } from "@/api/types";
-import { payoutStates as words } from "@/lib/messages/payout-states";
+import { payoutStates as messages } from "@/lib/messages/payout-states";
 import { SALE_TONES } from "@/lib/sale";
 import { State, type Tone } from "../badge";
 
@@ -13,16 +13,16 @@ const TONES: Record<string, Tone> = {
 };
 
 export function PayoutState({ payout }: { payout: Payout }) {
-  if (payout.awaits_approval) return <State tone="warn">{words.approval}</State>;
+  if (payout.awaits_approval) return <State tone="warn">{messages.approval}</State>;
   return (
     <span title={payout.release_reason ?? undefined}>
       <State tone={TONES[payout.status] ?? "none"}>
-        {words.states[payout.status] ?? payout.status}
+        {messages.states[payout.status] ?? payout.status}
       </State>
     </span>
   );
 }
 
 export function SaleState({ status }: { status: MinerSale["status"] }) {
-  return <State tone={SALE_TONES[status]}>{words.sales[status]}</State>;
+  return <State tone={SALE_TONES[status]}>{messages.sales[status]}</State>;
 }

@@ -1,7 +1,7 @@
 // Sorting and paging of a worker list. The API pages by name, so any other order needs all pages.
 
 import { useEffect, useState } from "react";
-import { workerList as words } from "@/lib/messages/workers";
+import { workerList as messages } from "@/lib/messages/workers";
 import { formatCount } from "@/lib/number";
 import {
   type ListedWorker,
@@ -65,9 +65,9 @@ export function PartialOrderNote<T extends ListedWorker>({ list }: { list: Worke
   return (
     <div className="flex flex-wrap items-center justify-between gap-2 border-b border-line px-5 py-2 text-sm max-sm:px-4">
       <p role="status" className="text-warn">
-        {list.isLoading ? words.loading : words.partial(formatCount(list.loadedCount))}
+        {list.isLoading ? messages.loading : messages.partial(formatCount(list.loadedCount))}
       </p>
-      {!list.isLoading && <Button onClick={list.loadRest}>{words.loadRest}</Button>}
+      {!list.isLoading && <Button onClick={list.loadRest}>{messages.loadRest}</Button>}
     </div>
   );
 }
@@ -76,7 +76,7 @@ export function MoreWorkers<T extends ListedWorker>({ list }: { list: WorkerList
   if (!list.hasMore) return null;
   return (
     <div className="flex justify-center border-t border-line p-3">
-      <Button onClick={list.showMore}>{words.more}</Button>
+      <Button onClick={list.showMore}>{messages.more}</Button>
     </div>
   );
 }

@@ -1,4 +1,4 @@
-import { workerStates as words } from "@/lib/messages/workers";
+import { workerStates as messages } from "@/lib/messages/workers";
 import { formatDuration, SPAN } from "@/lib/time";
 import type { WorkerState as WorkerStateName } from "@/lib/worker";
 import { State, type Tone } from "../badge";
@@ -17,7 +17,7 @@ const QUIET_AFTER_MS = 5 * SPAN.MINUTE;
 export function WorkerState({
   state,
   lastShare_ms = null,
-  detail = words.details[state],
+  detail = messages.details[state],
 }: {
   state: WorkerStateName;
   lastShare_ms?: number | null;
@@ -28,13 +28,13 @@ export function WorkerState({
   if ((state === "ok" || state === "low") && quiet_ms >= QUIET_AFTER_MS) {
     return (
       <State tone="warn" className="max-sm:!whitespace-normal">
-        {words.quiet(formatDuration(quiet_ms))}
+        {messages.quiet(formatDuration(quiet_ms))}
       </State>
     );
   }
   return (
     <span title={detail}>
-      <State tone={TONES[state]}>{words.names[state]}</State>
+      <State tone={TONES[state]}>{messages.names[state]}</State>
     </span>
   );
 }

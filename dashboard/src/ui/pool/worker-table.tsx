@@ -3,9 +3,9 @@
 
 import { ArrowDown, ArrowUp } from "lucide-react";
 import type { ReactNode } from "react";
-import { workerList as words } from "@/lib/messages/workers";
+import { workerList as messages } from "@/lib/messages/workers";
 import { formatHashrate, formatPercent } from "@/lib/number";
-import { refusedOf } from "@/lib/worker";
+import { rejectedOf } from "@/lib/worker";
 import type { ListedWorker, SortKey } from "@/lib/worker-order";
 import { cx } from "../cx";
 import { When } from "../when";
@@ -44,7 +44,7 @@ export function WorkerTable<T extends ListedWorker>({
     state: <WorkerState state={worker.state} lastShare_ms={worker.last_share_at_ms} />,
     rate: formatHashrate(worker.hashrates.ten_minutes),
     day: <AverageRate hashrates={worker.hashrates} period="day" />,
-    rejected: formatPercent(refusedOf(worker.shares, worker.rejects).part),
+    rejected: formatPercent(rejectedOf(worker.shares, worker.rejects).part),
     last: <When at_ms={worker.last_share_at_ms} />,
   });
   return (
@@ -70,7 +70,11 @@ export function WorkerTable<T extends ListedWorker>({
               return (
                 <tr key={keyOf(worker)} className={cx(ROW, "max-sm:gap-y-1 max-sm:py-2")}>
                   {KEYS.map((key) => (
-                    <td key={key} data-label={words.columns[key]} className={cx(CELL, LAYOUT[key])}>
+                    <td
+                      key={key}
+                      data-label={messages.columns[key]}
+                      className={cx(CELL, LAYOUT[key])}
+                    >
                       {cells[key]}
                     </td>
                   ))}
@@ -113,7 +117,7 @@ function SortHeader<T extends ListedWorker>({
           isSorted && "text-ink",
         )}
       >
-        {words.columns[column]}
+        {messages.columns[column]}
         {isSorted && <Arrow size={12} aria-hidden />}
       </button>
     </th>

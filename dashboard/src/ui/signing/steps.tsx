@@ -2,7 +2,7 @@ import { type FormEvent, type ReactNode, useState } from "react";
 import { poolNow } from "@/lib/clock";
 import type { Signing } from "@/lib/coin";
 import { useCoinPart } from "@/lib/coin-part";
-import { signing as words } from "@/lib/messages";
+import { signing as messages } from "@/lib/messages";
 import { formatMinutes } from "@/lib/time";
 import { trimmed } from "@/lib/typed";
 import { Button } from "../button";
@@ -13,7 +13,7 @@ import { Step } from "../step";
 import { useNow } from "../when";
 
 /** The mutation that submits the signature. */
-type Proving = {
+type ProofMutation = {
   run: (signature: string) => void;
   isBusy?: boolean;
   error?: string | undefined;
@@ -28,7 +28,7 @@ export function SigningSteps({
   children,
 }: {
   challenge: { text: string; expires_at_ms: number };
-  action: Proving;
+  action: ProofMutation;
   /** The label of the button that submits a pasted signature. */
   submit: string;
   /** Options to choose before signing, with either method. */
@@ -36,41 +36,41 @@ export function SigningSteps({
 }) {
   const signing = useCoinPart("signing");
   // A rejection is shown beside the method that produced the signature.
-  const [way, setWay] = useState<"wallet" | "pasted">("pasted");
-  const by = (taken: typeof way) => (signature: string) => {
-    setWay(taken);
+  const [method, setMethod] = useState<"wallet" | "pasted">("pasted");
+  const by = (taken: typeof method) => (signature: string) => {
+    setMethod(taken);
     action.run(signature);
   };
   const pasted = {
     ...action,
     run: by("pasted"),
-    error: way === "pasted" ? action.error : undefined,
+    error: method === "pasted" ? action.error : undefined,
   };
   if (!signing) return <RowsSkeleton rows={5} cells={1} />;
   return (
     <div className="flex max-w-[52rem] flex-col gap-6">
-      <Step title={words.text_step}>
-        <CopyLine text={challenge.text} label={words.copyText} wrap />
+      <Step title={messages.text_step}>
+        <CopyLine text={challenge.text} label={messages.copyText} wrap />
         <p className="mt-1.5 text-sm text-muted">
-          {words.text_check} <Holds ends_at_ms={challenge.expires_at_ms} />
+          {messages.text_check} <ChallengeExpiry ends_at_ms={challenge.expires_at_ms} />
         </p>
       </Step>
       <signing.Steps
         text={challenge.text}
         options={children}
         form={<SignatureForm signing={signing} action={pasted} submit={submit} />}
-        wallet={{ onSigned: by("wallet"), error: way === "wallet" ? action.error : undefined }}
+        wallet={{ onSigned: by("wallet"), error: method === "wallet" ? action.error : undefined }}
       />
     </div>
   );
 }
 
 /** The challenge's remaining validity. */
-function Holds({ ends_at_ms }: { ends_at_ms: number }) {
+function ChallengeExpiry({ ends_at_ms }: { ends_at_ms: number }) {
   useNow();
   const left_ms = ends_at_ms - poolNow();
-  if (left_ms <= 0) return <span className="text-warn">{words.overdue}</span>;
-  return <>{words.holds(formatMinutes(left_ms))}</>;
+  if (left_ms <= 0) return <span className="text-warn">{messages.overdue}</span>;
+  return <>{messages.holds(formatMinutes(left_ms))}</>;
 }
 
 function SignatureForm({
@@ -79,14 +79,14 @@ function SignatureForm({
   submit,
 }: {
   signing: Signing;
-  action: Proving;
+  action: ProofMutation;
   submit: string;
 }) {
   const [typed, setTyped] = useState("");
   const [isLeft, setLeft] = useState(false);
   const check =
     trimmed(typed) === ""
-      ? { ok: false as const, problem: words.noSignature }
+      ? { ok: false as const, problem: messages.noSignature }
       : signing.checkSignature(typed);
   const send = (event: FormEvent) => {
     event.preventDefault();
@@ -96,7 +96,7 @@ function SignatureForm({
   return (
     <form onSubmit={send} noValidate className="flex flex-col gap-3">
       <TextField
-        label={words.signature}
+        label={messages.signature}
         hint={signing.hint}
         error={(isLeft && !check.ok && check.problem) || action.error}
         value={typed}
@@ -113,7 +113,7 @@ function SignatureForm({
         className="font-mono text-sm"
       />
       <Button type="submit" className="self-start" aria-busy={action.isBusy}>
-        {action.isBusy ? words.checking : submit}
+        {action.isBusy ? messages.checking : submit}
       </Button>
     </form>
   );

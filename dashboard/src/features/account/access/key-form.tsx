@@ -1,10 +1,10 @@
 import { useState } from "react";
-import { type KeyKind, makeKey, type NewKey } from "@/api/account-security";
+import { createKey, type KeyKind, type NewKey } from "@/api/account-security";
 import { useAction } from "@/api/action";
 import { poolNow } from "@/lib/clock";
 import { settings } from "@/lib/messages";
-import { access as words } from "@/lib/messages/account";
-import { textWords } from "@/lib/text-words";
+import { access as messages } from "@/lib/messages/account";
+import { textErrorMessage } from "@/lib/text-error";
 import { SPAN } from "@/lib/time";
 import { trimmed } from "@/lib/typed";
 import { CheckField, SelectField, TextField } from "@/ui/field";
@@ -19,19 +19,25 @@ const DAYS = [
 ] as const;
 
 /** Creates an API token, which is read-only by default, or a link. */
-export function KeyForm({ kind, onMade }: { kind: KeyKind; onMade: (secret: string) => void }) {
+export function KeyForm({
+  kind,
+  onCreated,
+}: {
+  kind: KeyKind;
+  onCreated: (secret: string) => void;
+}) {
   const [typed, setTyped] = useState("");
   const [days, setDays] = useState(0);
   const [mayChange, setMayChange] = useState(false);
-  const action = useAction((key: NewKey) => makeKey(kind, key), {
+  const action = useAction((key: NewKey) => createKey(kind, key), {
     onDone: ({ secret }) => {
       setTyped("");
       setMayChange(false);
-      onMade(secret);
+      onCreated(secret);
     },
   });
   const label = trimmed(typed);
-  const problem = textWords(label);
+  const problem = textErrorMessage(label);
   const submit = () => {
     if (problem) return;
     action.run({
@@ -41,10 +47,10 @@ export function KeyForm({ kind, onMade }: { kind: KeyKind; onMade: (secret: stri
     });
   };
   return (
-    <Form action={action} kind="plain" submit={words[kind].make} onSubmit={submit}>
+    <Form action={action} kind="plain" submit={messages[kind].make} onSubmit={submit}>
       <div className="grid gap-3.5 sm:grid-cols-2">
         <TextField
-          label={words[kind].label}
+          label={messages[kind].label}
           error={problem}
           autoComplete="off"
           required
@@ -64,7 +70,7 @@ export function KeyForm({ kind, onMade }: { kind: KeyKind; onMade: (secret: stri
         </SelectField>
       </div>
       {kind === "tokens" && (
-        <CheckField label={words.mayChange} isOn={mayChange} onChange={setMayChange} />
+        <CheckField label={messages.mayChange} isOn={mayChange} onChange={setMayChange} />
       )}
     </Form>
   );

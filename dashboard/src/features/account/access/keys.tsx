@@ -2,8 +2,8 @@ import { useState } from "react";
 import { type Key, type KeyKind, revokeKey } from "@/api/account-security";
 import { forCoin, pageUrl } from "@/lib/coin";
 import { settings } from "@/lib/messages";
-import { access as words } from "@/lib/messages/account";
-import { isInForce } from "@/lib/token";
+import { access as messages } from "@/lib/messages/account";
+import { isActive } from "@/lib/token";
 import { Tag } from "@/ui/badge";
 import { Button } from "@/ui/button";
 import { CopyLine } from "@/ui/copy";
@@ -20,26 +20,26 @@ export function KeysSection({ kind, keys }: { kind: KeyKind; keys: Key[] }) {
   const [secret, setSecret] = useState<string | null>(null);
   const forget = () => setSecret(null);
   return (
-    <Section title={words[kind].title} text={words[kind].text}>
+    <Section title={messages[kind].title} text={messages[kind].text}>
       <Items>
         {keys.map((item) => (
           <KeyItem key={item.id} kind={kind} item={item} />
         ))}
       </Items>
-      <KeyForm kind={kind} onMade={setSecret} />
-      <Dialog open={secret !== null} onClose={forget} title={words[kind].made} wide>
+      <KeyForm kind={kind} onCreated={setSecret} />
+      <Dialog open={secret !== null} onClose={forget} title={messages[kind].made} wide>
         <div className="flex flex-col gap-4">
           <p>{settings.made.once}</p>
           <CopyLine
             text={kind === "links" ? pageUrl(`/account/shared#${secret}`) : `${secret}`}
-            label={words[kind].copy}
+            label={messages[kind].copy}
             wrap
           />
           {kind === "tokens" && (
-            <Step title={words.example}>
+            <Step title={messages.example}>
               <CopyLine
                 text={`curl -H 'authorization: Bearer ${secret}' ${location.origin}${forCoin("/api/v1/account/addresses")}`}
-                label={words.copyExample}
+                label={messages.copyExample}
                 wrap
               />
             </Step>
@@ -54,17 +54,19 @@ export function KeysSection({ kind, keys }: { kind: KeyKind; keys: Key[] }) {
 }
 
 function KeyItem({ kind, item }: { kind: KeyKind; item: Key }) {
-  const ends = isInForce(item, useNow()) ? words.expires : words.expired;
+  const ends = isActive(item, useNow()) ? messages.expires : messages.expired;
   const name = item.label || settings.tokens.unnamed;
   return (
     <Item
       name={name}
-      tag={kind === "tokens" && <Tag>{item.is_read_only ? words.readOnly : words.mayChange}</Tag>}
+      tag={
+        kind === "tokens" && <Tag>{item.is_read_only ? messages.readOnly : messages.mayChange}</Tag>
+      }
       note={
         <>
-          {words.made} <When at_ms={item.created_at_ms} />,{" "}
+          {messages.made} <When at_ms={item.created_at_ms} />,{" "}
           {item.expires_at_ms === null ? (
-            words.never
+            messages.never
           ) : (
             <>
               {ends} <When at_ms={item.expires_at_ms} />
@@ -74,10 +76,10 @@ function KeyItem({ kind, item }: { kind: KeyKind; item: Key }) {
       }
     >
       <ConfirmedButton
-        act={words.revoke}
+        act={messages.revoke}
         of={name}
-        title={words.revokeTitle(name)}
-        text={words.revokeText}
+        title={messages.revokeTitle(name)}
+        text={messages.revokeText}
         send={() => revokeKey(kind, item.id)}
       />
     </Item>

@@ -1,9 +1,9 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { accountIncentivesQuery } from "@/api/account-incentives";
-import { forgetInvitation } from "@/api/invitation";
+import { clearInvitation } from "@/api/invitation";
 import { useReferral } from "@/api/referral";
-import { referral as words } from "@/lib/messages/incentives";
+import { referral as messages } from "@/lib/messages/incentives";
 import { InvitationNote } from "@/ui/incentives/invitation";
 
 /** Guides a visitor with a referral code to prove an address and then bind it. */
@@ -14,21 +14,21 @@ export default function Invited() {
   if (!referral || !data || referral.code === data.referrer?.code) return null;
   if (data.addresses.length === 0 && referral.appliesAtLogin) {
     return (
-      <InvitationNote code={referral.code} onDecline={forgetInvitation}>
+      <InvitationNote code={referral.code} onDecline={clearInvitation}>
         <Link to="/start" className="link">
-          {words.toStart}
+          {messages.toStart}
         </Link>{" "}
-        {words.alreadyMining}
+        {messages.alreadyMining}
       </InvitationNote>
     );
   }
   const canBind = data.addresses.some((owned) => owned.referral.can_bind_until_ms !== null);
-  const obstacle = data.addresses.length === 0 ? words.proveFirst : words.noneToBind;
+  const obstacle = data.addresses.length === 0 ? messages.proveFirst : messages.noneToBind;
   return (
-    <InvitationNote code={referral.code} onDecline={forgetInvitation}>
+    <InvitationNote code={referral.code} onDecline={clearInvitation}>
       {canBind ? (
         <Link to="/account/payouts" search={{ view: "fees" }} className="link">
-          {words.toBind}
+          {messages.toBind}
         </Link>
       ) : (
         obstacle

@@ -6,7 +6,7 @@ import { usePrice } from "@/api/price";
 import { shortAddress } from "@/lib/address";
 import { formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
-import { followed as words } from "@/lib/messages/account";
+import { followed as messages } from "@/lib/messages/account";
 import { funds } from "@/lib/messages/funds";
 import { formatCount, formatHashrate } from "@/lib/number";
 import { preloadable } from "@/lib/preload";
@@ -23,7 +23,7 @@ import { ConfirmedButton } from "../confirmed-button";
 
 const OwnershipProof = lazy(preloadable(() => import("./proof")));
 
-const { columns } = words;
+const { columns } = messages;
 const COLUMNS = [
   { name: columns.address },
   { name: columns.standing },
@@ -57,7 +57,7 @@ export function AddressTable({
           ))}
         </tbody>
       </table>
-      <Dialog open={proving !== null} onClose={close} title={words.prove} wide>
+      <Dialog open={proving !== null} onClose={close} title={messages.prove} wide>
         <Suspense fallback={<RowsSkeleton rows={2} cells={1} />}>
           {proving && <OwnershipProof address={proving} onDone={close} />}
         </Suspense>
@@ -76,10 +76,10 @@ function Figures({ address, is_owned, miner }: FollowedAddress) {
       </td>
       <td data-label={columns.standing}>
         {is_owned ? (
-          <State tone="good">{words.owned}</State>
+          <State tone="good">{messages.owned}</State>
         ) : (
           <State tone="none" icon={Eye}>
-            {words.followed}
+            {messages.followed}
           </State>
         )}
       </td>
@@ -112,21 +112,21 @@ function Actions({ address, is_owned, onProve }: FollowedAddress & { onProve: ()
             to="/miner/$address"
             params={{ address }}
             search={{ tab: "settings" }}
-            aria-label={`${words.settings} ${short}`}
+            aria-label={`${messages.settings} ${short}`}
             className={buttonClass()}
           >
-            {words.settings}
+            {messages.settings}
           </Link>
         ) : (
-          <Button aria-label={`${words.prove} ${short}`} onClick={onProve}>
-            {words.prove}
+          <Button aria-label={`${messages.prove} ${short}`} onClick={onProve}>
+            {messages.prove}
           </Button>
         )}
         <ConfirmedButton
-          act={words.remove}
+          act={messages.remove}
           of={short}
-          title={words.removeTitle}
-          text={words.removeText(short)}
+          title={messages.removeTitle}
+          text={messages.removeText(short)}
           send={() => removeAddress(address)}
         />
       </div>

@@ -3,12 +3,12 @@ import { use, useState } from "react";
 import { accountQuery, deleteAccount, exportAccount } from "@/api/account";
 import { useAction } from "@/api/action";
 import { download } from "@/lib/download";
-import { ownData as words } from "@/lib/messages/account";
+import { ownData as messages } from "@/lib/messages/account";
 import { trimmed } from "@/lib/typed";
 import { TextField } from "@/ui/field";
 import { Form } from "@/ui/form";
 import { Section } from "@/ui/section";
-import { LeaveContext } from "../leaving";
+import { LeaveContext } from "../logout";
 
 /** Data export and account deletion. */
 export function DataSections() {
@@ -18,10 +18,10 @@ export function DataSections() {
   });
   return (
     <>
-      <Section title={words.exportTitle} text={words.exportText}>
-        <Form action={save} kind="plain" submit={words.export} onSubmit={save.run} />
+      <Section title={messages.exportTitle} text={messages.exportText}>
+        <Form action={save} kind="plain" submit={messages.export} onSubmit={save.run} />
       </Section>
-      <Section title={words.deleteTitle} text={words.deleteText}>
+      <Section title={messages.deleteTitle} text={messages.deleteText}>
         <DeleteForm name={name} />
       </Section>
     </>
@@ -38,13 +38,13 @@ function DeleteForm({ name }: { name: string }) {
     <Form
       action={action}
       kind="danger"
-      submit={words.delete}
+      submit={messages.delete}
       onSubmit={submit}
       className="max-w-[26rem]"
     >
       <TextField
-        label={words.typeName(name)}
-        error={isWrong && words.wrongName}
+        label={messages.typeName(name)}
+        error={isWrong && messages.wrongName}
         autoComplete="off"
         autoCapitalize="none"
         spellCheck={false}

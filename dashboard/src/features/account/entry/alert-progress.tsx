@@ -1,13 +1,13 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { accountQuery } from "@/api/account";
-import { type ContactAdded, contactsQuery, type TelegramLink } from "@/api/notices";
-import { notices } from "@/lib/messages/notices";
+import { type ContactAdded, contactsQuery, type TelegramLink } from "@/api/notifications";
+import { notices } from "@/lib/messages/notifications";
 import { Card } from "@/ui/card";
 import { Note, Problem, Warning } from "@/ui/form";
-import { OpenTelegram } from "../notices/telegram-link";
+import { OpenTelegram } from "../notifications/telegram-link";
 
-const words = notices.setup;
+const messages = notices.setup;
 
 export type PendingChannel = ContactAdded | TelegramLink;
 
@@ -31,8 +31,8 @@ export function AlertProgress({
     </Link>
   );
   return (
-    <Card title={words.title} intro={words.created(name)} footer={footer}>
-      {isTracked === false && <Warning>{words.untracked}</Warning>}
+    <Card title={messages.title} intro={messages.created(name)} footer={footer}>
+      {isTracked === false && <Warning>{messages.untracked}</Warning>}
       {isOn ? <Note>{notices.verify.done}</Note> : <NextStep channel={channel} />}
     </Card>
   );
@@ -41,6 +41,6 @@ export function AlertProgress({
 function NextStep({ channel }: { channel: PendingChannel }) {
   if ("url" in channel) return <OpenTelegram url={channel.url} />;
   const { result, words: reason } = channel.sending;
-  if (result === "failed") return <Problem>{words.notSent(reason ?? "")}</Problem>;
-  return <Note>{words.checkMail}</Note>;
+  if (result === "failed") return <Problem>{messages.notSent(reason ?? "")}</Problem>;
+  return <Note>{messages.checkMail}</Note>;
 }

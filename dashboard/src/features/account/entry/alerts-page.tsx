@@ -1,14 +1,14 @@
 import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { Navigate } from "@tanstack/react-router";
 import { useState } from "react";
-import { noteLoggedIn, register } from "@/api/account";
+import { handleLogin, register } from "@/api/account";
 import { useAction } from "@/api/action";
-import { addContact, createTelegramLink } from "@/api/notices";
+import { addContact, createTelegramLink } from "@/api/notifications";
 import { serviceQuery } from "@/api/service";
 import { shortAddress } from "@/lib/address";
 import { entry } from "@/lib/messages/account";
 import { login } from "@/lib/messages/login";
-import { notices } from "@/lib/messages/notices";
+import { notices } from "@/lib/messages/notifications";
 import { trimmed } from "@/lib/typed";
 import { Card } from "@/ui/card";
 import { TextField } from "@/ui/field";
@@ -20,7 +20,7 @@ import { usePasswordHint } from "../fields";
 import { AlertProgress, type PendingChannel } from "./alert-progress";
 import { LoginLink } from "./login";
 
-const words = notices.setup;
+const messages = notices.setup;
 const CHANNELS = ["mail", "telegram"] as const;
 type Channel = (typeof CHANNELS)[number];
 
@@ -57,7 +57,7 @@ function Setup({ address, channels }: { address: string; channels: Channel[] }) 
       const { expires_at_ms } = await register({ name: trimmed(name), password, address });
       setAccount(expires_at_ms === null ? "unapproved" : "created");
       if (expires_at_ms === null) return;
-      await noteLoggedIn(queryClient);
+      await handleLogin(queryClient);
     }
     setPending(
       await (channel === "mail" ? addContact({ way: "mail", to: email }) : createTelegramLink()),
@@ -66,18 +66,18 @@ function Setup({ address, channels }: { address: string; channels: Channel[] }) 
   if (pending) return <AlertProgress address={address} name={trimmed(name)} channel={pending} />;
   if (account === "unapproved") {
     return (
-      <Card title={words.title} footer={<LoginLink />}>
-        <Note>{words.awaitsApproval(trimmed(name))}</Note>
+      <Card title={messages.title} footer={<LoginLink />}>
+        <Note>{messages.awaitsApproval(trimmed(name))}</Note>
       </Card>
     );
   }
   return (
     <Card
-      title={words.title}
-      intro={words.intro(shortAddress(address))}
+      title={messages.title}
+      intro={messages.intro(shortAddress(address))}
       footer={account === "none" && <LoginLink />}
     >
-      <Form action={action} submit={words.submit} onSubmit={() => action.run()}>
+      <Form action={action} submit={messages.submit} onSubmit={() => action.run()}>
         {channels.length > 1 && (
           <Segmented
             label={notices.contacts.way}

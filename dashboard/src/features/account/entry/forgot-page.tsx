@@ -1,10 +1,10 @@
 import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
-import { askResetMail, askText } from "@/api/account";
+import { requestChallenge, requestResetEmail } from "@/api/account";
 import { useAction } from "@/api/action";
 import { serviceQuery } from "@/api/service";
 import { signing } from "@/lib/messages";
-import { entry as words } from "@/lib/messages/account";
+import { entry as messages } from "@/lib/messages/account";
 import { trimmed } from "@/lib/typed";
 import { Card } from "@/ui/card";
 import { Form, Note } from "@/ui/form";
@@ -17,43 +17,47 @@ import { ResetCard } from "./reset-card";
 
 type Challenge = { name: string; address: string; text: string; expires_at_ms: number };
 
-const WAYS = [
-  ["wallet", words.byWallet],
-  ["mail", words.byMail],
+const METHODS = [
+  ["wallet", messages.byWallet],
+  ["mail", messages.byMail],
 ] as const;
 
 export default function ForgotPage() {
   const hasMail = useQuery(serviceQuery).data?.can_reset_by_mail;
-  const [way, setWay] = useState<"wallet" | "mail">("wallet");
+  const [method, setMethod] = useState<"wallet" | "mail">("wallet");
   const [typed, setTyped] = useState("");
   const [challenge, setChallenge] = useState<Challenge | null>(null);
-  const field = useAddressField(words.ownedAddress, words.ownedHint);
+  const field = useAddressField(messages.ownedAddress, messages.ownedHint);
   const name = trimmed(typed);
-  const mail = useAction(askResetMail);
+  const mail = useAction(requestResetEmail);
   const wallet = useAction(async (address: string) =>
-    setChallenge({ name, address, ...(await askText({ purpose: "reset", name, address })) }),
+    setChallenge({
+      name,
+      address,
+      ...(await requestChallenge({ purpose: "reset", name, address })),
+    }),
   );
-  const askWallet = () => {
+  const requestSignature = () => {
     const address = field.take();
     if (address !== null) wallet.run(address);
   };
   if (challenge) return <ByWallet challenge={challenge} onAgain={() => setChallenge(null)} />;
   return (
-    <Card title={words.forgot} intro={words.forgotIntro} footer={<LoginLink />}>
+    <Card title={messages.forgot} intro={messages.forgotIntro} footer={<LoginLink />}>
       {hasMail && (
         <div className="flex">
-          <Segmented label={words.way} value={way} options={WAYS} onChange={setWay} />
+          <Segmented label={messages.way} value={method} options={METHODS} onChange={setMethod} />
         </div>
       )}
-      {way === "wallet" ? (
-        <Form action={wallet} submit={signing.ask} onSubmit={askWallet}>
+      {method === "wallet" ? (
+        <Form action={wallet} submit={signing.ask} onSubmit={requestSignature}>
           <NameField value={typed} onChange={setTyped} />
           {field.element}
         </Form>
       ) : (
-        <Form action={mail} submit={words.sendMail} onSubmit={() => mail.run(name)}>
+        <Form action={mail} submit={messages.sendMail} onSubmit={() => mail.run(name)}>
           <NameField value={typed} onChange={setTyped} />
-          {mail.isDone && <Note>{words.mailSent}</Note>}
+          {mail.isDone && <Note>{messages.mailSent}</Note>}
         </Form>
       )}
     </Card>
@@ -65,16 +69,16 @@ function ByWallet({ challenge, onAgain }: { challenge: Challenge; onAgain: () =>
   const { name, address, text } = challenge;
   const again = (
     <button type="button" className="link" onClick={onAgain}>
-      {words.beginAgain}
+      {messages.beginAgain}
     </button>
   );
   if (signature !== null) {
     return <ResetCard proof={{ wallet: { name, address, text, signature } }} again={again} />;
   }
   return (
-    <Card title={words.forgot} footer={again} wide>
-      <h2 className="sr-only">{words.signing}</h2>
-      <SigningSteps challenge={challenge} action={{ run: setSignature }} submit={words.goOn} />
+    <Card title={messages.forgot} footer={again} wide>
+      <h2 className="sr-only">{messages.signing}</h2>
+      <SigningSteps challenge={challenge} action={{ run: setSignature }} submit={messages.goOn} />
     </Card>
   );
 }

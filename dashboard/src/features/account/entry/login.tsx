@@ -1,16 +1,16 @@
 import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
-import { noteLoggedIn } from "@/api/account";
-import { door } from "@/api/door";
+import { handleLogin } from "@/api/account";
+import { authApi } from "@/api/auth";
 import { serviceQuery } from "@/api/service";
-import { entry as words } from "@/lib/messages/account";
+import { entry as messages } from "@/lib/messages/account";
 import { Card } from "@/ui/card";
 import { Note } from "@/ui/form";
 import { LoginForm } from "@/ui/login/form";
 import { useAlertSearch, useDestination } from "../alert-address";
-import type { Ending } from "../leaving";
+import type { LogoutReason } from "../logout";
 
-export function Login({ ending }: { ending: Ending | null }) {
+export function Login({ ending }: { ending: LogoutReason | null }) {
   const queryClient = useQueryClient();
   const { data: service } = useQuery(serviceQuery);
   const search = useAlertSearch();
@@ -18,22 +18,22 @@ export function Login({ ending }: { ending: Ending | null }) {
     <>
       {service?.is_registration_open && (
         <Link to="/account/register" search={search} className="link">
-          {words.register}
+          {messages.register}
         </Link>
       )}
       <Link to="/account/forgot" className="link">
-        {words.forgot}
+        {messages.forgot}
       </Link>
     </>
   );
   return (
     <Card
-      title={words.logIn}
-      intro={search.track ? words.alertsIntro : words.logInIntro}
+      title={messages.logIn}
+      intro={search.track ? messages.alertsIntro : messages.logInIntro}
       footer={footer}
     >
-      {ending && <Note>{words.endings[ending]}</Note>}
-      <LoginForm door={door} onDone={() => noteLoggedIn(queryClient)} />
+      {ending && <Note>{messages.endings[ending]}</Note>}
+      <LoginForm door={authApi} onDone={() => handleLogin(queryClient)} />
     </Card>
   );
 }
@@ -42,7 +42,7 @@ export function LoginLink() {
   const destination = useDestination();
   return (
     <Link {...destination} activeOptions={{ exact: true }} className="link">
-      {words.toLogIn}
+      {messages.toLogIn}
     </Link>
   );
 }

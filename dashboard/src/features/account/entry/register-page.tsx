@@ -1,10 +1,10 @@
 import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
 import { useState } from "react";
-import { accountQuery, noteLoggedIn, register } from "@/api/account";
+import { accountQuery, handleLogin, register } from "@/api/account";
 import { useAction } from "@/api/action";
 import { serviceQuery } from "@/api/service";
-import { followed, entry as words } from "@/lib/messages/account";
+import { followed, entry as messages } from "@/lib/messages/account";
 import { login } from "@/lib/messages/login";
 import { trimmed } from "@/lib/typed";
 import { Card } from "@/ui/card";
@@ -19,8 +19,8 @@ export default function RegisterPage() {
   const isOpen = useQuery(serviceQuery).data?.is_registration_open;
   return (
     <Card
-      title={words.register}
-      intro={isOpen ? words.registerIntro : words.registerClosed}
+      title={messages.register}
+      intro={isOpen ? messages.registerIntro : messages.registerClosed}
       footer={<LoginLink />}
     >
       {isOpen && <RegisterForm />}
@@ -35,12 +35,12 @@ function RegisterForm() {
   const [password, setPassword] = useState("");
   const [isWaiting, setWaiting] = useState(false);
   const hint = usePasswordHint();
-  const field = useAddressField(words.firstAddress, followed.addHint, useAlertSearch().track);
+  const field = useAddressField(messages.firstAddress, followed.addHint, useAlertSearch().track);
   const destination = useDestination();
   const action = useAction(async (body: Parameters<typeof register>[0]) => {
     const { expires_at_ms } = await register(body);
     if (expires_at_ms === null) return setWaiting(true);
-    await noteLoggedIn(queryClient);
+    await handleLogin(queryClient);
     const track = body.address;
     const account = track ? await queryClient.fetchQuery(accountQuery).catch(() => null) : null;
     // That page explains why an address without shares is not tracked, and offers to try again.
@@ -53,10 +53,10 @@ function RegisterForm() {
     if (address !== null)
       action.run({ name: trimmed(name), password, ...(address && { address }) });
   };
-  if (isWaiting) return <Note>{words.awaitsApproval}</Note>;
+  if (isWaiting) return <Note>{messages.awaitsApproval}</Note>;
   return (
-    <Form action={action} submit={words.create} onSubmit={submit}>
-      <NameField value={name} onChange={setName} hint={words.nameHint} />
+    <Form action={action} submit={messages.create} onSubmit={submit}>
+      <NameField value={name} onChange={setName} hint={messages.nameHint} />
       <NewPasswordField
         label={login.password}
         hint={hint}
@@ -64,7 +64,7 @@ function RegisterForm() {
         onChange={setPassword}
       />
       {field.element}
-      <p className="text-sm">{words.keepPassword}</p>
+      <p className="text-sm">{messages.keepPassword}</p>
       <TermsLink />
     </Form>
   );

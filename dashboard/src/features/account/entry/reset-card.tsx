@@ -1,8 +1,8 @@
 import { useQueryClient } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
-import { noteLoggedOut, type ResetProof, resetPassword } from "@/api/account";
-import { door } from "@/api/door";
-import { entry as words } from "@/lib/messages/account";
+import { handleLogout, type ResetProof, resetPassword } from "@/api/account";
+import { authApi } from "@/api/auth";
+import { entry as messages } from "@/lib/messages/account";
 import { Card } from "@/ui/card";
 import { Note } from "@/ui/form";
 import { FactorsForm } from "@/ui/login/factors-form";
@@ -18,26 +18,26 @@ export function ResetCard({ proof, again }: { proof: ResetProof; again: ReactNod
   const hint = usePasswordHint();
   if (isDone) {
     return (
-      <Card title={words.reset}>
+      <Card title={messages.reset}>
         <Note>
-          {words.resetDone} <LoginLink />
+          {messages.resetDone} <LoginLink />
         </Note>
       </Card>
     );
   }
   return (
-    <Card title={words.reset} intro={words.resetEnds} footer={again}>
+    <Card title={messages.reset} intro={messages.resetEnds} footer={again}>
       <FactorsForm
-        door={door}
+        door={authApi}
         send={(second) => resetPassword({ ...proof, ...second, password })}
-        submit={words.resetSubmit}
+        submit={messages.resetSubmit}
         onDone={() => {
-          noteLoggedOut(queryClient);
+          handleLogout(queryClient);
           setDone(true);
         }}
       >
         <NewPasswordField
-          label={words.newPassword}
+          label={messages.newPassword}
           hint={hint}
           value={password}
           onChange={setPassword}

@@ -1,5 +1,5 @@
 import { Link, useLocation } from "@tanstack/react-router";
-import { entry as words } from "@/lib/messages/account";
+import { entry as messages } from "@/lib/messages/account";
 import { Card } from "@/ui/card";
 import { ResetCard } from "./reset-card";
 
@@ -10,9 +10,9 @@ export default function ResetPage() {
   const token = useLocation().hash;
   const again = (
     <Link to="/account/forgot" className="link">
-      {words.newLink}
+      {messages.newLink}
     </Link>
   );
-  if (token === "") return <Card title={words.reset} intro={words.noToken} footer={again} />;
+  if (token === "") return <Card title={messages.reset} intro={messages.noToken} footer={again} />;
   return <ResetCard key={token} proof={{ token }} again={again} />;
 }

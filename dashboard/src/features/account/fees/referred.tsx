@@ -1,9 +1,9 @@
 import { useState } from "react";
 import type { Owned } from "@/api/account-incentives";
 import { useAction } from "@/api/action";
-import { forgetInvitation, useInvitation } from "@/api/invitation";
+import { clearInvitation, useInvitation } from "@/api/invitation";
 import { bindReferral } from "@/api/ownership";
-import { referral as words } from "@/lib/messages/incentives";
+import { referral as messages } from "@/lib/messages/incentives";
 import { Note } from "@/ui/form";
 import { BindForm, describeBinding } from "@/ui/incentives/binding";
 import { Panel } from "@/ui/panel";
@@ -17,18 +17,18 @@ export function ReferredPanel({ addresses }: { addresses: Owned[] }) {
   const open = addresses.filter(({ referral }) => referral.can_bind_until_ms !== null);
   const next = open.find(({ address }) => address === chosen) ?? open[0];
   const action = useAction((code: string) => bindReferral(next?.address ?? "", code), {
-    onDone: forgetInvitation,
+    onDone: clearInvitation,
   });
   if (!next && !addresses.some(({ referral }) => referral.binding)) return null;
   return (
-    <Panel title={words.title} note={words.text}>
+    <Panel title={messages.title} note={messages.text}>
       <div className="flex flex-col gap-3">
         {addresses.map(
           ({ address, referral: { binding, can_bind_until_ms } }) =>
             binding && (
               <Note key={address}>
                 <AddressLink address={address} />: {describeBinding(binding)}{" "}
-                {can_bind_until_ms !== null && words.replaceable}
+                {can_bind_until_ms !== null && messages.replaceable}
               </Note>
             ),
         )}
@@ -39,7 +39,7 @@ export function ReferredPanel({ addresses }: { addresses: Owned[] }) {
             action={action}
           >
             <AddressChoice
-              label={words.which}
+              label={messages.which}
               addresses={open.map(({ address }) => address)}
               value={next.address}
               onChange={setChosen}

@@ -14,7 +14,7 @@ import { useIncentives } from "@/api/incentives";
 import { formatShortAmount } from "@/lib/amount";
 import { coin, pageUrl } from "@/lib/coin";
 import { common } from "@/lib/messages";
-import { credits, referral as words } from "@/lib/messages/incentives";
+import { credits, referral as messages } from "@/lib/messages/incentives";
 import { formatBasisPoints, formatCount } from "@/lib/number";
 import { preloadable } from "@/lib/preload";
 import { formatDay } from "@/lib/time";
@@ -44,21 +44,21 @@ export function ReferrerPanel({ referrer }: { referrer: Referrer | null }) {
   const terms = incentives?.referral;
   if (isLoading || (!terms && !referrer)) return null;
   const note = terms
-    ? words.terms(formatBasisPoints(terms.commission_bps), terms.lasts_days)
-    : words.off;
+    ? messages.terms(formatBasisPoints(terms.commission_bps), terms.lasts_days)
+    : messages.off;
   // A node of an earlier version omits the list.
   const unsigned = referrer?.unsigned_payees ?? [];
   const isAwaited = unsigned.some(({ payee }) => payee === referrer?.next_payee);
   return (
-    <Panel title={words.bring} note={note} flush>
+    <Panel title={messages.bring} note={note} flush>
       <div className="grid gap-x-12 gap-y-5 p-5 max-sm:p-4 md:grid-cols-2">
         {terms && referrer && <Code code={referrer.code} />}
         <div className="flex min-w-0 flex-col gap-4">
           {referrer && (
             <dl className="grid grid-cols-2 gap-4">
-              <Stat label={words.came} value={formatCount(referrer.referred)} />
+              <Stat label={messages.came} value={formatCount(referrer.referred)} />
               <Stat
-                label={words.earned}
+                label={messages.earned}
                 value={formatShortAmount(referrer.earned_atomic)}
                 unit={coin.symbol}
               />
@@ -70,11 +70,11 @@ export function ReferrerPanel({ referrer }: { referrer: Referrer | null }) {
           ))}
           {referrer?.next_payee_from_ms && !isAwaited ? (
             <p role="status" className="text-sm text-muted">
-              {words.nextPayee} <When at_ms={referrer.next_payee_from_ms} />.{" "}
-              {words.nextPayeeCancel}
+              {messages.nextPayee} <When at_ms={referrer.next_payee_from_ms} />.{" "}
+              {messages.nextPayeeCancel}
             </p>
           ) : (
-            referrer?.payee === "" && !isAwaited && <Note>{words.noPayee}</Note>
+            referrer?.payee === "" && !isAwaited && <Note>{messages.noPayee}</Note>
           )}
         </div>
       </div>
@@ -85,13 +85,13 @@ export function ReferrerPanel({ referrer }: { referrer: Referrer | null }) {
 
 function UnsignedPayee({ payee, signer, can_sign_here }: Referrer["unsigned_payees"][number]) {
   const queryClient = useQueryClient();
-  const unsignedText = words.unsignedPayee(payee, signer);
+  const unsignedText = messages.unsignedPayee(payee, signer);
   return (
     <div className="[overflow-wrap:anywhere]">
       {can_sign_here ? (
         <Suspense fallback={<Note>{unsignedText}</Note>}>
           <UnsignedDestination
-            words={{ ...words.signature, unsignedText }}
+            words={{ ...messages.signature, unsignedText }}
             request={() => requestPayeeChallenge(payee)}
             sign={(signed) => signPayee({ payee, ...signed })}
             reload={() =>
@@ -101,7 +101,7 @@ function UnsignedPayee({ payee, signer, can_sign_here }: Referrer["unsigned_paye
         </Suspense>
       ) : (
         <Note>
-          {unsignedText} {words.signElsewhere}
+          {unsignedText} {messages.signElsewhere}
         </Note>
       )}
     </div>
@@ -111,11 +111,11 @@ function UnsignedPayee({ payee, signer, can_sign_here }: Referrer["unsigned_paye
 function Code({ code }: { code: string }) {
   return (
     <div className="min-w-0">
-      <p className="mb-1 text-sm font-medium">{words.link}</p>
-      <CopyLine text={pageUrl(`/start?ref=${code}`)} label={words.link} wrap />
-      <p className="mt-4 mb-1 text-sm font-medium">{words.code}</p>
-      <CopyLine text={code} label={words.code} wrap />
-      <p className="mt-4 text-sm text-muted">{words.howItWorks(code)}</p>
+      <p className="mb-1 text-sm font-medium">{messages.link}</p>
+      <CopyLine text={pageUrl(`/start?ref=${code}`)} label={messages.link} wrap />
+      <p className="mt-4 mb-1 text-sm font-medium">{messages.code}</p>
+      <CopyLine text={code} label={messages.code} wrap />
+      <p className="mt-4 text-sm text-muted">{messages.howItWorks(code)}</p>
     </div>
   );
 }
@@ -128,24 +128,24 @@ function PayeeForm({ payee }: { payee: string | undefined }) {
   const [chosen, setChosen] = useState<string | null>(null);
   const action = useAction(choosePayee);
   const value = chosen ?? all[0];
-  if (value === undefined) return <Note>{words.followFirst}</Note>;
+  if (value === undefined) return <Note>{messages.followFirst}</Note>;
   const isSaved = action.isDone && value === payee;
   return (
     <Form
       action={action}
       kind={payee ? "plain" : "primary"}
-      submit={payee ? words.change : words.make}
+      submit={payee ? messages.change : messages.make}
       onSubmit={() => action.run(value)}
       beside={<span role="status">{isSaved && <State tone="good">{common.saved}</State>}</span>}
     >
       <AddressChoice
-        label={words.payee}
+        label={messages.payee}
         addresses={[...new Set(all)]}
         value={value}
         onChange={setChosen}
       />
-      {!owned.includes(value) && <p className="-mt-2 text-sm text-muted">{words.notOwned}</p>}
-      <p className="-mt-2 text-sm text-muted">{words.payeeSigns}</p>
+      {!owned.includes(value) && <p className="-mt-2 text-sm text-muted">{messages.notOwned}</p>}
+      <p className="-mt-2 text-sm text-muted">{messages.payeeSigns}</p>
     </Form>
   );
 }
@@ -153,19 +153,19 @@ function PayeeForm({ payee }: { payee: string | undefined }) {
 function Commissions() {
   const query = useInfiniteQuery(commissionsQuery);
   return (
-    <Section title={words.commissions} wide>
+    <Section title={messages.commissions} wide>
       <PagedRows
         query={query}
         columns={[
           { name: credits.day, cell: ({ day }) => formatDay(day) },
-          { name: words.paidTo, cell: ({ payee }) => <AddressLink address={payee} /> },
+          { name: messages.paidTo, cell: ({ payee }) => <AddressLink address={payee} /> },
           {
             name: credits.commission,
             isNumber: true,
             cell: (one) => <Amount atomic={one.amount_atomic} />,
           },
         ]}
-        empty={<Empty title={words.noCommission} />}
+        empty={<Empty title={messages.noCommission} />}
       />
     </Section>
   );

@@ -1,18 +1,18 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
 import { expect, test } from "vitest";
-import { noteInvitation } from "@/api/invitation";
+import { captureInvitation } from "@/api/invitation";
 import { referral } from "@/lib/messages/incentives";
 import { BOUND, CODE, FEE, OFF, ON, pageOf, UNBOUND } from "@/testing/incentives";
 import { OWNED } from "@/testing/owner";
-import { type Answers, type Asked, renderPage, serve } from "@/testing/render";
+import { type MockResponses, type RecordedRequest, renderPage, serve } from "@/testing/render";
 import FeesView from "./view";
 
 const API = "/api/v1/account";
 const OTHER = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const REFERRER = { code: CODE, payee: OWNED, referred: 3, earned_atomic: "87" };
 
-function show(own: () => object, answers: Answers) {
-  const asked = serve({
+function show(own: () => object, responses: MockResponses) {
+  const requests = serve({
     ...ON,
     [API]: {
       addresses: [
@@ -23,16 +23,16 @@ function show(own: () => object, answers: Answers) {
     [`${API}/incentives`]: () => ({ standing: null, addresses: [], referrer: null, ...own() }),
     [`${API}/addresses`]: pageOf(),
     [`${API}/commissions`]: pageOf({ day: 20_002, payee: OWNED, amount_atomic: "87" }),
-    ...answers,
+    ...responses,
   });
   renderPage(<FeesView />);
-  return () => asked.filter(({ method }) => method === "PUT");
+  return () => requests.filter(({ method }) => method === "PUT");
 }
 
 test("commissions go to an owned address unless another is chosen, which is pointed out", async () => {
   let referrer: object | null = null;
   const sent = show(() => ({ referrer }), {
-    [`PUT ${API}/referrer`]: ({ body }: Asked) => {
+    [`PUT ${API}/referrer`]: ({ body }: RecordedRequest) => {
       referrer = { ...REFERRER, ...(body as object) };
       return {};
     },
@@ -79,7 +79,7 @@ test("a signer of another coin is named, and signing is not offered", async () =
 });
 
 test("one remembered code binds one address after the other", async () => {
-  noteInvitation(`?ref=${CODE}`);
+  captureInvitation(`?ref=${CODE}`);
   const pathOf = (address: string) => `/api/v1/miners/${address}/referral`;
   const owned = (address: string): object => ({
     address,

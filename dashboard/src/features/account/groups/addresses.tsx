@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { accountQuery } from "@/api/account";
 import { shortAddress } from "@/lib/address";
-import { groups as words } from "@/lib/messages/groups";
+import { groups as messages } from "@/lib/messages/groups";
 import { SelectField } from "@/ui/field";
 
 /** The addresses that the account follows. */
@@ -30,12 +30,12 @@ export function AddressFilter({
   return (
     <div className="ml-auto">
       <SelectField
-        label={words.address}
+        label={messages.address}
         labelHidden
         value={value}
         onChange={(event) => onChange(event.target.value)}
       >
-        <option value="">{words.allAddresses}</option>
+        <option value="">{messages.allAddresses}</option>
         <AddressOptions />
       </SelectField>
     </div>

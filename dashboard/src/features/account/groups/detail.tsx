@@ -3,20 +3,20 @@ import { useNavigate } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import { useAction } from "@/api/action";
 import {
+  type AddressScope,
   deleteGroup,
   type Group,
   type GroupFigures,
   groupEarningsQuery,
   groupSeriesQuery,
   UNGROUPED,
-  type Within,
 } from "@/api/groups";
 import { useIsReadOnly } from "@/api/private";
 import { shortAddress } from "@/lib/address";
 import { worker } from "@/lib/messages";
-import { groups as words } from "@/lib/messages/groups";
+import { groups as messages } from "@/lib/messages/groups";
 import { formatCount, formatPercent, hashrate } from "@/lib/number";
-import { refusedOf } from "@/lib/worker";
+import { rejectedOf } from "@/lib/worker";
 import { State, Tag } from "@/ui/badge";
 import { Button } from "@/ui/button";
 import { useRange } from "@/ui/chart/range";
@@ -41,11 +41,11 @@ export default function GroupDetail({
   children,
 }: {
   group: Group;
-  within: Within;
+  within: AddressScope;
   children: ReactNode;
 }) {
   const { figures } = group;
-  const { columns } = words;
+  const { columns } = messages;
   const earnings = useQuery(groupEarningsQuery(group.id, within));
   const canChange = !useIsReadOnly() && group.id !== UNGROUPED;
   return (
@@ -64,7 +64,7 @@ export default function GroupDetail({
           { label: columns.shares, value: formatCount(figures.shares) },
           {
             label: columns.refused,
-            value: formatPercent(refusedOf(figures.shares, figures.rejects).part),
+            value: formatPercent(rejectedOf(figures.shares, figures.rejects).part),
           },
           { label: columns.last, value: <When at_ms={figures.last_share_at_ms} /> },
         ]}
@@ -72,8 +72,8 @@ export default function GroupDetail({
       {children}
       <Chart group={group} within={within} />
       <div className="grid gap-5 max-sm:gap-4 md:grid-cols-2">
-        <EarningsPanel query={earnings} note={words.earnings.note} />
-        <Refused figures={figures} />
+        <EarningsPanel query={earnings} note={messages.earnings.note} />
+        <RejectedShares figures={figures} />
       </div>
     </>
   );
@@ -100,26 +100,26 @@ function Changes({ group }: { group: Group }) {
   const close = () => setOpen(null);
   return (
     <div className="flex gap-2">
-      <Button onClick={() => setOpen("edit")}>{words.form.edit}</Button>
-      <Button onClick={() => setOpen("remove")}>{words.remove.act}</Button>
-      <Dialog open={open === "edit"} onClose={close} title={words.form.edit}>
+      <Button onClick={() => setOpen("edit")}>{messages.form.edit}</Button>
+      <Button onClick={() => setOpen("remove")}>{messages.remove.act}</Button>
+      <Dialog open={open === "edit"} onClose={close} title={messages.form.edit}>
         <GroupForm group={group} onDone={close} />
       </Dialog>
-      <Dialog open={open === "remove"} onClose={close} title={words.remove.title(group.name)}>
+      <Dialog open={open === "remove"} onClose={close} title={messages.remove.title(group.name)}>
         <Form
           action={remove}
           kind="danger"
-          submit={words.remove.act}
+          submit={messages.remove.act}
           onSubmit={() => remove.run(group.id)}
         >
-          <p>{words.remove.text}</p>
+          <p>{messages.remove.text}</p>
         </Form>
       </Dialog>
     </div>
   );
 }
 
-function Chart({ group, within }: { group: Group; within: Within }) {
+function Chart({ group, within }: { group: Group; within: AddressScope }) {
   const { step, length_ms } = useRange();
   const { workers, cleared } = group.figures;
   const isLarge = workers.active + workers.offline + cleared > FINE_CHART_WORKERS_MAX;
@@ -128,14 +128,14 @@ function Chart({ group, within }: { group: Group; within: Within }) {
   );
   return (
     <RatePanel
-      title={words.chart.title}
-      note={series.data?.next_before_ms ? words.chart.shortened : words.chart.note}
+      title={messages.chart.title}
+      note={series.data?.next_before_ms ? messages.chart.shortened : messages.chart.note}
       query={series}
     />
   );
 }
 
-function Refused({ figures }: { figures: GroupFigures }) {
+function RejectedShares({ figures }: { figures: GroupFigures }) {
   const { title, none, reasons, advice } = worker.refused;
   const rows = Object.entries(figures.rejects).sort(([, a], [, b]) => b - a);
   return (

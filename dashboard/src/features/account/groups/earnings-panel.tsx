@@ -5,12 +5,12 @@ import { DailyBars } from "@/ui/chart/daily-bars";
 import { Loaded, type Loading, Panel } from "@/ui/panel";
 import { Amount } from "@/ui/pool/amount";
 
-const words = groups.earnings;
+const messages = groups.earnings;
 
 /** Earnings by day, of a group or of a whole account. */
 export function EarningsPanel({ query, note }: { query: Loading<Earnings>; note: string }) {
   return (
-    <Panel title={words.title} note={note}>
+    <Panel title={messages.title} note={note}>
       <Loaded query={query} skeleton={<span className="skeleton h-56 w-full" />}>
         {({ items, is_shortened }) => {
           const days = items.toReversed().map(({ start_ms, earned_atomic }) => ({
@@ -19,12 +19,12 @@ export function EarningsPanel({ query, note }: { query: Loading<Earnings>; note:
           }));
           return (
             <>
-              <DailyBars days={days} label={words.title} empty={words.none} />
+              <DailyBars days={days} label={messages.title} empty={messages.none} />
               <p className="mt-2 flex justify-between gap-4 font-medium">
-                {words.sum}
+                {messages.sum}
                 <Amount atomic={days.reduce((sum, { amount }) => sum + amount, 0n)} short />
               </p>
-              {is_shortened && <p className="mt-2 text-sm text-warn">{words.shortened}</p>}
+              {is_shortened && <p className="mt-2 text-sm text-warn">{messages.shortened}</p>}
             </>
           );
         }}

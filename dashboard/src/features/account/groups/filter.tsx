@@ -3,7 +3,7 @@ import { Plus } from "lucide-react";
 import { useState } from "react";
 import type { Group, GroupFigures } from "@/api/groups";
 import { useIsReadOnly } from "@/api/private";
-import { groups as words } from "@/lib/messages/groups";
+import { groups as messages } from "@/lib/messages/groups";
 import { formatCount, formatHashrate } from "@/lib/number";
 import { State } from "@/ui/badge";
 import { Button } from "@/ui/button";
@@ -26,9 +26,9 @@ export function GroupFilter({ groups }: { groups: Group[] }) {
   const close = () => setCreating(false);
   return (
     <>
-      <nav aria-label={words.title} className="flex min-w-0 flex-1 basis-64 flex-wrap gap-2">
+      <nav aria-label={messages.title} className="flex min-w-0 flex-1 basis-64 flex-wrap gap-2">
         <Link {...CHIP} search={{ group: undefined }} activeOptions={{ explicitUndefined: true }}>
-          {words.all}
+          {messages.all}
         </Link>
         {groups.length > 1 &&
           groups.map(({ id, name, figures }) => (
@@ -41,12 +41,12 @@ export function GroupFilter({ groups }: { groups: Group[] }) {
           ))}
         {!isReadOnly && (
           <Button kind="quiet" onClick={() => setCreating(true)}>
-            <Plus size={16} aria-hidden /> {words.form.make}
+            <Plus size={16} aria-hidden /> {messages.form.make}
           </Button>
         )}
       </nav>
-      <Dialog open={isCreating} onClose={close} title={words.form.make}>
-        <p className="mb-3 text-sm text-muted">{words.note}</p>
+      <Dialog open={isCreating} onClose={close} title={messages.form.make}>
+        <p className="mb-3 text-sm text-muted">{messages.note}</p>
         <GroupForm onDone={close} />
       </Dialog>
     </>
@@ -58,7 +58,7 @@ export function Working({ workers: { active, offline } }: { workers: GroupFigure
     offline === 0 ? (["good", "none"] as const) : (["warn", "bad"] as const);
   return (
     <State tone={active > 0 ? withSome : withNone}>
-      {words.outOf(formatCount(active), formatCount(active + offline))}
+      {messages.outOf(formatCount(active), formatCount(active + offline))}
     </State>
   );
 }

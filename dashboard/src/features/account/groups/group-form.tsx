@@ -9,7 +9,7 @@ import { SelectField, TextField } from "@/ui/field";
 import { Form } from "@/ui/form";
 import { AddressOptions, useAddresses } from "./addresses";
 
-const words = groups.form;
+const messages = groups.form;
 
 type Line = { place: number; text: string; address: string };
 
@@ -41,23 +41,23 @@ export function GroupForm({ group, onDone }: { group?: Group; onDone: () => void
     setLines(lines.map((line) => (line.place === next.place ? next : line)));
   const add = () => setLines([...lines, { place: lines.length + 1, text: "", address: "" }]);
   return (
-    <Form action={save} submit={group ? groups.save : words.create} onSubmit={() => save.run()}>
+    <Form action={save} submit={group ? groups.save : messages.create} onSubmit={() => save.run()}>
       <TextField
-        label={words.name}
+        label={messages.name}
         required
         maxLength={64}
         value={name}
         onChange={(event) => setName(event.target.value)}
       />
       <fieldset className="flex min-w-0 flex-col gap-2">
-        <legend className="font-medium">{words.prefixes}</legend>
-        <p className="text-sm text-muted">{words.prefixesHint}</p>
+        <legend className="font-medium">{messages.prefixes}</legend>
+        <p className="text-sm text-muted">{messages.prefixesHint}</p>
         {lines.map((line) => (
           <PrefixLine key={line.place} line={line} onChange={change} />
         ))}
         {lines.length < PREFIXES_MAX && (
           <Button kind="quiet" className="self-start" onClick={add}>
-            <Plus size={15} aria-hidden /> {words.addPrefix}
+            <Plus size={15} aria-hidden /> {messages.addPrefix}
           </Button>
         )}
       </fieldset>
@@ -73,7 +73,7 @@ function PrefixLine({ line, onChange }: { line: Line; onChange: (line: Line) => 
   return (
     <div className="grid auto-cols-fr grid-flow-col gap-2">
       <TextField
-        label={words.prefix(line.place)}
+        label={messages.prefix(line.place)}
         autoCapitalize="none"
         spellCheck={false}
         required={hasSeveral && line.address !== ""}
@@ -82,7 +82,7 @@ function PrefixLine({ line, onChange }: { line: Line; onChange: (line: Line) => 
       />
       {hasSeveral && (
         <SelectField
-          label={words.prefixAddress(line.place)}
+          label={messages.prefixAddress(line.place)}
           value={line.address}
           onChange={(event) => onChange({ ...line, address: event.target.value })}
         >

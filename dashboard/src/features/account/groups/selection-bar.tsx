@@ -7,7 +7,7 @@ import { Button } from "@/ui/button";
 import { SelectField } from "@/ui/field";
 import { Problem } from "@/ui/form";
 
-const words = messages.workers;
+const strings = messages.workers;
 const BY_PREFIX = "prefix";
 
 export const CHECKBOX = "size-5 shrink-0 cursor-pointer accent-accent";
@@ -44,32 +44,32 @@ export function SelectionBar({ workers, selected, groups, onSelect }: Props) {
           checked={!isNone && selected.length === workers.length}
           onChange={(event) => onSelect(event.target.checked ? workers : [])}
         />
-        {words.selectAll}
+        {strings.selectAll}
       </label>
       <span role="status" className="mr-auto font-medium">
-        {!isNone && words.selected(formatCount(selected.length))}
+        {!isNone && strings.selected(formatCount(selected.length))}
       </span>
       {!isNone && (
         <div className="grid grid-cols-[minmax(0,14rem)_auto_auto] gap-2">
           <SelectField
-            label={words.moveTo}
+            label={strings.moveTo}
             labelHidden
             value={target}
             onChange={(event) => setTarget(event.target.value)}
           >
-            <option value="">{words.choose}</option>
+            <option value="">{strings.choose}</option>
             {groups.map(({ id, name }) => (
               <option key={id} value={id}>
                 {name}
               </option>
             ))}
-            <option value={BY_PREFIX}>{words.byPrefix}</option>
+            <option value={BY_PREFIX}>{strings.byPrefix}</option>
           </SelectField>
           <Button disabled={target === ""} onClick={move}>
-            {words.move}
+            {strings.move}
           </Button>
           <Button onClick={() => action.run({ is_cleared: !areCleared })}>
-            {areCleared ? words.restore : words.clear}
+            {areCleared ? strings.restore : strings.clear}
           </Button>
         </div>
       )}

@@ -15,7 +15,7 @@ import { WorkerTable } from "@/ui/pool/worker-table";
 import { useAddresses } from "./addresses";
 import { CHECKBOX, SelectionBar } from "./selection-bar";
 
-const words = messages.workers;
+const strings = messages.workers;
 
 const keyOf = (worker: AccountWorker) => `${worker.address}/${worker.name}`;
 const nameOf = (worker: AccountWorker) => worker.name || messages.unnamed;
@@ -51,7 +51,7 @@ export function WorkersTable({
               <input
                 type="checkbox"
                 className={CHECKBOX}
-                aria-label={words.select(nameOf(worker))}
+                aria-label={strings.select(nameOf(worker))}
                 checked={keys.has(keyOf(worker))}
                 onChange={(event) => toggle(worker, event.target.checked)}
               />
@@ -59,7 +59,7 @@ export function WorkersTable({
             <Names worker={worker} groups={groups} withAddress={hasSeveral} />
             {canChange && (
               <IconButton
-                label={words.rename(nameOf(worker))}
+                label={strings.rename(nameOf(worker))}
                 className="-my-1.5 shrink-0"
                 onClick={() => setNamed(worker)}
               >
@@ -72,7 +72,7 @@ export function WorkersTable({
       <Dialog
         open={named !== null}
         onClose={() => setNamed(null)}
-        title={named ? words.rename(nameOf(named)) : ""}
+        title={named ? strings.rename(nameOf(named)) : ""}
       >
         {named && <NameForm worker={named} onDone={() => setNamed(null)} />}
       </Dialog>
@@ -117,8 +117,8 @@ function NameForm({ worker, onDone }: { worker: AccountWorker; onDone: () => voi
   return (
     <Form action={save} submit={messages.save} onSubmit={() => save.run()}>
       <TextField
-        label={words.privateName}
-        hint={words.privateHint}
+        label={strings.privateName}
+        hint={strings.privateHint}
         maxLength={64}
         value={name}
         onChange={(event) => setName(event.target.value)}

@@ -1,7 +1,7 @@
 import { screen, waitFor, within } from "@testing-library/react";
 import { expect, test } from "vitest";
 import { recorded } from "@/testing/recorded";
-import { type Answers, renderPage, serve } from "@/testing/render";
+import { type MockResponses, renderPage, serve } from "@/testing/render";
 import OverviewPage from "./page";
 
 const API = "/api/v1/account";
@@ -22,18 +22,18 @@ const payout = {
   transfer_atomic: "900000000",
 };
 
-function open(miners: object[], answers: Answers = {}) {
+function open(miners: object[], responses: MockResponses = {}) {
   const items = miners.map((one, place) => ({ address: `xet:${place}`, miner: one }));
-  const asked = serve({
+  const requests = serve({
     [API]: { addresses: items },
     [`${API}/addresses`]: { items },
     [`${API}/series`]: { items: [], step_ms: 600_000 },
     [`${API}/earnings`]: { items: [{ start_ms: 0, work: "1", earned_atomic: "125000000" }] },
     [`${API}/payouts`]: { items: [{ payout, transfer_atomic: "346000000" }] },
-    ...answers,
+    ...responses,
   });
   renderPage(<OverviewPage />);
-  return asked;
+  return requests;
 }
 
 const card = (name: string) => screen.getByRole("region", { name }).textContent;
@@ -62,7 +62,7 @@ test("the totals have fiat values", async () => {
 test("recent payouts show the account's amounts, with PayPal among them by time", async () => {
   const sale = { id: 1, provider: "paypal", status: "paid", amount_atomic: "50000000" };
   const items = [3_000, 1_000].map((reserved_at_ms) => ({ ...sale, reserved_at_ms }));
-  const asked = open([{ ...miner(null), sold_atomic: "100000000" }, miner(null)], {
+  const requests = open([{ ...miner(null), sold_atomic: "100000000" }, miner(null)], {
     "/api/v1/miners/xet:0/sales": { items },
   });
   await screen.findAllByText("PayPal");
@@ -72,7 +72,7 @@ test("recent payouts show the account's amounts, with PayPal among them by time"
     expect.stringMatching(/^Wallet.*3\.46 XELAwaiting approval$/),
     expect.stringMatching(/^PayPal/),
   ]);
-  expect(asked.filter(({ path }) => path.endsWith("/sales"))).toHaveLength(1);
+  expect(requests.filter(({ path }) => path.endsWith("/sales"))).toHaveLength(1);
 });
 
 test("a missing estimate is not shown as zero", async () => {
@@ -82,8 +82,8 @@ test("a missing estimate is not shown as zero", async () => {
 });
 
 test("an account without addresses is only asked to add one", async () => {
-  const asked = open([]);
+  const requests = open([]);
   await screen.findByText("No addresses yet");
   screen.getByLabelText("XELIS address");
-  expect(asked.filter(({ path }) => /series|earnings|payouts/.test(path))).toEqual([]);
+  expect(requests.filter(({ path }) => /series|earnings|payouts/.test(path))).toEqual([]);
 });

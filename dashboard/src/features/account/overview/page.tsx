@@ -4,7 +4,7 @@ import { addressesQuery } from "@/api/account";
 import { accountEarningsQuery } from "@/api/account-overview";
 import { useInvitation } from "@/api/invitation";
 import { useIsReadOnly } from "@/api/private";
-import { overview as words } from "@/lib/messages/overview";
+import { overview as messages } from "@/lib/messages/overview";
 import { preloadable } from "@/lib/preload";
 import { AddressesPanel } from "../addresses/panels";
 import { useAddresses } from "../groups/addresses";
@@ -47,5 +47,5 @@ export default function OverviewPage() {
 }
 
 function Earnings() {
-  return <EarningsPanel query={useQuery(accountEarningsQuery)} note={words.earningsNote} />;
+  return <EarningsPanel query={useQuery(accountEarningsQuery)} note={messages.earningsNote} />;
 }

@@ -2,7 +2,7 @@ import { useQueries, useQuery } from "@tanstack/react-query";
 import { addressesQuery } from "@/api/account";
 import { accountPayoutsQuery, recentSalesQuery } from "@/api/account-overview";
 import { useLinks } from "@/api/links";
-import { overview as words } from "@/lib/messages/overview";
+import { overview as messages } from "@/lib/messages/overview";
 import { Empty, Failed, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { mergePayouts, PayoutRows } from "@/ui/pool/payout-history";
 
@@ -22,7 +22,7 @@ export function RecentPayouts() {
   const failed = sales.find(({ isLoadingError }) => isLoadingError);
   const skeleton = <RowsSkeleton rows={SHOWN_MAX} cells={1} />;
   return (
-    <Panel title={words.payouts} flush>
+    <Panel title={messages.payouts} flush>
       <Loaded query={query} skeleton={skeleton}>
         {({ items }) => {
           if (failed) return <Failed error={failed.error} onRetry={failed.refetch} />;
@@ -30,7 +30,7 @@ export function RecentPayouts() {
           const sold = sales.flatMap(({ data }) => data?.items ?? []);
           const rows = mergePayouts(items, sold).slice(0, SHOWN_MAX);
           if (rows.length === 0)
-            return <Empty title={words.noPayouts}>{words.noPayoutsText}</Empty>;
+            return <Empty title={messages.noPayouts}>{messages.noPayoutsText}</Empty>;
           return <PayoutRows rows={rows} explorer={transaction} />;
         }}
       </Loaded>

@@ -3,7 +3,7 @@ import { usePrice } from "@/api/price";
 import { formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { funds } from "@/lib/messages/funds";
-import { overview as words } from "@/lib/messages/overview";
+import { overview as messages } from "@/lib/messages/overview";
 import { formatCount, hashrate } from "@/lib/number";
 import { cx } from "@/ui/cx";
 import { Breakdown, FigureCard } from "@/ui/figure-card";
@@ -34,12 +34,12 @@ export function Totals({ items }: { items: FollowedAddress[] | undefined }) {
   });
   return (
     <div className="grid gap-5 max-sm:gap-3 md:grid-cols-3">
-      <FigureCard label={words.hashrate} value={rate?.value} unit={rate?.unit}>
+      <FigureCard label={messages.hashrate} value={rate?.value} unit={rate?.unit}>
         <Breakdown
           rows={[
-            { label: words.online, value: online },
+            { label: messages.online, value: online },
             {
-              label: words.offline,
+              label: messages.offline,
               value: (
                 <span className={cx(offline > 0 && "font-semibold text-bad")}>
                   {formatCount(miners && offline)}
@@ -59,7 +59,7 @@ export function Totals({ items }: { items: FollowedAddress[] | undefined }) {
         />
       </FigureCard>
       <FigureCard label={funds.paid} {...figure(atomic.paid)}>
-        <Breakdown rows={[row(words.estimate, estimateOf(miners ?? []))]} />
+        <Breakdown rows={[row(messages.estimate, estimateOf(miners ?? []))]} />
       </FigureCard>
     </div>
   );

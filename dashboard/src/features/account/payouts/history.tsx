@@ -5,7 +5,7 @@ import { useLinks } from "@/api/links";
 import { type MinerSale, minerSalesQuery } from "@/api/miner";
 import { minerPayoutsQuery } from "@/api/queries";
 import { overview } from "@/lib/messages/overview";
-import { sales as words } from "@/lib/messages/sales";
+import { sales as messages } from "@/lib/messages/sales";
 import { formatMoney } from "@/lib/sale";
 import { Empty, Panel } from "@/ui/panel";
 import { PayoutHistory } from "@/ui/pool/payout-history";
@@ -18,7 +18,7 @@ export function HistoryPanel({ address, isOwned }: { address: string; isOwned: b
   const receipts = useInfiniteQuery({ ...salesQuery(address), enabled: isOwned });
   const sales = useInfiniteQuery({ ...minerSalesQuery(address), enabled: !isOwned });
   return (
-    <Panel title={words.history} flush>
+    <Panel title={messages.history} flush>
       <PayoutHistory<Sale | MinerSale>
         payouts={payouts}
         sales={isOwned ? receipts : sales}
@@ -35,7 +35,7 @@ function ReceiptLink({ id, net, currency }: Sale) {
     <>
       <span className="max-sm:hidden">{formatMoney(net, currency)}</span>
       <Link to="/account/payouts" search={{ sale: id }} className="link">
-        {words.receipt.title(id)}
+        {messages.receipt.title(id)}
       </Link>
     </>
   );

@@ -14,7 +14,7 @@ import { requestDestinationChallenge, signDestination } from "@/api/ownership";
 import { formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { formatFiat } from "@/lib/fiat";
-import { sales as words } from "@/lib/messages/sales";
+import { sales as messages } from "@/lib/messages/sales";
 import { formatBasisPoints } from "@/lib/number";
 import { formatMoney, formatSalePrice, PROVIDERS } from "@/lib/sale";
 import { formatMoment } from "@/lib/time";
@@ -25,7 +25,7 @@ import { SelectField, TextField } from "@/ui/field";
 import { Form, Note, Problem } from "@/ui/form";
 import { Panel } from "@/ui/panel";
 import { UnsignedDestination } from "@/ui/signing/destination";
-import { Facts, Verbatim } from "./facts";
+import { DetailList, Verbatim } from "./details";
 import { readOnboarding, storeOnboarding } from "./onboarding";
 
 type Props = { method: PayoutMethod; terms: Terms | null };
@@ -40,7 +40,7 @@ export function MethodPanel({ method, terms }: Props) {
   const isOffered = terms?.providers.some((offered) => offered === chosen);
   const shownTerms = terms && isOffered && <Offer terms={terms} />;
   return (
-    <Panel title={words.title}>
+    <Panel title={messages.title}>
       <div className="flex flex-col gap-4">
         <div className="flex min-w-0 flex-col gap-3">
           <p>
@@ -61,17 +61,17 @@ export function MethodPanel({ method, terms }: Props) {
             provider && <Note>{statusOf({ method, terms })}</Note>
           )}
           {dependsOnGateway(method) && (
-            <p className="text-sm text-muted">{words.insteadOfWaiting}</p>
+            <p className="text-sm text-muted">{messages.insteadOfWaiting}</p>
           )}
         </div>
-        <Disclosure title={words.change} isOpen={!provider || isOnboarding}>
+        <Disclosure title={messages.change} isOpen={!provider || isOnboarding}>
           <div className="flex min-w-0 flex-col gap-3.5">
             <SelectField
-              label={words.choice}
+              label={messages.choice}
               value={chosen}
               onChange={(event) => choose(event.target.value as typeof chosen)}
             >
-              <option value="wallet">{words.wallet}</option>
+              <option value="wallet">{messages.wallet}</option>
               {[...choices].map((choice) => (
                 <option key={choice} value={choice}>
                   {PROVIDERS[choice]}
@@ -99,20 +99,20 @@ function currentOf({
   effective_at_ms,
   obstacle,
 }: PayoutMethod): string {
-  if (!provider || obstacle === "not_offered") return words.wallet;
+  if (!provider || obstacle === "not_offered") return messages.wallet;
   const name = PROVIDERS[provider];
-  if (awaits_signature) return words.walletUntilSigned(name);
-  return effective_at_ms ? words.walletUntil(name, formatMoment(effective_at_ms)) : name;
+  if (awaits_signature) return messages.walletUntilSigned(name);
+  return effective_at_ms ? messages.walletUntil(name, formatMoment(effective_at_ms)) : name;
 }
 
 function statusOf({ method, terms }: Props): string {
   const { quote, effective_at_ms, obstacle } = method;
-  if (effective_at_ms) return words.pending;
+  if (effective_at_ms) return messages.pending;
   if (quote && terms) {
     const coins = `${formatShortAmount(quote.amount_atomic)} ${coin.symbol}`;
-    return words.due(coins, formatMoney(quote.net, terms.currency));
+    return messages.due(coins, formatMoney(quote.net, terms.currency));
   }
-  return words.obstacles[obstacle ?? ""] ?? words.obstacles.paused;
+  return messages.obstacles[obstacle ?? ""] ?? messages.obstacles.paused;
 }
 
 /** A due sale counts too, because only the leader knows whether the provider is reachable. */
@@ -131,25 +131,25 @@ function Offer({ terms }: { terms: Terms }) {
     <div>
       <p className="font-semibold">
         {typeof net_nano === "bigint"
-          ? words.pays(coin.symbol, formatFiat(Number(net_nano) / 1e9, currency, 4))
-          : words.paysUnknown}
+          ? messages.pays(coin.symbol, formatFiat(Number(net_nano) / 1e9, currency, 4))
+          : messages.paysUnknown}
       </p>
       <p className="text-sm text-muted">
-        {Number(terms.fixed_fee) > 0 && `${words.lessFee(money(terms.fixed_fee))} `}
-        {words.paidFrom(money(terms.minimum))}
+        {Number(terms.fixed_fee) > 0 && `${messages.lessFee(money(terms.fixed_fee))} `}
+        {messages.paidFrom(money(terms.minimum))}
       </p>
-      <Disclosure title={words.terms}>
-        <Facts
+      <Disclosure title={messages.terms}>
+        <DetailList
           facts={[
-            [words.price(coin.symbol), price_nano && formatSalePrice(price_nano, currency)],
-            [words.spread, formatBasisPoints(terms.spread_bps)],
-            [words.fee, `${formatBasisPoints(terms.fee_bps)} + ${money(terms.fixed_fee)}`],
-            [words.firstMaximum, money(terms.first_maximum)],
-            [words.maximum, money(terms.maximum)],
-            [words.dailyLimit, money(terms.daily_limit)],
+            [messages.price(coin.symbol), price_nano && formatSalePrice(price_nano, currency)],
+            [messages.spread, formatBasisPoints(terms.spread_bps)],
+            [messages.fee, `${formatBasisPoints(terms.fee_bps)} + ${money(terms.fixed_fee)}`],
+            [messages.firstMaximum, money(terms.first_maximum)],
+            [messages.maximum, money(terms.maximum)],
+            [messages.dailyLimit, money(terms.daily_limit)],
           ]}
         />
-        <p className="mt-1.5 text-sm text-muted">{words.howItWorks}</p>
+        <p className="mt-1.5 text-sm text-muted">{messages.howItWorks}</p>
       </Disclosure>
     </div>
   );
@@ -159,7 +159,7 @@ type FormProps = { address: string; children: ReactNode };
 
 function WalletForm({ address }: { address: string }) {
   const action = useAction(chooseWallet);
-  return <Form action={action} submit={words.useWallet} onSubmit={() => action.run(address)} />;
+  return <Form action={action} submit={messages.useWallet} onSubmit={() => action.run(address)} />;
 }
 
 function PayPalForm({ address, children }: FormProps) {
@@ -169,11 +169,11 @@ function PayPalForm({ address, children }: FormProps) {
     { onDone: () => setEmail("") },
   );
   return (
-    <Form action={action} submit={words.confirm(PROVIDERS.paypal)} onSubmit={() => action.run()}>
+    <Form action={action} submit={messages.confirm(PROVIDERS.paypal)} onSubmit={() => action.run()}>
       {children}
       <TextField
-        label={words.email}
-        hint={words.emailHint}
+        label={messages.email}
+        hint={messages.emailHint}
         inputMode="email"
         autoComplete="email"
         autoCapitalize="none"
@@ -207,11 +207,11 @@ function StripeForm({ address, children }: FormProps) {
   });
   if (ticket === null) {
     return (
-      <Form action={open} submit={words.openStripe} onSubmit={() => open.run()}>
+      <Form action={open} submit={messages.openStripe} onSubmit={() => open.run()}>
         {children}
         <TextField
-          label={words.country}
-          hint={words.countryHint}
+          label={messages.country}
+          hint={messages.countryHint}
           autoComplete="country"
           value={country}
           onChange={(event) => setCountry(event.target.value)}
@@ -222,17 +222,17 @@ function StripeForm({ address, children }: FormProps) {
   const others = (
     <>
       <Button aria-busy={open.isBusy} onClick={() => open.run()}>
-        {words.reopenStripe}
+        {messages.reopenStripe}
       </Button>
       <Button kind="quiet" onClick={() => remember(null)}>
-        {words.restart}
+        {messages.restart}
       </Button>
     </>
   );
   return (
     <Form
       action={confirm}
-      submit={words.confirm(PROVIDERS.stripe)}
+      submit={messages.confirm(PROVIDERS.stripe)}
       onSubmit={() => confirm.run()}
       beside={others}
     >

@@ -1,10 +1,10 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, test } from "vitest";
 import { errors } from "@/lib/messages/errors";
-import { sales as words } from "@/lib/messages/sales";
+import { sales as messages } from "@/lib/messages/sales";
 import { OF_OWNED, OWNED, settingsOf } from "@/testing/owner";
 import { recorded } from "@/testing/recorded";
-import { type Answers, problem, renderPage, serve } from "@/testing/render";
+import { type MockResponses, problem, renderPage, serve } from "@/testing/render";
 import { readOnboarding, storeOnboarding } from "./onboarding";
 import PayoutsPage from "./page";
 
@@ -26,22 +26,22 @@ const TERMS = {
   daily_limit: "2000.00",
 };
 
-function show(method: object, terms: object | null, answers: Answers = {}, path = "/") {
-  const asked = serve({
+function show(method: object, terms: object | null, responses: MockResponses = {}, path = "/") {
+  const requests = serve({
     [API]: { addresses: [{ address: OWNED, is_owned: true }] },
     [`${API}/incentives`]: { addresses: [], referrer: null },
     [`${OF_OWNED}/settings`]: settingsOf(),
     [`${OF_OWNED}/payouts`]: { items: [], next_before: null },
     [`${API}/payout-methods`]: () => ({ terms, items: [{ address: OWNED, ...method }] }),
     [`${API}/addresses`]: { items: [], next_before: null },
-    ...answers,
+    ...responses,
   });
   renderPage(<PayoutsPage />, path);
-  return () => asked.filter(({ method }) => method !== "GET");
+  return () => requests.filter(({ method }) => method !== "GET");
 }
 
 const choose = async (value: string) =>
-  fireEvent.change(await screen.findByLabelText(words.choice), { target: { value } });
+  fireEvent.change(await screen.findByLabelText(messages.choice), { target: { value } });
 const fact = (name: string) => screen.getByText(name).nextElementSibling?.textContent;
 
 test("the terms are stated before PayPal is confirmed, and the waiting period after", async () => {
@@ -54,13 +54,13 @@ test("the terms are stated before PayPal is confirmed, and the waiting period af
   // 0.050123 less 2% and then 1%.
   expect(screen.getByText("1 XEL pays you $0.04863 now").closest("details")?.open).toBe(true);
   screen.getByText("Each payment costs 0.25 USD. The minimum payment is 5.00 USD.");
-  expect(screen.getByText(words.dailyLimit).closest("details")?.open).toBe(false);
-  const names = [words.price("XEL"), words.spread, words.fee, words.dailyLimit];
+  expect(screen.getByText(messages.dailyLimit).closest("details")?.open).toBe(false);
+  const names = [messages.price("XEL"), messages.spread, messages.fee, messages.dailyLimit];
   expect(names.map(fact)).toEqual(["0.050123 USD", "2%", "1% + 0.25 USD", "2,000.00 USD"]);
-  fireEvent.change(screen.getByLabelText(words.email), { target: { value: " a@b.org " } });
-  fireEvent.click(screen.getByText(words.confirm("PayPal")));
+  fireEvent.change(screen.getByLabelText(messages.email), { target: { value: " a@b.org " } });
+  fireEvent.click(screen.getByText(messages.confirm("PayPal")));
   await screen.findByText(/^Wallet now, PayPal from /);
-  expect(screen.queryByText(words.insteadOfWaiting)).toBeNull();
+  expect(screen.queryByText(messages.insteadOfWaiting)).toBeNull();
   expect(sent().map(({ body }) => body)).toEqual([{ provider: "paypal", email: "a@b.org" }]);
 });
 
@@ -88,22 +88,22 @@ test.each(["no_price", "paused"] as const)(
   "the page explains %s and offers the wallet",
   async (obstacle) => {
     const sent = show({ provider: "paypal", obstacle }, { ...TERMS, price_nano: null });
-    await screen.findByText(words.obstacles[obstacle]);
-    screen.getByText(words.insteadOfWaiting);
-    screen.getByText(words.paysUnknown);
+    await screen.findByText(messages.obstacles[obstacle]);
+    screen.getByText(messages.insteadOfWaiting);
+    screen.getByText(messages.paysUnknown);
     await choose("wallet");
-    fireEvent.click(screen.getByText(words.useWallet));
+    fireEvent.click(screen.getByText(messages.useWallet));
     await waitFor(() => expect(sent()).toMatchObject([{ method: "DELETE" }]));
   },
 );
 
 test("after Stripe's form, the ticket is kept until the account is accepted", async () => {
   storeOnboarding({ address: OWNED, ticket: "ab" });
-  const answers = [problem(409, "onboarding_incomplete", "not verified yet"), {}];
-  const sent = show({}, TERMS, { [`PUT ${API}/addresses`]: () => answers.shift() });
-  fireEvent.click(await screen.findByText(words.confirm("Stripe")));
+  const responses = [problem(409, "onboarding_incomplete", "not verified yet"), {}];
+  const sent = show({}, TERMS, { [`PUT ${API}/addresses`]: () => responses.shift() });
+  fireEvent.click(await screen.findByText(messages.confirm("Stripe")));
   await screen.findByText(errors.codes.onboarding_incomplete);
-  fireEvent.click(screen.getByText(words.confirm("Stripe")));
+  fireEvent.click(screen.getByText(messages.confirm("Stripe")));
   await waitFor(() => expect(readOnboarding()).toBeNull());
   expect(sent()[1]?.body).toEqual({ provider: "stripe", ticket: "ab" });
 });
@@ -139,7 +139,7 @@ test("one history lists payouts and PayPal payments, with their receipts", async
 test("without gateways an owner sets the minimum payout, and has no method to choose", async () => {
   const sent = show({}, null, { [`PATCH ${OF_OWNED}/settings`]: settingsOf() });
   const field = await screen.findByLabelText<HTMLInputElement>("Minimum payout (XEL)");
-  expect(screen.queryByText(words.title)).toBeNull();
+  expect(screen.queryByText(messages.title)).toBeNull();
   fireEvent.change(field, { target: { value: "25" } });
   fireEvent.submit(field.form as HTMLFormElement);
   await waitFor(() => expect(sent()[0]?.body).toEqual({ payout_threshold_atomic: "2500000000" }));
@@ -152,7 +152,7 @@ test("a tracked address has its public history, and neither settings nor receipt
     [`${OF_OWNED}/sales`]: { items: [{ id, provider, status, amount_atomic, reserved_at_ms }] },
   });
   await screen.findByText("PayPal");
-  screen.getByText(words.notOwned);
+  screen.getByText(messages.notOwned);
   expect(document.querySelector("form, a")).toBeNull();
 });
 
@@ -161,8 +161,14 @@ test("a receipt names the pool by its brand, and in yen has no decimals", async 
   show({}, null, { [`${API}/sales/7`]: SALE, "/api/v1/branding": branding }, "/?sale=7");
   await screen.findByText("Acme Hash");
   await screen.findByText("Paid");
-  expect(screen.queryByText(words.receipt.refunds)).toBeNull();
-  const names = [words.sold, words.price("XEL"), words.fee, words.net, words.receipt.reference];
+  expect(screen.queryByText(messages.receipt.refunds)).toBeNull();
+  const names = [
+    messages.sold,
+    messages.price("XEL"),
+    messages.fee,
+    messages.net,
+    messages.receipt.reference,
+  ];
   expect(names.map(fact)).toEqual([
     "2.00000001 XEL",
     "5,000 JPY",
@@ -180,7 +186,7 @@ test("a receipt shows the outcome of each refund", async () => {
   ];
   show({}, null, { [`${API}/sales/7`]: { ...SALE, refunds } }, "/?sale=7");
   await screen.findByText("Paid");
-  expect(fact(words.receipt.refunds)?.split("\n")).toEqual([
+  expect(fact(messages.receipt.refunds)?.split("\n")).toEqual([
     "100 JPY, credited to your balance as 0.50 XEL",
     "200 JPY, settled without a credit",
     "300 JPY, awaiting the operator’s review",

@@ -4,7 +4,7 @@ import { lazy, Suspense, useState } from "react";
 import { accountQuery } from "@/api/account";
 import { accountIncentivesQuery } from "@/api/account-incentives";
 import { useHasIncentives } from "@/api/incentives";
-import { sales as words } from "@/lib/messages/sales";
+import { sales as messages } from "@/lib/messages/sales";
 import { preloadable } from "@/lib/preload";
 import { Empty, Panel } from "@/ui/panel";
 import { Segmented } from "@/ui/segmented";
@@ -34,11 +34,11 @@ export default function PayoutsPage() {
       <div className="flex flex-wrap items-end justify-between gap-3 empty:hidden">
         {hasFees && (
           <Segmented
-            label={words.views.label}
+            label={messages.views.label}
             value={isFees ? "fees" : "payouts"}
             options={[
-              ["payouts", words.views.payouts],
-              ["fees", words.views.fees],
+              ["payouts", messages.views.payouts],
+              ["fees", messages.views.fees],
             ]}
             onChange={(next) =>
               navigate({ to: "/account/payouts", search: next === "fees" ? { view: next } : {} })
@@ -47,7 +47,7 @@ export default function PayoutsPage() {
         )}
         {!isFees && shown && addresses.length > 1 && (
           <AddressChoice
-            label={words.address}
+            label={messages.address}
             addresses={addresses.map(({ address }) => address)}
             value={shown.address}
             onChange={choose}
@@ -64,7 +64,7 @@ export default function PayoutsPage() {
             <PayoutSettings key={shown.address} address={shown.address} />
           ) : (
             <Panel flush>
-              <Empty title={words.notOwned}>{words.notOwnedText}</Empty>
+              <Empty title={messages.notOwned}>{messages.notOwnedText}</Empty>
             </Panel>
           )}
           {shown && <HistoryPanel address={shown.address} isOwned={shown.is_owned} />}

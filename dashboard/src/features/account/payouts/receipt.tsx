@@ -5,7 +5,7 @@ import { type Sale, saleQuery } from "@/api/account-sales";
 import { useBranding } from "@/api/branding";
 import { formatAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
-import { sales as words } from "@/lib/messages/sales";
+import { sales as messages } from "@/lib/messages/sales";
 import { formatBasisPoints } from "@/lib/number";
 import { formatMoney, formatSalePrice, PROVIDERS } from "@/lib/sale";
 import { formatAbsolute } from "@/lib/time";
@@ -13,7 +13,7 @@ import { Button, buttonClass } from "@/ui/button";
 import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { Amount } from "@/ui/pool/amount";
 import { SaleState } from "@/ui/pool/payout-state";
-import { type Fact, Facts, Verbatim } from "./facts";
+import { type DetailItem, DetailList, Verbatim } from "./details";
 
 /** The only part of the page that is printed. */
 export function Receipt({ id }: { id: number }) {
@@ -23,16 +23,16 @@ export function Receipt({ id }: { id: number }) {
     <>
       <div className="flex flex-wrap gap-2">
         <Link to="/account/payouts" search={{}} className={buttonClass()}>
-          {words.receipt.back}
+          {messages.receipt.back}
         </Link>
         <Button onClick={() => print()}>
-          <Printer size={15} aria-hidden /> {words.receipt.print}
+          <Printer size={15} aria-hidden /> {messages.receipt.print}
         </Button>
       </div>
       <div data-print className="max-w-2xl">
-        <Panel title={words.receipt.title(id)}>
+        <Panel title={messages.receipt.title(id)}>
           <Loaded query={query} skeleton={<RowsSkeleton rows={10} cells={1} />}>
-            {(sale) => <Facts facts={factsOf(sale, name)} />}
+            {(sale) => <DetailList facts={detailsOf(sale, name)} />}
           </Loaded>
         </Panel>
       </div>
@@ -40,34 +40,37 @@ export function Receipt({ id }: { id: number }) {
   );
 }
 
-function factsOf(sale: Sale, pool: string): Fact[] {
+function detailsOf(sale: Sale, pool: string): DetailItem[] {
   const { currency, price_nano, paid_at_ms, provider_id } = sale;
   const verbatim = (text: string | null | undefined) => text && <Verbatim>{text}</Verbatim>;
   return [
-    [words.receipt.buyer, verbatim(pool)],
-    [words.address, verbatim(sale.address)],
-    [words.status, <SaleState key="status" status={sale.status} />],
-    [words.receipt.note, sale.reason],
-    [words.created, formatAbsolute(sale.reserved_at_ms)],
-    [words.receipt.paidAt, paid_at_ms && formatAbsolute(paid_at_ms)],
-    [words.sold, <Amount key="amount" atomic={sale.amount_atomic} />],
-    [words.price(coin.symbol), price_nano && formatSalePrice(price_nano, currency)],
-    [words.spread, price_nano && formatBasisPoints(sale.spread_bps)],
-    [words.receipt.gross, formatMoney(sale.gross, currency)],
-    [words.fee, formatMoney(sale.fee, currency)],
-    [words.net, <b key="net">{formatMoney(sale.net, currency)}</b>],
-    [words.provider, PROVIDERS[sale.provider]],
-    [words.receipt.reference, verbatim(provider_id)],
-    [words.receipt.refunds, sale.refunds?.length > 0 && <Refunds key="refunds" sale={sale} />],
+    [messages.receipt.buyer, verbatim(pool)],
+    [messages.address, verbatim(sale.address)],
+    [messages.status, <SaleState key="status" status={sale.status} />],
+    [messages.receipt.note, sale.reason],
+    [messages.created, formatAbsolute(sale.reserved_at_ms)],
+    [messages.receipt.paidAt, paid_at_ms && formatAbsolute(paid_at_ms)],
+    [messages.sold, <Amount key="amount" atomic={sale.amount_atomic} />],
+    [messages.price(coin.symbol), price_nano && formatSalePrice(price_nano, currency)],
+    [messages.spread, price_nano && formatBasisPoints(sale.spread_bps)],
+    [messages.receipt.gross, formatMoney(sale.gross, currency)],
+    [messages.fee, formatMoney(sale.fee, currency)],
+    [messages.net, <b key="net">{formatMoney(sale.net, currency)}</b>],
+    [messages.provider, PROVIDERS[sale.provider]],
+    [messages.receipt.reference, verbatim(provider_id)],
+    [messages.receipt.refunds, sale.refunds?.length > 0 && <Refunds key="refunds" sale={sale} />],
   ];
 }
 
 function Refunds({ sale: { refunds, currency } }: { sale: Sale }) {
   const lines = refunds.map(({ amount, settled_at_ms, credited_atomic }) => {
     const payment = formatMoney(amount, currency);
-    if (!settled_at_ms) return words.receipt.refundPending(payment);
-    if (BigInt(credited_atomic) === 0n) return words.receipt.refundSettled(payment);
-    return words.receipt.refundCredited(payment, `${formatAmount(credited_atomic)} ${coin.symbol}`);
+    if (!settled_at_ms) return messages.receipt.refundPending(payment);
+    if (BigInt(credited_atomic) === 0n) return messages.receipt.refundSettled(payment);
+    return messages.receipt.refundCredited(
+      payment,
+      `${formatAmount(credited_atomic)} ${coin.symbol}`,
+    );
   });
   return <span className="whitespace-pre-line">{lines.join("\n")}</span>;
 }

@@ -2,7 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { payoutMethodsQuery } from "@/api/account-sales";
 import { useMinimumPayout } from "@/api/minimum-payout";
 import { settingsQuery } from "@/api/ownership";
-import { settings as words } from "@/lib/messages";
+import { settings as messages } from "@/lib/messages";
 import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { MinimumPayoutForm } from "@/ui/pool/minimum-payout";
 import { MethodPanel } from "./method";
@@ -20,7 +20,7 @@ export function PayoutSettings({ address }: { address: string }) {
         return (
           <div className="grid items-start gap-5 max-sm:gap-4 md:auto-cols-fr md:grid-flow-col">
             {method && hasChoice && <MethodPanel method={method} terms={terms} />}
-            <Panel title={words.threshold.title} note={words.threshold.text}>
+            <Panel title={messages.threshold.title} note={messages.threshold.text}>
               <Loaded query={settings} skeleton={<RowsSkeleton rows={3} cells={1} />}>
                 {(data) => <MinimumPayoutForm {...minimum} settings={data} />}
               </Loaded>

@@ -3,7 +3,7 @@ import { addPasskey, removePasskey, type Security } from "@/api/account-security
 import { useAction } from "@/api/action";
 import { security } from "@/lib/messages/account-security";
 import { canUsePasskeys } from "@/lib/passkey";
-import { textWords } from "@/lib/text-words";
+import { textErrorMessage } from "@/lib/text-error";
 import { trimmed } from "@/lib/typed";
 import { TextField } from "@/ui/field";
 import { Form } from "@/ui/form";
@@ -13,7 +13,7 @@ import { ConfirmedButton } from "../confirmed-button";
 import { Item, Items } from "../lists";
 import type { OnCodes } from "./codes";
 
-const words = security.passkeys;
+const messages = security.passkeys;
 
 export function PasskeysSection({
   passkeys,
@@ -23,7 +23,7 @@ export function PasskeysSection({
   onCodes: OnCodes;
 }) {
   return (
-    <Section title={words.title} text={words.text}>
+    <Section title={messages.title} text={messages.text}>
       <Items>
         {passkeys.map(({ id, label, created_at_ms }) => (
           <Item
@@ -31,15 +31,15 @@ export function PasskeysSection({
             name={label}
             note={
               <>
-                {words.added} <When at_ms={created_at_ms} />
+                {messages.added} <When at_ms={created_at_ms} />
               </>
             }
           >
             <ConfirmedButton
-              act={words.remove}
+              act={messages.remove}
               of={label}
-              title={words.removeTitle}
-              text={words.removeText(label)}
+              title={messages.removeTitle}
+              text={messages.removeText(label)}
               send={() => removePasskey(id)}
             />
           </Item>
@@ -48,7 +48,7 @@ export function PasskeysSection({
       {canUsePasskeys() ? (
         <AddForm onCodes={onCodes} />
       ) : (
-        <p className="text-sm text-muted">{words.impossible}</p>
+        <p className="text-sm text-muted">{messages.impossible}</p>
       )}
     </Section>
   );
@@ -57,24 +57,24 @@ export function PasskeysSection({
 function AddForm({ onCodes }: { onCodes: OnCodes }) {
   const [typed, setTyped] = useState("");
   const action = useAction(addPasskey, {
-    onDone: (made) => {
+    onDone: (created) => {
       setTyped("");
-      onCodes(made.recovery_codes);
+      onCodes(created.recovery_codes);
     },
   });
   // Validated here, because the device would keep a passkey that the pool then rejects.
-  const label = trimmed(typed) || words.unnamed;
-  const problem = textWords(label);
+  const label = trimmed(typed) || messages.unnamed;
+  const problem = textErrorMessage(label);
   return (
     <Form
       action={action}
       kind="plain"
-      submit={words.add}
+      submit={messages.add}
       onSubmit={() => !problem && action.run(label)}
       className="max-w-[26rem]"
     >
       <TextField
-        label={words.label}
+        label={messages.label}
         error={problem}
         autoComplete="off"
         value={typed}

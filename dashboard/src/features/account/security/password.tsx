@@ -11,7 +11,7 @@ import { NewPasswordField } from "@/ui/login/fields";
 import { Section } from "@/ui/section";
 import { usePasswordHint } from "../fields";
 
-const words = security.password;
+const messages = security.password;
 
 export function PasswordSection() {
   const name = useQuery(accountQuery).data?.name ?? "";
@@ -20,13 +20,15 @@ export function PasswordSection() {
   const action = useAction(changePassword, { onDone: () => setPassword("") });
   const isChanged = action.isDone && password === "";
   return (
-    <Section title={words.title} text={words.text}>
+    <Section title={messages.title} text={messages.text}>
       <Form
         action={action}
         kind="plain"
-        submit={words.submit}
+        submit={messages.submit}
         onSubmit={() => action.run(password)}
-        beside={<span role="status">{isChanged && <State tone="good">{words.done}</State>}</span>}
+        beside={
+          <span role="status">{isChanged && <State tone="good">{messages.done}</State>}</span>
+        }
         className="max-w-[26rem]"
       >
         {/* Lets a password manager identify the entry to update. */}

@@ -11,23 +11,23 @@ import { NewPasswordField } from "@/ui/login/fields";
 import { Section } from "@/ui/section";
 import { When } from "@/ui/when";
 import { usePasswordHint } from "../fields";
-import { LeaveContext } from "../leaving";
 import { Item, Items } from "../lists";
+import { LeaveContext } from "../logout";
 
 export function PendingSection({ pending }: { pending: Security["pending"] }) {
-  const words = security.pending;
+  const messages = security.pending;
   if (pending.length === 0) return null;
   return (
-    <Section title={words.title} text={words.text}>
+    <Section title={messages.title} text={messages.text}>
       <Items>
         {pending.map(({ kind, about, effective_at_ms }) => (
           <Item
             key={`${kind} ${about}`}
-            name={about ?? words.factors}
-            tag={<Tag>{words.kinds[kind]}</Tag>}
+            name={about ?? messages.factors}
+            tag={<Tag>{messages.kinds[kind]}</Tag>}
             note={
               <>
-                {words.effective} <When at_ms={effective_at_ms} />
+                {messages.effective} <When at_ms={effective_at_ms} />
               </>
             }
           >
@@ -40,7 +40,7 @@ export function PendingSection({ pending }: { pending: Security["pending"] }) {
 }
 
 export function SecureSection({ methods }: { methods: Security["recovery_methods"] }) {
-  const words = security.secure;
+  const messages = security.secure;
   const leave = use(LeaveContext);
   const [password, setPassword] = useState<string | null>(null);
   const [selected, select] = useState<Record<string, boolean>>({});
@@ -50,33 +50,33 @@ export function SecureSection({ methods }: { methods: Security["recovery_methods
     onDone: () => leave("secured"),
   });
   return (
-    <Section title={words.title} text={words.text}>
+    <Section title={messages.title} text={messages.text}>
       {password === null ? (
-        <Button onClick={() => setPassword("")}>{words.begin}</Button>
+        <Button onClick={() => setPassword("")}>{messages.begin}</Button>
       ) : (
         <Form
           action={action}
           kind="danger"
-          submit={words.submit}
+          submit={messages.submit}
           onSubmit={() => action.run(password)}
           className="max-w-[26rem]"
         >
-          <p className="text-sm">{words.reverts}</p>
+          <p className="text-sm">{messages.reverts}</p>
           {methods.length > 0 && (
             <fieldset className="flex min-w-0 flex-col gap-1 [overflow-wrap:anywhere]">
-              <legend className="font-medium">{words.methods}</legend>
-              <p className="text-sm text-muted">{words.methodsText}</p>
+              <legend className="font-medium">{messages.methods}</legend>
+              <p className="text-sm text-muted">{messages.methodsText}</p>
               {methods.map(({ id, name }) => (
                 <CheckField
                   key={id}
-                  label={words.remove(name ?? id)}
+                  label={messages.remove(name ?? id)}
                   isOn={selected[id] ?? false}
                   onChange={(isOn) => select({ ...selected, [id]: isOn })}
                 />
               ))}
             </fieldset>
           )}
-          <p className="text-sm text-muted">{words.removed}</p>
+          <p className="text-sm text-muted">{messages.removed}</p>
           <NewPasswordField
             label={entry.newPassword}
             hint={hint}

@@ -9,39 +9,44 @@ import { Section } from "@/ui/section";
 import { When } from "@/ui/when";
 import { Item, Items } from "../lists";
 
-const words = security.sessions;
+const messages = security.sessions;
 
 export function SessionsSection({ sessions }: { sessions: Security["sessions"] }) {
   const end = useAction((id: string | null) => (id === null ? endOtherSessions() : endSession(id)));
   return (
-    <Section title={words.title} text={words.text}>
+    <Section title={messages.title} text={messages.text}>
       <Items>
         {sessions.map(({ id, client, is_current, is_panel, created_at_ms, expires_at_ms }) => (
           <Item
             key={id}
             name={client || common.unknown}
-            tag={is_panel && <Tag>{words.panel}</Tag>}
+            tag={is_panel && <Tag>{messages.panel}</Tag>}
             note={
               <>
-                {words.began} <When at_ms={created_at_ms} />, {words.ends}{" "}
+                {messages.began} <When at_ms={created_at_ms} />, {messages.ends}{" "}
                 <When at_ms={expires_at_ms} />
               </>
             }
           >
             {is_current ? (
               <State tone="good" className="text-sm">
-                {words.current}
+                {messages.current}
               </State>
             ) : (
-              <Button aria-label={`${words.end} ${client}`} onClick={() => end.run(id)}>
-                {words.end}
+              <Button aria-label={`${messages.end} ${client}`} onClick={() => end.run(id)}>
+                {messages.end}
               </Button>
             )}
           </Item>
         ))}
       </Items>
       {sessions.length > 1 && (
-        <Form action={end} kind="plain" submit={words.endOthers} onSubmit={() => end.run(null)} />
+        <Form
+          action={end}
+          kind="plain"
+          submit={messages.endOthers}
+          onSubmit={() => end.run(null)}
+        />
       )}
     </Section>
   );

@@ -13,7 +13,7 @@ import type { OnCodes } from "./codes";
 
 type Offer = Awaited<ReturnType<typeof offerTotp>>;
 
-const words = security.totp;
+const messages = security.totp;
 
 export function TotpSection({ isOn, onCodes }: { isOn: boolean; onCodes: OnCodes }) {
   const [offer, setOffer] = useState<Offer | null>(null);
@@ -23,24 +23,24 @@ export function TotpSection({ isOn, onCodes }: { isOn: boolean; onCodes: OnCodes
     onCodes(codes);
   };
   return (
-    <Section title={words.title} text={words.text}>
+    <Section title={messages.title} text={messages.text}>
       <div className="flex flex-wrap items-center gap-x-5 gap-y-2">
-        <State tone={isOn ? "good" : "off"}>{isOn ? words.on : words.off}</State>
+        <State tone={isOn ? "good" : "off"}>{isOn ? messages.on : messages.off}</State>
         {isOn ? (
           <ConfirmedButton
-            act={words.remove}
-            title={words.removeTitle}
-            text={words.removeText}
+            act={messages.remove}
+            title={messages.removeTitle}
+            text={messages.removeText}
             send={removeTotp}
           />
         ) : (
           <Button aria-busy={begin.isBusy} onClick={() => begin.run()}>
-            {words.begin}
+            {messages.begin}
           </Button>
         )}
         <Problem>{begin.error}</Problem>
       </div>
-      <Dialog open={offer !== null} onClose={() => setOffer(null)} title={words.begin}>
+      <Dialog open={offer !== null} onClose={() => setOffer(null)} title={messages.begin}>
         {offer && <SetUp offer={offer} onCodes={finish} />}
       </Dialog>
     </Section>
@@ -48,6 +48,6 @@ export function TotpSection({ isOn, onCodes }: { isOn: boolean; onCodes: OnCodes
 }
 
 function SetUp({ offer, onCodes }: { offer: Offer; onCodes: OnCodes }) {
-  const action = useAction(setTotp, { onDone: (made) => onCodes(made.recovery_codes) });
+  const action = useAction(setTotp, { onDone: (created) => onCodes(created.recovery_codes) });
   return <TotpForm offer={offer} action={action} />;
 }

@@ -3,7 +3,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { type AccountWorker, changeWorkers } from "@/api/groups";
 import { readOnlyLink } from "@/api/private";
 import { errors } from "@/lib/messages/errors";
-import { type Answers, problem, renderPage, serve } from "@/testing/render";
+import { type MockResponses, problem, renderPage, serve } from "@/testing/render";
 import WorkersPage from "./page";
 
 const BASE = "/api/v1/account";
@@ -25,8 +25,8 @@ afterEach(() => {
 });
 
 /** Renders the page and returns the bodies of its mutations. */
-function open(path: string, answers: Answers = {}) {
-  const asked = serve({
+function open(path: string, responses: MockResponses = {}) {
+  const requests = serve({
     [BASE]: { addresses: [{ address: "xet:a" }, { address: "xet:b" }] },
     [`${BASE}/groups`]: { items: [NORTH], ungrouped: figures, is_complete: true },
     [`${BASE}/groups/7/series`]: { items: [], step_ms: 600_000, next_before_ms: 5 },
@@ -37,10 +37,10 @@ function open(path: string, answers: Answers = {}) {
     [`${BASE}/workers`]: { items: [worker("xet:a", "one"), worker("xet:b", "two")] },
     [`PATCH ${BASE}/workers`]: DONE,
     [`PATCH ${BASE}/groups/7`]: DONE,
-    ...answers,
+    ...responses,
   });
   renderPage(<WorkersPage />, path);
-  return () => asked.filter(({ method }) => method !== "GET").map(({ body }) => body);
+  return () => requests.filter(({ method }) => method !== "GET").map(({ body }) => body);
 }
 
 const press = async (name: string) =>
@@ -85,12 +85,12 @@ test("a group filters the one list of workers, and All workers removes the filte
 });
 
 test("a large selection is split into several requests", async () => {
-  const asked = serve({ [BASE]: DONE });
+  const requests = serve({ [BASE]: DONE });
   await changeWorkers(
     Array<AccountWorker>(1_001).fill({ address: "xet:a", name: "one" } as AccountWorker),
     { group: 7 },
   );
-  expect(asked.map(({ body }) => (body as { workers: [] }).workers.length)).toEqual([1_000, 1]);
+  expect(requests.map(({ body }) => (body as { workers: [] }).workers.length)).toEqual([1_000, 1]);
 });
 
 test("prefix lists are split, empty lines skipped, and a rejection keeps the form", async () => {

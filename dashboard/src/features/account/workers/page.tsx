@@ -2,7 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { useSearch } from "@tanstack/react-router";
 import { lazy, Suspense, useState } from "react";
 import { groupsQuery } from "@/api/groups";
-import { groups as words } from "@/lib/messages/groups";
+import { groups as messages } from "@/lib/messages/groups";
 import { preloadable } from "@/lib/preload";
 import { Note } from "@/ui/form";
 import { Loaded } from "@/ui/panel";
@@ -34,9 +34,9 @@ export default function WorkersPage() {
       <Loaded query={query} skeleton={SKELETON}>
         {({ is_complete }) => (
           <Suspense fallback={SKELETON}>
-            {!is_complete && <Note>{words.incomplete}</Note>}
+            {!is_complete && <Note>{messages.incomplete}</Note>}
             {id === undefined && workers}
-            {id !== undefined && !group && <Note>{words.missing}</Note>}
+            {id !== undefined && !group && <Note>{messages.missing}</Note>}
             {group && (
               <GroupDetail group={group} within={within}>
                 {workers}

@@ -2,9 +2,9 @@ import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { accountQuery } from "@/api/account";
-import { door } from "@/api/door";
+import { authApi } from "@/api/auth";
 import { useStepUp } from "@/api/private";
-import { settings as words } from "@/lib/messages";
+import { settings as messages } from "@/lib/messages";
 import { State } from "@/ui/badge";
 import { buttonClass } from "@/ui/button";
 import { StepUpDialog } from "@/ui/login/step-up";
@@ -28,14 +28,14 @@ export default function ByAccount({
     <>
       <div className="flex flex-wrap items-center justify-between gap-x-6 gap-y-2 px-5 py-4 max-sm:px-4">
         <State tone="good" className="!whitespace-normal">
-          {words.session.ofAccount(account.name)}
+          {messages.session.ofAccount(account.name)}
         </State>
         <Link to="/account" className={buttonClass()}>
-          {words.session.toAccount}
+          {messages.session.toAccount}
         </Link>
       </div>
       {children}
-      <StepUpDialog door={door} request={stepUp} />
+      <StepUpDialog door={authApi} request={stepUp} />
     </>
   );
 }

@@ -2,7 +2,7 @@ import { fireEvent, screen, waitFor } from "@testing-library/react";
 import { expect, test } from "vitest";
 import { errors } from "@/lib/messages/errors";
 import { OF_OWNED, SECRET, sectionOf, settingsOf, showOwned } from "@/testing/owner";
-import { type Answers, problem } from "@/testing/render";
+import { type MockResponses, problem } from "@/testing/render";
 
 const TITLE = "Payment destination";
 const SIGNATURE = "0123456789abcdef".repeat(8);
@@ -16,7 +16,7 @@ const UNSIGNED = {
 const messageFor = (account: string) => `Send your payouts to PayPal ${account}.`;
 
 /** A node whose challenge names the destination that it currently stores. */
-function show(responses: Answers = {}) {
+function show(responses: MockResponses = {}) {
   const settings = settingsOf({ destination: UNSIGNED });
   const { changes } = showOwned({
     settings,

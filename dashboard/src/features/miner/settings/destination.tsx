@@ -7,7 +7,7 @@ import {
   signDestination,
 } from "@/api/ownership";
 import { useChange } from "@/api/settings-change";
-import { destination as words } from "@/lib/messages/destination";
+import { destination as messages } from "@/lib/messages/destination";
 import { PROVIDERS } from "@/lib/sale";
 import { formatAbsolute } from "@/lib/time";
 import { State } from "@/ui/badge";
@@ -26,7 +26,7 @@ export function DestinationSection({ address, destination }: Props) {
   const { queryKey } = settingsQuery(address);
   const removal = useChange(address, (_: null) => removeDestination(address));
   return (
-    <Section title={words.title} text={words.text}>
+    <Section title={messages.title} text={messages.text}>
       <div className="flex flex-col gap-3">
         <p className="[overflow-wrap:anywhere]">
           {PROVIDERS[provider]}{" "}
@@ -35,7 +35,7 @@ export function DestinationSection({ address, destination }: Props) {
               {account}
             </bdi>
           ) : (
-            words.unreadable
+            messages.unreadable
           )}
         </p>
         {awaits_signature ? (
@@ -46,11 +46,11 @@ export function DestinationSection({ address, destination }: Props) {
           />
         ) : (
           <State tone={effective_at_ms ? "busy" : "good"} className="!whitespace-normal">
-            {effective_at_ms ? words.pending(formatAbsolute(effective_at_ms)) : words.active}
+            {effective_at_ms ? messages.pending(formatAbsolute(effective_at_ms)) : messages.active}
           </State>
         )}
         <Button className="self-start" onClick={() => removal.send(null)}>
-          {words.remove}
+          {messages.remove}
         </Button>
         <Problem>{removal.error}</Problem>
         <ChangeNote change={removal} />

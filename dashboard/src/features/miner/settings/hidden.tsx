@@ -1,6 +1,6 @@
 import { changeSettings, type MinerSettings } from "@/api/ownership";
 import { useChange } from "@/api/settings-change";
-import { settings as words } from "@/lib/messages";
+import { settings as messages } from "@/lib/messages";
 import { ChangeNote } from "@/ui/change-note";
 import { Section } from "@/ui/section";
 import { Switch } from "@/ui/switch";
@@ -8,7 +8,7 @@ import { Switch } from "@/ui/switch";
 /** Hides the address from public lists, and explains what stays public. */
 export function HiddenSection({ address, settings }: { address: string; settings: MinerSettings }) {
   const change = useChange(address, (is_hidden: boolean) => changeSettings(address, { is_hidden }));
-  const { hidden } = words;
+  const { hidden } = messages;
   return (
     <Section title={hidden.title} text={hidden.text}>
       <Switch

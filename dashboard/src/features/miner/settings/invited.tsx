@@ -1,6 +1,6 @@
-import { forgetInvitation } from "@/api/invitation";
+import { clearInvitation } from "@/api/invitation";
 import { useReferral } from "@/api/referral";
-import { referral as words } from "@/lib/messages/incentives";
+import { referral as messages } from "@/lib/messages/incentives";
 import { InvitationNote } from "@/ui/incentives/invitation";
 
 /** Tells a visitor who came by a referral link that the code needs a proof of ownership. */
@@ -9,8 +9,8 @@ export function Invited() {
   if (!referral) return null;
   return (
     <div className="px-5 pt-5 max-sm:px-4">
-      <InvitationNote code={referral.code} onDecline={forgetInvitation}>
-        {referral.appliesAtLogin && words.maybeApplied} {words.proveFirst}
+      <InvitationNote code={referral.code} onDecline={clearInvitation}>
+        {referral.appliesAtLogin && messages.maybeApplied} {messages.proveFirst}
       </InvitationNote>
     </div>
   );

@@ -1,8 +1,8 @@
 import { type FormEvent, useEffect, useRef, useState } from "react";
 import { setLabel } from "@/api/ownership";
 import { type Change, useChange } from "@/api/settings-change";
-import { common, settings as words } from "@/lib/messages";
-import { textWords } from "@/lib/text-words";
+import { common, settings as messages } from "@/lib/messages";
+import { textErrorMessage } from "@/lib/text-error";
 import { Button } from "@/ui/button";
 import { ChangeNote } from "@/ui/change-note";
 import { cx } from "@/ui/cx";
@@ -18,7 +18,7 @@ export function LabelRow({
   worker: string;
   label: string;
 }) {
-  const { labels } = words;
+  const { labels } = messages;
   const [isOpen, setOpen] = useState(false);
   const change = useChange(
     address,
@@ -93,7 +93,7 @@ function Editor({
   onCancel: () => void;
 }) {
   const [typed, setTyped] = useState(label);
-  const problem = textWords(typed);
+  const problem = textErrorMessage(typed);
   const submit = (event: FormEvent) => {
     event.preventDefault();
     if (problem === undefined) change.send(typed.trim());
@@ -102,7 +102,7 @@ function Editor({
     <form onSubmit={submit} noValidate className="flex flex-wrap items-start gap-2 text-left">
       <div className="min-w-48 flex-1">
         <TextField
-          label={words.labels.field(worker)}
+          label={messages.labels.field(worker)}
           labelHidden
           // The user has just chosen to edit.
           autoFocus
@@ -117,7 +117,7 @@ function Editor({
         />
       </div>
       <Button kind="primary" type="submit" aria-busy={change.state === "saving"}>
-        {change.state === "saving" ? words.change.saving : words.change.save}
+        {change.state === "saving" ? messages.change.saving : messages.change.save}
       </Button>
       <Button onClick={onCancel}>{common.cancel}</Button>
     </form>

@@ -2,7 +2,7 @@ import { fireEvent, waitFor } from "@testing-library/react";
 import { expect, test } from "vitest";
 import { errors } from "@/lib/messages/errors";
 import { OF_OWNED, sectionOf, settingsOf, showOwned } from "@/testing/owner";
-import { type Asked, problem } from "@/testing/render";
+import { problem, type RecordedRequest } from "@/testing/render";
 
 const section = () => sectionOf("Worker labels");
 const LABEL_OF_RIG1 = `${OF_OWNED}/workers/rig1/label`;
@@ -11,7 +11,7 @@ function shown(settings = settingsOf()) {
   const view = showOwned({
     settings,
     answers: {
-      [`PUT ${LABEL_OF_RIG1}`]: ({ body }: Asked) => {
+      [`PUT ${LABEL_OF_RIG1}`]: ({ body }: RecordedRequest) => {
         const { label } = body as { label: string };
         const labels = label === "" ? [] : [{ worker: "rig1", label }];
         view.kept.settings = settingsOf({ labels });

@@ -1,7 +1,7 @@
 import { useInfiniteQuery } from "@tanstack/react-query";
 import type { MinerSettings } from "@/api/ownership";
 import { workersQuery } from "@/api/queries";
-import { settings as words } from "@/lib/messages";
+import { settings as messages } from "@/lib/messages";
 import { LoadMore } from "@/ui/load-more";
 import { Empty, Loaded, RowsSkeleton } from "@/ui/panel";
 import { Section } from "@/ui/section";
@@ -10,7 +10,7 @@ import { LabelRow } from "./label-row";
 
 /** A miner's workers and their labels. */
 export function LabelsSection({ address, settings }: { address: string; settings: MinerSettings }) {
-  const { labels } = words;
+  const { labels } = messages;
   const query = useInfiniteQuery(workersQuery(address));
   const labelOf = new Map(settings.labels.map(({ worker, label }) => [worker, label]));
   return (

@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { evictAccount, settingsQuery } from "@/api/ownership";
 import { useChange } from "@/api/settings-change";
-import { settings as words } from "@/lib/messages";
+import { settings as messages } from "@/lib/messages";
 import { Button } from "@/ui/button";
 import { ChangeNote } from "@/ui/change-note";
 import { Section } from "@/ui/section";
@@ -12,8 +12,8 @@ export function OwningAccountSection({ address }: { address: string }) {
   const change = useChange(address, (_: null) => evictAccount(address));
   if (!isOwned) return null;
   return (
-    <Section title={words.account.title} text={words.account.text}>
-      <Button onClick={() => change.send(null)}>{words.account.remove}</Button>
+    <Section title={messages.account.title} text={messages.account.text}>
+      <Button onClick={() => change.send(null)}>{messages.account.remove}</Button>
       <div className="mt-2 min-h-6">
         {change.error ? <p role="alert">{change.error}</p> : <ChangeNote change={change} />}
       </div>

@@ -2,7 +2,7 @@ import { fireEvent, screen } from "@testing-library/react";
 import { afterEach, expect, test } from "vitest";
 import monero from "@/coins/monero";
 import { adapter, DEFAULT_COIN, selectCoin } from "@/lib/coin";
-import { paymentProof as words } from "@/lib/messages/payment-proof";
+import { paymentProof as messages } from "@/lib/messages/payment-proof";
 import { OF_OWNED, OWNED, SECRET, showOwned } from "@/testing/owner";
 import { problem } from "@/testing/render";
 
@@ -28,7 +28,7 @@ test("the owner gets the key of the selected payout, or an error if there is no 
       [`${OF_OWNED}/payouts/7/proof`]: problem(404, "not_found", "no key"),
     },
   });
-  const select = await screen.findByLabelText<HTMLSelectElement>(words.payout);
+  const select = await screen.findByLabelText<HTMLSelectElement>(messages.payout);
   const requests = () => asked.filter(({ path }) => path.endsWith("/proof"));
   expect([...select.options].map(({ value }) => value)).toEqual(["", "8", "7"]);
   expect(requests()).toEqual([]);
@@ -37,11 +37,11 @@ test("the owner gets the key of the selected payout, or an error if there is no 
   screen.getByText(`check_tx_key ${HASH} ${KEY} ${OWNED}`);
   expect(requests()).toMatchObject([{ authorization: `Bearer ${SECRET}` }]);
   fireEvent.change(select, { target: { value: "7" } });
-  await screen.findByText(words.noKey);
+  await screen.findByText(messages.noKey);
   expect(screen.queryByText(KEY)).toBeNull();
 });
 
 test("a coin without transaction keys has no such section", async () => {
   await showOwned().heading();
-  expect(screen.queryByText(words.title)).toBeNull();
+  expect(screen.queryByText(messages.title)).toBeNull();
 });

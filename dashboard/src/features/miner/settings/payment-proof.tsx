@@ -4,7 +4,7 @@ import { paymentProofQuery } from "@/api/ownership";
 import { minerPayoutsQuery } from "@/api/queries";
 import { formatAmount } from "@/lib/amount";
 import { adapter } from "@/lib/coin";
-import { paymentProof as words } from "@/lib/messages/payment-proof";
+import { paymentProof as messages } from "@/lib/messages/payment-proof";
 import { formatAbsolute } from "@/lib/time";
 import { CopyLine } from "@/ui/copy";
 import { SelectField } from "@/ui/field";
@@ -19,21 +19,21 @@ export function PaymentProofSection({ address }: { address: string }) {
   const query = useInfiniteQuery(minerPayoutsQuery(address));
   const [id, setId] = useState("");
   return (
-    <Section title={words.title} text={words.text}>
+    <Section title={messages.title} text={messages.text}>
       <Loaded query={query} skeleton={<span className="skeleton h-16 w-full" />}>
         {({ pages }) => {
           const items = pages
             .flatMap((page) => page.items)
             .filter(({ payout }) => payout.status === "confirmed");
-          if (items.length === 0 && !query.hasNextPage) return <Note>{words.none}</Note>;
+          if (items.length === 0 && !query.hasNextPage) return <Note>{messages.none}</Note>;
           return (
             <div className="flex flex-col gap-3">
               <SelectField
-                label={words.payout}
+                label={messages.payout}
                 value={id}
                 onChange={(event) => setId(event.target.value)}
               >
-                <option value="">{words.choose}</option>
+                <option value="">{messages.choose}</option>
                 {items.map(({ payout, transfer_atomic }) => (
                   <option key={payout.id} value={payout.id}>
                     {formatAbsolute(payout.reserved_at_ms)} · {formatAmount(transfer_atomic)}
@@ -55,22 +55,22 @@ function TransactionKey({ address, id }: { address: string; id: number }) {
   return (
     <Loaded query={query} skeleton={<span className="skeleton h-36 w-full" />}>
       {({ proof }) => {
-        if (proof === null) return <Note>{words.noKey}</Note>;
+        if (proof === null) return <Note>{messages.noKey}</Note>;
         const command = adapter.checkPayment?.(proof.tx_hash, proof.tx_key, address);
         return (
           <>
-            <Step title={words.hash}>
-              <CopyLine text={proof.tx_hash} label={words.copyHash} />
+            <Step title={messages.hash}>
+              <CopyLine text={proof.tx_hash} label={messages.copyHash} />
             </Step>
-            <Step title={words.key}>
-              <CopyLine text={proof.tx_key} label={words.copyKey} />
+            <Step title={messages.key}>
+              <CopyLine text={proof.tx_key} label={messages.copyKey} />
             </Step>
             {command && (
-              <Step title={words.command}>
-                <CopyLine text={command} label={words.copyCommand} />
+              <Step title={messages.command}>
+                <CopyLine text={command} label={messages.copyCommand} />
               </Step>
             )}
-            <Note>{words.warning}</Note>
+            <Note>{messages.warning}</Note>
           </>
         );
       }}

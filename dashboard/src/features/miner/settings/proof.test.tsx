@@ -3,7 +3,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { sessionOf } from "@/api/session";
 import { errors } from "@/lib/messages/errors";
 import { OF_OWNED, OWNED, SECRET, settingsOf, showOwned } from "@/testing/owner";
-import { type Answers, problem, renderPage, serve } from "@/testing/render";
+import { type MockResponses, problem, renderPage, serve } from "@/testing/render";
 import SettingsTab from "./tab";
 
 const TEXT = "Raftpool demo: I own the address xel:vs3mf… until 12:03, number 1a2b";
@@ -14,11 +14,11 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-function visit(answers: Answers = {}) {
+function visit(responses: MockResponses = {}) {
   // The page shows the minutes that are left.
   vi.useFakeTimers({ toFake: ["Date"] });
   const expires_at_ms = Date.now() + 10 * MINUTE_MS;
-  const asked = serve({
+  const requests = serve({
     "/api/v1/": 404,
     [`POST ${OF_OWNED}/challenge`]: { text: TEXT, expires_at_ms, index: 3 },
     [`POST ${OF_OWNED}/session`]: {
@@ -27,13 +27,13 @@ function visit(answers: Answers = {}) {
       index: 4,
     },
     [`GET ${OF_OWNED}/settings`]: settingsOf(),
-    ...answers,
+    ...responses,
   });
   renderPage(<SettingsTab address={OWNED} />);
-  return asked;
+  return requests;
 }
 
-async function askAndPaste(signature: string) {
+async function requestAndPaste(signature: string) {
   fireEvent.click(await screen.findByRole("button", { name: "Get message to sign" }));
   const field = await screen.findByLabelText("Signature");
   fireEvent.change(field, { target: { value: signature } });
@@ -42,19 +42,19 @@ async function askAndPaste(signature: string) {
 }
 
 test("a signed message opens the settings, and the session is sent only in the header", async () => {
-  const asked = visit();
+  const requests = visit();
   expect(await screen.findByText("Do you own this address?")).toBeTruthy();
-  expect(asked.filter(({ path }) => path.endsWith("/settings"))).toEqual([]);
-  await askAndPaste(`{"id":1,"result":"${SIGNATURE}"}`);
+  expect(requests.filter(({ path }) => path.endsWith("/settings"))).toEqual([]);
+  await requestAndPaste(`{"id":1,"result":"${SIGNATURE}"}`);
   expect(await screen.findByText("Minimum payout")).toBeTruthy();
-  const proof = asked.find(({ path }) => path.endsWith("/session"));
+  const proof = requests.find(({ path }) => path.endsWith("/session"));
   expect(proof).toMatchObject({ method: "POST", body: { text: TEXT, signature: SIGNATURE } });
-  const read = asked.find(({ path }) => path.endsWith("/settings"));
+  const read = requests.find(({ path }) => path.endsWith("/settings"));
   expect(read?.authorization).toBe(`Bearer ${SECRET}`);
   const ofOwner = [`${OF_OWNED}/settings`, `${OF_OWNED}/referral`];
-  const elsewhere = asked.filter((one) => !ofOwner.includes(one.path));
+  const elsewhere = requests.filter((one) => !ofOwner.includes(one.path));
   expect(elsewhere.filter(({ authorization }) => authorization !== null)).toEqual([]);
-  expect(JSON.stringify(asked.map(({ path, body }) => [path, body]))).not.toContain(SECRET);
+  expect(JSON.stringify(requests.map(({ path, body }) => [path, body]))).not.toContain(SECRET);
   expect(JSON.stringify(localStorage)).not.toContain(SECRET);
 });
 
@@ -73,17 +73,17 @@ test.each([
   ["", "Paste the signature first."],
   ["nonsense", "A signature can contain only the characters 0–9 and a–f."],
   ["abc", "A signature must have 128 hex digits. This one has 3."],
-])("a signature of “%s” is rejected before anything is sent", async (typed, words) => {
-  const asked = visit();
-  const field = await askAndPaste(typed);
-  expect((await screen.findByRole("alert")).textContent).toBe(words);
+])("a signature of “%s” is rejected before anything is sent", async (typed, messages) => {
+  const requests = visit();
+  const field = await requestAndPaste(typed);
+  expect((await screen.findByRole("alert")).textContent).toBe(messages);
   expect(field.getAttribute("aria-invalid")).toBe("true");
-  expect(asked.filter(({ path }) => path.endsWith("/session"))).toEqual([]);
+  expect(requests.filter(({ path }) => path.endsWith("/session"))).toEqual([]);
 });
 
 test("a signature of another wallet is rejected, and opens nothing", async () => {
   visit({ [`POST ${OF_OWNED}/session`]: problem(401, "signature_wrong", "not of this address") });
-  await askAndPaste(SIGNATURE);
+  await requestAndPaste(SIGNATURE);
   expect((await screen.findByRole("alert")).textContent).toContain(errors.codes.signature_wrong);
   expect(sessionOf(OWNED)).toBeNull();
 });
@@ -96,7 +96,7 @@ test("a failed request for a message to sign is explained", async () => {
 
 test("a new message is requested when the response to the proof is lost", async () => {
   visit({ [`POST ${OF_OWNED}/session`]: () => Promise.reject(new TypeError("connection lost")) });
-  await askAndPaste(SIGNATURE);
+  await requestAndPaste(SIGNATURE);
   expect((await screen.findByRole("alert")).textContent).toContain("Get a new message");
   expect(screen.getByRole("button", { name: "Get new message" })).toBeTruthy();
 });
@@ -138,13 +138,13 @@ test("a session expires, after a warning for screen readers", async () => {
 });
 
 test("signing in can end all other sessions", async () => {
-  const asked = visit();
+  const requests = visit();
   fireEvent.click(await screen.findByRole("button", { name: "Get message to sign" }));
   fireEvent.click(await screen.findByLabelText("End all other sessions for this address"));
   fireEvent.change(screen.getByLabelText("Signature"), { target: { value: SIGNATURE } });
   fireEvent.click(screen.getByRole("button", { name: "Open settings" }));
   expect(await screen.findByText("Minimum payout")).toBeTruthy();
-  const proof = asked.find(({ path }) => path.endsWith("/session"));
+  const proof = requests.find(({ path }) => path.endsWith("/session"));
   expect(proof?.body).toEqual({ text: TEXT, signature: SIGNATURE, end_others: true });
 });
 

@@ -2,22 +2,22 @@ import { useMutation } from "@tanstack/react-query";
 import { ShieldCheck } from "lucide-react";
 import { useState } from "react";
 import { isOutcomeUnknown } from "@/api/client";
-import { askChallenge, type Challenge, proveAddress } from "@/api/ownership";
-import type { Ending } from "@/api/session";
-import { signing, settings as words } from "@/lib/messages";
+import { type Challenge, proveAddress, requestChallenge } from "@/api/ownership";
+import type { EndReason } from "@/api/session";
+import { settings as messages, signing } from "@/lib/messages";
 import { Button } from "@/ui/button";
 import { CheckField } from "@/ui/field";
 import { SigningSteps } from "@/ui/signing/steps";
 
 /** The ownership proof of an address. */
-export function Proof({ address, ending }: { address: string; ending: Ending | null }) {
-  const challenge = useMutation({ mutationFn: () => askChallenge(address) });
-  const { proof } = words;
+export function Proof({ address, ending }: { address: string; ending: EndReason | null }) {
+  const challenge = useMutation({ mutationFn: () => requestChallenge(address) });
+  const { proof } = messages;
   return (
     <div className="px-5 py-6 max-sm:px-4">
       {ending && (
         <p role="status" className="mb-4 max-w-prose rounded-lg border border-line bg-raised p-3">
-          {words.endings[ending]}
+          {messages.endings[ending]}
         </p>
       )}
       <h2 className="flex items-center gap-2 text-[1.05rem] font-semibold">
@@ -55,7 +55,7 @@ function Steps({ address, challenge }: { address: string; challenge: Challenge }
     mutationFn: (signature: string) =>
       proveAddress(address, { text, signature, ...(isAlone && { end_others: true }) }),
   });
-  const { proof } = words;
+  const { proof } = messages;
   const problem = error && isOutcomeUnknown(error) ? proof.lost : error?.message;
   return (
     <div className="mt-6">

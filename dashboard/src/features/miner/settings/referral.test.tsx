@@ -1,6 +1,6 @@
 import { fireEvent, screen } from "@testing-library/react";
 import { expect, test } from "vitest";
-import { noteInvitation } from "@/api/invitation";
+import { captureInvitation } from "@/api/invitation";
 import { errors } from "@/lib/messages/errors";
 import { referral } from "@/lib/messages/incentives";
 import { BOUND, CODE, OFF, ON, UNBOUND } from "@/testing/incentives";
@@ -13,20 +13,20 @@ const kept = () => localStorage.getItem("raftpool.referral");
 test.each([
   ["refused", problem(409, "refused", "no such code"), errors.codes.refused],
   ["not answered", problem(504, "outcome_unknown", "late"), /reloaded/],
-])("a remembered code that is %s is kept until it is bound", async (_, failure, words) => {
-  noteInvitation(`?ref=${CODE}`);
-  const answers = [failure, BOUND];
+])("a remembered code that is %s is kept until it is bound", async (_, failure, messages) => {
+  captureInvitation(`?ref=${CODE}`);
+  const responses = [failure, BOUND];
   const { changes } = showOwned({
     answers: {
       ...ON,
-      [`GET ${PATH}`]: () => (answers.length > 0 ? UNBOUND : BOUND),
-      [`PUT ${PATH}`]: () => answers.shift(),
+      [`GET ${PATH}`]: () => (responses.length > 0 ? UNBOUND : BOUND),
+      [`PUT ${PATH}`]: () => responses.shift(),
     },
   });
   const bind = await screen.findByText(referral.bind);
   expect(changes()).toEqual([]);
   fireEvent.click(bind);
-  await screen.findByText(words);
+  await screen.findByText(messages);
   expect(kept()).toContain(CODE);
   fireEvent.click(bind);
   await screen.findByText(/^Referral active until .* 0.00000087 XEL/);
@@ -35,7 +35,7 @@ test.each([
 });
 
 test("a code that comes too late is explained", async () => {
-  noteInvitation(`?ref=${CODE}`);
+  captureInvitation(`?ref=${CODE}`);
   showOwned({ answers: { ...ON, [PATH]: { binding: null, can_bind_until_ms: null } } });
   await screen.findByText(referral.tooLate);
 });

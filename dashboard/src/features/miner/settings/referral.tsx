@@ -1,9 +1,9 @@
 import { useQuery } from "@tanstack/react-query";
 import { useIncentives } from "@/api/incentives";
-import { forgetInvitation, useInvitation } from "@/api/invitation";
+import { clearInvitation, useInvitation } from "@/api/invitation";
 import { bindReferral, referralQuery } from "@/api/ownership";
 import { useChange } from "@/api/settings-change";
-import { referral as words } from "@/lib/messages/incentives";
+import { referral as messages } from "@/lib/messages/incentives";
 import { ChangeNote } from "@/ui/change-note";
 import { Note } from "@/ui/form";
 import { BindForm, describeBinding } from "@/ui/incentives/binding";
@@ -18,22 +18,22 @@ export function ReferralSection({ address }: { address: string }) {
   const change = useChange(
     address,
     (code: string) => bindReferral(address, code),
-    (answer) => answer && forgetInvitation(),
+    (response) => response && clearInvitation(),
   );
   const isOfUse = query.data?.can_bind_until_ms !== null || invitation !== null;
   if (!query.data?.binding && !(isOffered && isOfUse)) return null;
   const action = { isBusy: change.state === "saving", error: change.error, run: change.send };
   return (
-    <Section title={words.title} text={words.text}>
+    <Section title={messages.title} text={messages.text}>
       <Loaded query={query} skeleton={<span className="skeleton h-36 w-full" />}>
         {({ binding, can_bind_until_ms }) => {
           if (can_bind_until_ms === null)
-            return <Note>{binding ? describeBinding(binding) : words.tooLate}</Note>;
+            return <Note>{binding ? describeBinding(binding) : messages.tooLate}</Note>;
           return (
             <div className="flex flex-col gap-3">
               {binding && (
                 <Note>
-                  {describeBinding(binding)} {words.replaceable}
+                  {describeBinding(binding)} {messages.replaceable}
                 </Note>
               )}
               <BindForm invitation={invitation} until_ms={can_bind_until_ms} action={action} />

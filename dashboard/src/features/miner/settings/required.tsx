@@ -3,8 +3,8 @@ import { useState } from "react";
 import { changeSettings, type MinerSettings } from "@/api/ownership";
 import { useChange } from "@/api/settings-change";
 import { poolNow } from "@/lib/clock";
-import { settings as words } from "@/lib/messages";
-import { isInForce } from "@/lib/token";
+import { settings as messages } from "@/lib/messages";
+import { isActive } from "@/lib/token";
 import { ChangeNote } from "@/ui/change-note";
 import { Confirm } from "@/ui/confirm";
 import { Section } from "@/ui/section";
@@ -18,12 +18,12 @@ export function RequiredSection({
   address: string;
   settings: MinerSettings;
 }) {
-  const [isAsking, setAsking] = useState(false);
+  const [isConfirming, setConfirming] = useState(false);
   const change = useChange(address, (is_token_required: boolean) =>
     changeSettings(address, { is_token_required }),
   );
-  const { required } = words;
-  const hasToken = settings.tokens.some((token) => isInForce(token, poolNow()));
+  const { required } = messages;
+  const hasToken = settings.tokens.some((token) => isActive(token, poolNow()));
   return (
     <Section title={required.title} text={required.text}>
       <Switch
@@ -32,7 +32,7 @@ export function RequiredSection({
         error={change.error}
         isOn={change.wanted ?? settings.is_token_required}
         isBusy={change.state === "saving"}
-        onChange={(isOn) => (isOn && !hasToken ? setAsking(true) : change.send(isOn))}
+        onChange={(isOn) => (isOn && !hasToken ? setConfirming(true) : change.send(isOn))}
       />
       {!hasToken && (
         <p className="mt-2 flex max-w-prose items-start gap-2 text-sm text-warn">
@@ -43,10 +43,10 @@ export function RequiredSection({
         <ChangeNote change={change} />
       </div>
       <Confirm
-        isOpen={isAsking}
+        isOpen={isConfirming}
         title={required.confirmTitle}
         act={required.confirm}
-        onClose={() => setAsking(false)}
+        onClose={() => setConfirming(false)}
         onConfirm={() => change.send(true)}
       >
         {required.none}

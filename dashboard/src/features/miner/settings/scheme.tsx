@@ -3,7 +3,7 @@ import { type FormEvent, useId, useState } from "react";
 import { changeSettings, type MinerSettings } from "@/api/ownership";
 import { poolQuery } from "@/api/queries";
 import { useChange } from "@/api/settings-change";
-import { schemes, settings as words } from "@/lib/messages";
+import { settings as messages, schemes } from "@/lib/messages";
 import { formatBasisPoints } from "@/lib/number";
 import { Button } from "@/ui/button";
 import { ChangeNote } from "@/ui/change-note";
@@ -26,10 +26,10 @@ export function SchemeSection({ address, settings }: { address: string; settings
     if (chosen !== undefined) change.send(chosen);
   };
   return (
-    <Section title={words.scheme.title} text={words.scheme.text}>
+    <Section title={messages.scheme.title} text={messages.scheme.text}>
       <form onSubmit={submit} className="flex flex-col items-start gap-3">
         <fieldset className="flex flex-col gap-2.5">
-          <legend className="sr-only">{words.scheme.label}</legend>
+          <legend className="sr-only">{messages.scheme.label}</legend>
           {[null, ...settings.schemes_offered].map((scheme) => (
             <Choice
               key={scheme ?? ""}
@@ -49,7 +49,7 @@ export function SchemeSection({ address, settings }: { address: string; settings
         )}
         <div className="flex flex-wrap items-center gap-x-3 gap-y-2">
           <Button kind="primary" type="submit" disabled={value === settings.scheme}>
-            {words.change.save}
+            {messages.change.save}
           </Button>
           <ChangeNote change={change} />
         </div>
@@ -70,7 +70,7 @@ function Choice({
   const id = useId();
   const pool = useQuery(poolQuery);
   const offer = pool.data?.settings?.schemes.find(({ name }) => name === scheme);
-  const name = scheme === null ? words.scheme.none : (schemes.names[scheme] ?? scheme);
+  const name = scheme === null ? messages.scheme.none : (schemes.names[scheme] ?? scheme);
   return (
     <div className="grid grid-cols-[auto_minmax(0,1fr)] gap-x-2.5">
       <input
@@ -86,12 +86,12 @@ function Choice({
         {name}
         {offer && (
           <span className="ml-2 text-sm font-normal text-muted">
-            {words.scheme.fee(formatBasisPoints(offer.fee_bps))}
+            {messages.scheme.fee(formatBasisPoints(offer.fee_bps))}
           </span>
         )}
       </label>
       <p id={`${id}-note`} className="col-start-2 text-sm text-muted">
-        {scheme === null ? words.scheme.noneText : schemes.about[scheme]}
+        {scheme === null ? messages.scheme.noneText : schemes.about[scheme]}
       </p>
     </div>
   );

@@ -33,12 +33,12 @@ test.each([
   ["much", /Enter an amount such as 2\.5/],
   ["", /Enter an amount such as 2\.5/],
   ["1,000", /ambiguous\. Enter 1000 or 1\.0\./],
-])("a threshold of “%s” is rejected at its field", async (typed, words) => {
+])("a threshold of “%s” is rejected at its field", async (typed, messages) => {
   const { changes } = showOwned();
   const threshold = await sectionOf("Minimum payout");
   const field = threshold.getByLabelText("Minimum payout (XEL)");
   fireEvent.change(field, { target: { value: typed } });
-  expect(threshold.getByRole("alert").textContent).toMatch(words);
+  expect(threshold.getByRole("alert").textContent).toMatch(messages);
   fireEvent.submit(field);
   expect(changes()).toEqual([]);
 });

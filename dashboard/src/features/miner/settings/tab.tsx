@@ -1,11 +1,12 @@
 import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { lazy, useEffect, useRef, useState } from "react";
-import { forgetSettings, type MadeToken, settingsQuery } from "@/api/ownership";
+import { type CreatedToken, clearSettings, settingsQuery } from "@/api/ownership";
 import { serviceQuery } from "@/api/service";
 import { endSession, type SessionState, useSessionState } from "@/api/session";
 import { adapter } from "@/lib/coin";
 import { preloadable } from "@/lib/preload";
 import { Loaded } from "@/ui/panel";
+import { CreatedTokenDialog } from "./created-token";
 import { DestinationSection } from "./destination";
 import { HiddenSection } from "./hidden";
 import { Invited } from "./invited";
@@ -18,7 +19,6 @@ import { RequiredSection } from "./required";
 import { SchemeSection } from "./scheme";
 import { SessionBar } from "./session-bar";
 import { ThresholdSection } from "./threshold";
-import { TokenMade } from "./token-made";
 import { TokensSection } from "./tokens";
 
 const ByAccount = lazy(preloadable(() => import("./by-account")));
@@ -28,12 +28,12 @@ export default function SettingsTab({ address }: { address: string }) {
   const state = useSessionState(address);
   const session = typeof state === "object" ? state : null;
   // Kept here, because the token is shown only once and the session may end while it is displayed.
-  const [made, setMade] = useState<(MadeToken & { worker: string | null }) | null>(null);
+  const [created, setCreated] = useState<(CreatedToken & { worker: string | null }) | null>(null);
   const isLoggedIn = useQuery(serviceQuery).data?.is_logged_in;
   const queryClient = useQueryClient();
   useEffect(() => {
     if (session === null) {
-      if (!isLoggedIn) forgetSettings(queryClient, address);
+      if (!isLoggedIn) clearSettings(queryClient, address);
       return;
     }
     const left_ms = session.ends_at_ms - Date.now();
@@ -46,10 +46,10 @@ export default function SettingsTab({ address }: { address: string }) {
       <Proof address={address} ending={typeof state === "string" ? state : null} />
     </>
   );
-  const settings = <Settings address={address} onMade={setMade} />;
+  const settings = <Settings address={address} onMade={setCreated} />;
   return (
     <div ref={useFocusKept(session !== null)} tabIndex={-1} className="outline-none">
-      <TokenMade made={made} onDone={() => setMade(null)} />
+      <CreatedTokenDialog created={created} onDone={() => setCreated(null)} />
       {session === null && !isLoggedIn && proof}
       {session === null && isLoggedIn && (
         <ByAccount address={address} proof={proof}>
@@ -67,7 +67,7 @@ export default function SettingsTab({ address }: { address: string }) {
   );
 }
 
-export type Ending = Extract<SessionState, string>;
+export type SessionEndNote = Extract<SessionState, string>;
 
 /** When the focused element is removed, moves the focus here instead of to the top of the page. */
 function useFocusKept(isOwner: boolean) {
@@ -86,7 +86,7 @@ function Settings({
   onMade,
 }: {
   address: string;
-  onMade: (made: MadeToken & { worker: string | null }) => void;
+  onMade: (created: CreatedToken & { worker: string | null }) => void;
 }) {
   const query = useQuery(settingsQuery(address));
   return (
@@ -101,7 +101,7 @@ function Settings({
           <SchemeSection address={address} settings={settings} />
           <HiddenSection address={address} settings={settings} />
           <RequiredSection address={address} settings={settings} />
-          <TokensSection address={address} settings={settings} onMade={onMade} />
+          <TokensSection address={address} settings={settings} onCreated={onMade} />
           <LabelsSection address={address} settings={settings} />
           {adapter.checkPayment && <PaymentProofSection address={address} />}
         </>

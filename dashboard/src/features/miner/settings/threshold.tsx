@@ -1,6 +1,6 @@
 import { useMinimumPayout } from "@/api/minimum-payout";
 import type { MinerSettings } from "@/api/ownership";
-import { settings as words } from "@/lib/messages";
+import { settings as messages } from "@/lib/messages";
 import { MinimumPayoutForm } from "@/ui/pool/minimum-payout";
 import { Section } from "@/ui/section";
 
@@ -12,7 +12,7 @@ export function ThresholdSection({
   settings: MinerSettings;
 }) {
   return (
-    <Section title={words.threshold.title} text={words.threshold.text}>
+    <Section title={messages.threshold.title} text={messages.threshold.text}>
       <MinimumPayoutForm {...useMinimumPayout(address)} settings={settings} />
     </Section>
   );

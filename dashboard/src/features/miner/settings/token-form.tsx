@@ -1,18 +1,18 @@
 import { type FormEvent, useState } from "react";
-import { type MadeToken, makeToken, type NewToken } from "@/api/ownership";
+import { type CreatedToken, createToken, type NewToken } from "@/api/ownership";
 import { useChange } from "@/api/settings-change";
 import { poolNow } from "@/lib/clock";
-import { settings as words } from "@/lib/messages";
-import { textWords } from "@/lib/text-words";
+import { settings as messages } from "@/lib/messages";
+import { textErrorMessage } from "@/lib/text-error";
 import { SPAN } from "@/lib/time";
 import { isKnownWorkerName } from "@/lib/token";
 import { Button } from "@/ui/button";
 import { ChangeNote } from "@/ui/change-note";
 import { SelectField, TextField } from "@/ui/field";
 
-const LASTS_DAYS = { never: null, month: 30, quarter: 90, year: 365 } as const;
-type Lasts = keyof typeof LASTS_DAYS;
-const BLANK = { label: "", worker: "", lasts: "never" as Lasts };
+const LIFETIME_DAYS = { never: null, month: 30, quarter: 90, year: 365 } as const;
+type Lifetime = keyof typeof LIFETIME_DAYS;
+const BLANK = { label: "", worker: "", lasts: "never" as Lifetime };
 
 /** Creates a token and passes it to the parent to display. */
 export function TokenForm({
@@ -20,17 +20,17 @@ export function TokenForm({
   onMade,
 }: {
   address: string;
-  onMade: (made: MadeToken & { worker: string | null }) => void;
+  onMade: (created: CreatedToken & { worker: string | null }) => void;
 }) {
-  const { tokens } = words;
+  const { tokens } = messages;
   const [fields, setFields] = useState(BLANK);
   const change = useChange(
     address,
     (token: NewToken) =>
-      makeToken(address, token).then((made) => ({ ...made, worker: token.worker ?? null })),
-    (made) => {
+      createToken(address, token).then((created) => ({ ...created, worker: token.worker ?? null })),
+    (created) => {
       setFields(BLANK);
-      if (made) onMade(made);
+      if (created) onMade(created);
     },
   );
   const write = (change_: Partial<typeof BLANK>) => {
@@ -39,13 +39,13 @@ export function TokenForm({
   };
   const worker = fields.worker.trim();
   const errors = {
-    label: textWords(fields.label),
+    label: textErrorMessage(fields.label),
     worker: worker === "" || isKnownWorkerName(worker) ? undefined : tokens.badWorker,
   };
   const submit = (event: FormEvent) => {
     event.preventDefault();
     if (errors.label || errors.worker) return;
-    const days = LASTS_DAYS[fields.lasts];
+    const days = LIFETIME_DAYS[fields.lasts];
     change.send({
       label: fields.label.trim(),
       worker: worker || null,
@@ -77,7 +77,7 @@ export function TokenForm({
         <SelectField
           label={tokens.lasts}
           value={fields.lasts}
-          onChange={(event) => write({ lasts: event.target.value as Lasts })}
+          onChange={(event) => write({ lasts: event.target.value as Lifetime })}
         >
           {Object.entries(tokens.spans).map(([span, name]) => (
             <option key={span} value={span}>
@@ -95,7 +95,7 @@ export function TokenForm({
         <Button kind="primary" type="submit">
           {tokens.make}
         </Button>
-        <ChangeNote change={change} unknown={`${words.change.unknown} ${tokens.unknown}`} />
+        <ChangeNote change={change} unknown={`${messages.change.unknown} ${tokens.unknown}`} />
       </div>
     </form>
   );

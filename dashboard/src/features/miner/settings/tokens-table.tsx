@@ -1,6 +1,6 @@
 import type { OwnToken } from "@/api/ownership";
-import { settings as words } from "@/lib/messages";
-import { isInForce } from "@/lib/token";
+import { settings as messages } from "@/lib/messages";
+import { isActive } from "@/lib/token";
 import { State } from "@/ui/badge";
 import { Button } from "@/ui/button";
 import { TableHead } from "@/ui/table-head";
@@ -19,7 +19,7 @@ export function TokensTable({
   leaving: string | undefined;
   onRevoke: (token: OwnToken) => void;
 }) {
-  const { columns } = words.tokens;
+  const { columns } = messages.tokens;
   return (
     <table className="table">
       <TableHead
@@ -41,8 +41,8 @@ export function TokensTable({
               data-headline
               className="[overflow-wrap:anywhere] max-sm:!text-left"
             >
-              {token.label || <span className="text-muted">{words.tokens.unnamed}</span>}
-              {token.is_restored && <p className="text-sm text-warn">{words.tokens.restored}</p>}
+              {token.label || <span className="text-muted">{messages.tokens.unnamed}</span>}
+              {token.is_restored && <p className="text-sm text-warn">{messages.tokens.restored}</p>}
             </td>
             <td data-label={columns.ending}>
               <code translate="no" className="font-mono text-[0.86rem]">
@@ -50,7 +50,7 @@ export function TokensTable({
               </code>
             </td>
             <td data-label={columns.worker} translate={token.worker ? "no" : undefined}>
-              {token.worker ?? words.tokens.anyWorker}
+              {token.worker ?? messages.tokens.anyWorker}
             </td>
             <td data-label={columns.made}>
               <When at_ms={token.made_at_ms} />
@@ -60,12 +60,12 @@ export function TokensTable({
             </td>
             <td data-align="right">
               <Button
-                aria-label={words.tokens.revokeNamed(nameOf(token))}
+                aria-label={messages.tokens.revokeNamed(nameOf(token))}
                 disabled={leaving === token.id}
                 className="min-h-9"
                 onClick={() => onRevoke(token)}
               >
-                {words.tokens.revoke}
+                {messages.tokens.revoke}
               </Button>
             </td>
           </tr>
@@ -77,7 +77,7 @@ export function TokensTable({
 
 function Expiry({ token }: { token: OwnToken }) {
   const now = useNow();
-  if (token.expires_at_ms === null) return <>{words.tokens.never}</>;
-  if (!isInForce(token, now)) return <State tone="off">{words.tokens.expired}</State>;
+  if (token.expires_at_ms === null) return <>{messages.tokens.never}</>;
+  if (!isActive(token, now)) return <State tone="off">{messages.tokens.expired}</State>;
   return <When at_ms={token.expires_at_ms} />;
 }

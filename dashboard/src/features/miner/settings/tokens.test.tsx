@@ -5,7 +5,7 @@ import { endSession } from "@/api/session";
 import { poolNow } from "@/lib/clock";
 import { errors } from "@/lib/messages/errors";
 import { OF_OWNED, OWNED, sectionOf, settingsOf, showOwned } from "@/testing/owner";
-import { type Asked, problem } from "@/testing/render";
+import { problem, type RecordedRequest } from "@/testing/render";
 
 const MADE = "rpt_Ab3dEf6hIj9kLm2nOp5qRs8tUv1w";
 
@@ -22,7 +22,7 @@ const token = (change: Partial<OwnToken> = {}): OwnToken => ({
 
 const section = () => sectionOf("Tokens");
 
-async function make(fields: Record<string, string>) {
+async function create(fields: Record<string, string>) {
   const tokens = await section();
   for (const [label, value] of Object.entries(fields)) {
     fireEvent.change(tokens.getByLabelText(label), { target: { value } });
@@ -35,10 +35,10 @@ async function make(fields: Record<string, string>) {
 function shown() {
   const view = showOwned({
     answers: {
-      [`POST ${OF_OWNED}/tokens`]: ({ body }: Asked) => {
-        const made = token({ ...(body as NewToken), ending: MADE.slice(-4) });
-        view.kept.settings = { ...view.kept.settings, tokens: [made] };
-        return { token: MADE, id: made.id, index: 8 };
+      [`POST ${OF_OWNED}/tokens`]: ({ body }: RecordedRequest) => {
+        const created = token({ ...(body as NewToken), ending: MADE.slice(-4) });
+        view.kept.settings = { ...view.kept.settings, tokens: [created] };
+        return { token: MADE, id: created.id, index: 8 };
       },
     },
   });
@@ -49,7 +49,7 @@ test("a new token is shown once, as a password and for the official miner", asyn
   const { changes } = shown();
   const tokens = await section();
   expect(tokens.getByText("No tokens yet")).toBeTruthy();
-  await make({ "Token name": " garage ", "Restrict to worker": "rig1" });
+  await create({ "Token name": " garage ", "Restrict to worker": "rig1" });
   const dialog = within(await screen.findByRole("dialog"));
   expect(dialog.getByText(MADE)).toBeTruthy();
   expect(dialog.getByText(`"rig1?token=${MADE}"`)).toBeTruthy();
@@ -65,7 +65,7 @@ test("a new token is shown once, as a password and for the official miner", asyn
 
 test("a token outlives the session on the page until it is copied", async () => {
   shown();
-  await make({ "Token name": "garage" });
+  await create({ "Token name": "garage" });
   await screen.findByText(MADE);
   endSession(OWNED, "expired");
   await screen.findByText("Your session has expired. Sign again to continue.");
@@ -75,10 +75,10 @@ test("a token outlives the session on the page until it is copied", async () => 
 test("a token is requested with its expiry", async () => {
   const { changes } = shown();
   const before_ms = poolNow();
-  await make({ Expiry: "month" });
+  await create({ Expiry: "month" });
   await waitFor(() => expect(changes()).toHaveLength(1));
-  const asked = changes()[0]?.body as NewToken | undefined;
-  const start_ms = (asked?.expires_at_ms ?? 0) - 30 * 86_400_000;
+  const sent = changes()[0]?.body as NewToken | undefined;
+  const start_ms = (sent?.expires_at_ms ?? 0) - 30 * 86_400_000;
   expect(start_ms).toBeGreaterThanOrEqual(before_ms);
   expect(start_ms).toBeLessThanOrEqual(poolNow());
 });
@@ -86,10 +86,10 @@ test("a token is requested with its expiry", async () => {
 test.each([
   ["Token name", "ä".repeat(33), "Too long: 66 bytes (maximum 64)."],
   ["Restrict to worker", "rig 1", "Use up to 32 letters, digits or the characters - _ . : @"],
-])("a token with a bad “%s” is not sent", async (label, value, words) => {
+])("a token with a bad “%s” is not sent", async (label, value, messages) => {
   const { changes } = shown();
-  const tokens = await make({ [label]: value });
-  expect(tokens.getByRole("alert").textContent).toBe(words);
+  const tokens = await create({ [label]: value });
+  expect(tokens.getByRole("alert").textContent).toBe(messages);
   expect(changes()).toEqual([]);
 });
 
@@ -119,7 +119,7 @@ test("an unknown outcome of creating a token explains what to do", async () => {
   showOwned({
     answers: { [`POST ${OF_OWNED}/tokens`]: problem(503, "outcome_unknown", "no answer in time") },
   });
-  const tokens = await make({ "Token name": "garage" });
+  const tokens = await create({ "Token name": "garage" });
   expect(await tokens.findByText(/If a new token appears in the list, revoke it/)).toBeTruthy();
 });
 
@@ -127,7 +127,7 @@ test("a rejected token shows the reason and keeps the input", async () => {
   showOwned({
     answers: { [`POST ${OF_OWNED}/tokens`]: problem(409, "refused", "32 tokens at most") },
   });
-  const tokens = await make({ "Token name": "garage" });
+  const tokens = await create({ "Token name": "garage" });
   expect((await tokens.findByRole("alert")).textContent).toContain(errors.codes.refused);
   expect(tokens.getByLabelText("Token name")).toHaveProperty("value", "garage");
 });

@@ -1,7 +1,7 @@
 import { useState } from "react";
-import { type MadeToken, type MinerSettings, type OwnToken, revokeToken } from "@/api/ownership";
+import { type CreatedToken, type MinerSettings, type OwnToken, revokeToken } from "@/api/ownership";
 import { useChange } from "@/api/settings-change";
-import { settings as words } from "@/lib/messages";
+import { settings as messages } from "@/lib/messages";
 import { ChangeNote } from "@/ui/change-note";
 import { Confirm } from "@/ui/confirm";
 import { Empty } from "@/ui/panel";
@@ -13,21 +13,21 @@ import { nameOf, TokensTable } from "./tokens-table";
 export function TokensSection({
   address,
   settings,
-  onMade,
+  onCreated,
 }: {
   address: string;
   settings: MinerSettings;
-  onMade: (made: MadeToken & { worker: string | null }) => void;
+  onCreated: (created: CreatedToken & { worker: string | null }) => void;
 }) {
-  const { tokens } = words;
-  const [asked, setAsked] = useState<OwnToken | null>(null);
+  const { tokens } = messages;
+  const [confirming, setConfirming] = useState<OwnToken | null>(null);
   const revoke = useChange(address, (id: string) => revokeToken(address, id));
   return (
     <Section title={tokens.title} text={tokens.text} wide>
       {settings.tokens.length === 0 ? (
         <Empty title={tokens.empty}>{tokens.emptyText}</Empty>
       ) : (
-        <TokensTable tokens={settings.tokens} leaving={revoke.wanted} onRevoke={setAsked} />
+        <TokensTable tokens={settings.tokens} leaving={revoke.wanted} onRevoke={setConfirming} />
       )}
       <div className="px-5 py-2 empty:hidden max-sm:px-4">
         {revoke.error && (
@@ -37,15 +37,15 @@ export function TokensSection({
         )}
         <ChangeNote change={revoke} />
       </div>
-      <TokenForm address={address} onMade={onMade} />
+      <TokenForm address={address} onMade={onCreated} />
       <Confirm
-        isOpen={asked !== null}
+        isOpen={confirming !== null}
         title={tokens.revokeTitle}
         act={tokens.revoke}
-        onClose={() => setAsked(null)}
-        onConfirm={() => asked && revoke.send(asked.id)}
+        onClose={() => setConfirming(null)}
+        onConfirm={() => confirming && revoke.send(confirming.id)}
       >
-        {asked && tokens.revokeText(nameOf(asked))}
+        {confirming && tokens.revokeText(nameOf(confirming))}
       </Confirm>
     </Section>
   );

@@ -19,7 +19,7 @@ export * from "./home";
 export * from "./incentives";
 export * from "./login";
 export * from "./miner";
-export * from "./notices";
+export * from "./notifications";
 export * from "./overview";
 export * from "./payment-proof";
 export * from "./payout-states";

@@ -1,21 +1,21 @@
 import { useState } from "react";
 import { useAction } from "@/api/action";
-import { createTelegramLink } from "@/api/notices";
-import { notices } from "@/lib/messages/notices";
+import { createTelegramLink } from "@/api/notifications";
+import { notices } from "@/lib/messages/notifications";
 import { Button, buttonClass } from "@/ui/button";
 import { Problem } from "@/ui/form";
 
-const words = notices.telegram;
+const messages = notices.telegram;
 
 /** A real link, because browsers block a window that a script opens after a request. */
 export function OpenTelegram({ url }: { url: string }) {
   return (
     <div className="flex flex-col items-start gap-2">
       <a href={url} target="_blank" rel="noreferrer" className={buttonClass("primary")}>
-        {words.open}
+        {messages.open}
       </a>
       <p role="status" className="text-sm text-muted">
-        {words.pressStart}
+        {messages.pressStart}
       </p>
     </div>
   );
@@ -29,7 +29,7 @@ export function ConnectTelegram() {
   return (
     <div className="flex flex-col items-start gap-2">
       <Button aria-busy={create.isBusy} onClick={() => create.run()}>
-        {words.connect}
+        {messages.connect}
       </Button>
       <Problem>{create.error}</Problem>
     </div>

@@ -1,5 +1,5 @@
 import type { Translation } from "../../translation";
-import type * as english from "../notices";
+import type * as english from "../notifications";
 
 export const notices = {
   save: "保存",

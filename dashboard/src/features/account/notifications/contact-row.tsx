@@ -6,13 +6,13 @@ import {
   type ContactAdded,
   changeContact,
   confirmContact,
-  noticeSettingsQuery,
+  notificationSettingsQuery,
   removeContact,
   type Sending,
   sendCode,
   sendTest,
-} from "@/api/notices";
-import { notices } from "@/lib/messages/notices";
+} from "@/api/notifications";
+import { notices } from "@/lib/messages/notifications";
 import { State, Tag } from "@/ui/badge";
 import { Button } from "@/ui/button";
 import { CopyLine } from "@/ui/copy";
@@ -23,7 +23,7 @@ import { Switch } from "@/ui/switch";
 import { kindName } from "./kinds";
 import { ConnectTelegram } from "./telegram-link";
 
-const words = notices.contacts;
+const messages = notices.contacts;
 const STATES = { unconfirmed: "warn", on: "good", off: "off", bounced: "bad" } as const;
 const RESULTS = { sent: "good", failed: "bad", unknown: "busy" } as const;
 
@@ -55,21 +55,21 @@ export function ContactRow({
         <p className="flex min-w-0 flex-wrap items-center gap-x-3 gap-y-1">
           <Tag>{notices.ways[contact.way].name}</Tag>
           <span translate="no" className="font-semibold [overflow-wrap:anywhere]">
-            {contact.to ?? words.sealed}
+            {contact.to ?? messages.sealed}
           </span>
           <State tone={STATES[state]} className="text-sm">
-            {words.states[state]}
+            {messages.states[state]}
           </State>
         </p>
         <div className="flex flex-wrap gap-2">
           {((isNew && !awaitsChat) || state === "on") && (
             <Button aria-busy={send.isBusy} onClick={() => send.run()}>
-              {isNew ? words.again : words.test}
+              {isNew ? messages.again : messages.test}
             </Button>
           )}
           {!isNew && (
             <Button aria-busy={turn.isBusy} onClick={() => turn.run()}>
-              {state === "on" ? words.turnOff : words.turnOn}
+              {state === "on" ? messages.turnOff : messages.turnOn}
             </Button>
           )}
           <MoreChanges contact={contact} />
@@ -77,15 +77,15 @@ export function ContactRow({
       </div>
       {muted_kinds.length > 0 && (
         <p className="mt-2 text-sm text-muted">
-          {words.without(muted_kinds.map(kindName).join(", "))}
+          {messages.without(muted_kinds.map(kindName).join(", "))}
         </p>
       )}
       <Outcome sending={latest === undefined ? added?.sending : latest} />
       <Problem>{send.error ?? turn.error}</Problem>
       {added?.secret && (
         <div className="mt-3 max-w-xl">
-          <p className="mb-1 text-sm">{words.secret}</p>
-          <CopyLine text={added.secret} label={words.copySecret} wrap />
+          <p className="mb-1 text-sm">{messages.secret}</p>
+          <CopyLine text={added.secret} label={messages.copySecret} wrap />
         </div>
       )}
       {awaitsChat && (
@@ -102,7 +102,7 @@ export function ContactRow({
 function Outcome({ sending }: { sending: Sending | null | undefined }) {
   return (
     <div role="status" className="text-sm not-empty:mt-2">
-      {sending && <State tone={RESULTS[sending.result]}>{words.results[sending.result]}</State>}
+      {sending && <State tone={RESULTS[sending.result]}>{messages.results[sending.result]}</State>}
       {sending?.words && (
         <samp translate="no" className="block font-mono text-[0.84rem] [overflow-wrap:anywhere]">
           {sending.words}
@@ -118,12 +118,12 @@ function CodeForm({ id, onDone }: { id: number; onDone: () => void }) {
   return (
     <Form
       action={confirm}
-      submit={words.confirm}
+      submit={messages.confirm}
       className="mt-3 max-w-xs"
       onSubmit={() => confirm.run()}
     >
       <TextField
-        label={words.code}
+        label={messages.code}
         inputMode="numeric"
         autoComplete="one-time-code"
         required
@@ -140,21 +140,23 @@ function MoreChanges({ contact }: { contact: Contact }) {
   const remove = useAction(removeContact, { onDone: close });
   return (
     <>
-      {contact.state === "on" && <Button onClick={() => setOpen("kinds")}>{words.choose}</Button>}
+      {contact.state === "on" && (
+        <Button onClick={() => setOpen("kinds")}>{messages.choose}</Button>
+      )}
       <Button kind="quiet" onClick={() => setOpen("remove")}>
-        {words.remove}
+        {messages.remove}
       </Button>
-      <Dialog open={open === "kinds"} onClose={close} title={words.choose}>
+      <Dialog open={open === "kinds"} onClose={close} title={messages.choose}>
         <KindsForm contact={contact} onDone={close} />
       </Dialog>
-      <Dialog open={open === "remove"} onClose={close} title={words.removeTitle}>
+      <Dialog open={open === "remove"} onClose={close} title={messages.removeTitle}>
         <Form
           action={remove}
           kind="danger"
-          submit={words.remove}
+          submit={messages.remove}
           onSubmit={() => remove.run(contact.id)}
         >
-          <p>{words.removeText}</p>
+          <p>{messages.removeText}</p>
         </Form>
       </Dialog>
     </>
@@ -162,12 +164,12 @@ function MoreChanges({ contact }: { contact: Contact }) {
 }
 
 function KindsForm({ contact, onDone }: { contact: Contact; onDone: () => void }) {
-  const kinds = useQuery(noticeSettingsQuery).data?.kinds ?? [];
+  const kinds = useQuery(notificationSettingsQuery).data?.kinds ?? [];
   const [muted, setMuted] = useState(contact.muted_kinds);
   const save = useAction(() => changeContact(contact.id, { muted_kinds: muted }), { onDone });
   return (
     <Form action={save} submit={notices.save} onSubmit={() => save.run()}>
-      <p className="text-sm text-muted">{words.chooseText}</p>
+      <p className="text-sm text-muted">{messages.chooseText}</p>
       {kinds.map(({ kind, is_mandatory }) => (
         <Switch
           key={kind}

@@ -1,40 +1,40 @@
-import type { MadeToken } from "@/api/ownership";
+import type { CreatedToken } from "@/api/ownership";
 import { useCoinPart } from "@/lib/coin-part";
-import { settings as words } from "@/lib/messages";
+import { settings as messages } from "@/lib/messages";
 import { Button } from "@/ui/button";
 import { CopyLine } from "@/ui/copy";
 import { Dialog } from "@/ui/dialog";
 import { Step } from "@/ui/step";
 
 /** A newly created token, which is shown only once. */
-export function TokenMade({
-  made,
+export function CreatedTokenDialog({
+  created,
   onDone,
 }: {
-  made: (MadeToken & { worker: string | null }) | null;
+  created: (CreatedToken & { worker: string | null }) | null;
   onDone: () => void;
 }) {
   const asWorker = useCoinPart("miners")?.tokenAsWorker;
   return (
-    <Dialog open={made !== null} onClose={onDone} title={words.made.title}>
-      {made && (
+    <Dialog open={created !== null} onClose={onDone} title={messages.made.title}>
+      {created && (
         <div className="flex flex-col gap-4">
-          <p>{words.made.once}</p>
-          <Step title={words.made.password}>
-            <CopyLine text={made.token} label={words.made.copyPassword} wrap />
-            <p className="mt-1 text-sm text-muted">{words.made.passwordHint}</p>
+          <p>{messages.made.once}</p>
+          <Step title={messages.made.password}>
+            <CopyLine text={created.token} label={messages.made.copyPassword} wrap />
+            <p className="mt-1 text-sm text-muted">{messages.made.passwordHint}</p>
           </Step>
           {asWorker && (
             <Step title={asWorker.title}>
               <CopyLine
-                text={asWorker.name(made.worker, made.token)}
+                text={asWorker.name(created.worker, created.token)}
                 label={asWorker.copyLabel}
                 wrap
               />
             </Step>
           )}
           <Button kind="primary" className="self-end" onClick={onDone}>
-            {words.made.done}
+            {messages.made.done}
           </Button>
         </div>
       )}

@@ -1,9 +1,9 @@
 import type { ReactNode } from "react";
 
-export type Fact = [name: string, value: ReactNode];
+export type DetailItem = [name: string, value: ReactNode];
 
 /** Names with their values; a fact without a value is left out. */
-export function Facts({ facts }: { facts: Fact[] }) {
+export function DetailList({ facts }: { facts: DetailItem[] }) {
   return (
     <dl className="text-[0.92rem]">
       {facts

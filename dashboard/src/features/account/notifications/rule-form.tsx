@@ -2,17 +2,17 @@ import { useInfiniteQuery } from "@tanstack/react-query";
 import { useId, useState } from "react";
 import { useAction } from "@/api/action";
 import { accountWorkersQuery, type Group } from "@/api/groups";
-import { type NoticeSwitch, noticeSettingsQuery, setRule } from "@/api/notices";
-import { notices } from "@/lib/messages/notices";
+import { type NoticeSwitch, notificationSettingsQuery, setRule } from "@/api/notifications";
+import { notices } from "@/lib/messages/notifications";
 import { SelectField, TextField } from "@/ui/field";
 import { Form } from "@/ui/form";
 import { Segmented } from "@/ui/segmented";
 import { Switch } from "@/ui/switch";
 import { AddressOptions, useAddresses } from "../groups/addresses";
-import { useSettled } from "../groups/settled";
+import { useDebounced } from "../groups/debounced";
 import { kindName, LimitField } from "./kinds";
 
-const words = notices.rules;
+const messages = notices.rules;
 
 type Subject = {
   scope: "address" | "group" | "worker";
@@ -34,7 +34,7 @@ export function RuleForm({ first, kinds, groups, onDone }: Props) {
     group: 0,
     worker: "",
   });
-  const save = useAction(setRule, { onDone, refresh: noticeSettingsQuery.queryKey });
+  const save = useAction(setRule, { onDone, refresh: notificationSettingsQuery.queryKey });
   const { kind, is_on, percent, finest } = set;
   const { address, worker } = typed;
   const group = typed.group || (groups[0]?.id ?? 0);
@@ -51,7 +51,11 @@ export function RuleForm({ first, kinds, groups, onDone }: Props) {
       submit={notices.save}
       onSubmit={() => save.run({ kind, is_on, percent, ...subject })}
     >
-      <SelectField label={words.kind} value={kind} onChange={(event) => choose(event.target.value)}>
+      <SelectField
+        label={messages.kind}
+        value={kind}
+        onChange={(event) => choose(event.target.value)}
+      >
         {kinds
           .filter((one) => one.finest !== "account")
           .map((one) => (
@@ -63,16 +67,16 @@ export function RuleForm({ first, kinds, groups, onDone }: Props) {
       {finest === "worker" && (
         <div className="w-fit">
           <Segmented
-            label={words.scope}
+            label={messages.scope}
             value={scope}
-            options={scopes.map((one) => [one, words.scopes[one]] as const)}
+            options={scopes.map((one) => [one, messages.scopes[one]] as const)}
             onChange={(next) => setTyped({ ...typed, scope: next })}
           />
         </div>
       )}
       <SubjectFields subject={{ ...typed, scope, group }} groups={groups} onChange={setTyped} />
       <Switch
-        label={words.send}
+        label={messages.send}
         isOn={is_on}
         isBusy={false}
         onChange={(isOn) => setSet({ ...set, is_on: isOn })}
@@ -94,7 +98,7 @@ function SubjectFields({ subject, groups, onChange }: Fields & { groups: Group[]
   if (subject.scope === "group") {
     return (
       <SelectField
-        label={words.scopes.group}
+        label={messages.scopes.group}
         value={subject.group}
         onChange={(event) => onChange({ ...subject, group: Number(event.target.value) })}
       >
@@ -109,7 +113,7 @@ function SubjectFields({ subject, groups, onChange }: Fields & { groups: Group[]
   return (
     <>
       <SelectField
-        label={words.scopes.address}
+        label={messages.scopes.address}
         value={subject.address}
         onChange={(event) => onChange({ ...subject, address: event.target.value })}
       >
@@ -123,14 +127,14 @@ function SubjectFields({ subject, groups, onChange }: Fields & { groups: Group[]
 /** An address may have thousands of workers, so only those matching the input are suggested. */
 function WorkerField({ subject, onChange }: Fields) {
   const list = useId();
-  const search = useSettled(subject.worker);
+  const search = useDebounced(subject.worker);
   const found = useInfiniteQuery(
     accountWorkersQuery({ address: subject.address, search, limit: 20 }),
   );
   return (
     <>
       <TextField
-        label={words.scopes.worker}
+        label={messages.scopes.worker}
         list={list}
         autoCapitalize="none"
         spellCheck={false}

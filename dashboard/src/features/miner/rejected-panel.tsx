@@ -1,18 +1,18 @@
 import type { WorkerDetail } from "@/api/types";
-import { worker as words } from "@/lib/messages";
+import { worker as messages } from "@/lib/messages";
 import { formatCount, formatPercent } from "@/lib/number";
-import { refusedOf } from "@/lib/worker";
+import { rejectedOf } from "@/lib/worker";
 import { State } from "@/ui/badge";
 import { Panel } from "@/ui/panel";
 import { TableHead } from "@/ui/table-head";
 
 /** Rejected shares by reason, each with a suggested fix. */
-export function RefusedPanel({ worker }: { worker: WorkerDetail }) {
-  const { columns, reasons, advice, none, title } = words.refused;
+export function RejectedPanel({ worker }: { worker: WorkerDetail }) {
+  const { columns, reasons, advice, none, title } = messages.refused;
   const rows = Object.entries(worker.rejects)
     .filter(([, count]) => count > 0)
     .sort(([, a], [, b]) => b - a);
-  const all = worker.shares + refusedOf(worker.shares, worker.rejects).count;
+  const all = worker.shares + rejectedOf(worker.shares, worker.rejects).count;
   if (rows.length === 0) {
     return (
       <Panel title={title}>

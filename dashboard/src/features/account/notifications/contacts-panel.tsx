@@ -8,8 +8,8 @@ import {
   type Contacts,
   contactsQuery,
   type Way,
-} from "@/api/notices";
-import { notices } from "@/lib/messages/notices";
+} from "@/api/notifications";
+import { notices } from "@/lib/messages/notifications";
 import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
 import { SelectField, TextField } from "@/ui/field";
@@ -18,7 +18,7 @@ import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { ContactRow } from "./contact-row";
 import { ConnectTelegram } from "./telegram-link";
 
-const words = notices.contacts;
+const messages = notices.contacts;
 const KEYBOARDS = {
   mail: "email",
   sms: "tel",
@@ -47,7 +47,7 @@ export function ContactsPanel({ isPrompting }: { isPrompting: boolean }) {
   const isFull = data !== undefined && data.items.length >= data.contacts_max;
   const add = data && data.ways.length > 0 && (
     <Button kind="primary" disabled={isFull} onClick={() => setAdding(true)}>
-      <Plus size={16} aria-hidden /> {isFull ? words.full(data.contacts_max) : words.add}
+      <Plus size={16} aria-hidden /> {isFull ? messages.full(data.contacts_max) : messages.add}
     </Button>
   );
   const onDone = (contact: ContactAdded) => {
@@ -55,11 +55,13 @@ export function ContactsPanel({ isPrompting }: { isPrompting: boolean }) {
     setAdding(false);
   };
   return (
-    <Panel title={words.title} note={words.note} actions={add} flush>
+    <Panel title={messages.title} note={messages.note} actions={add} flush>
       <Loaded query={query} skeleton={<RowsSkeleton rows={2} cells={2} />}>
         {({ items, ways }) =>
           items.length === 0 ? (
-            <Empty title={words.none}>{ways.length > 0 ? words.noneText : words.noWays}</Empty>
+            <Empty title={messages.none}>
+              {ways.length > 0 ? messages.noneText : messages.noWays}
+            </Empty>
           ) : (
             <ul className="divide-y divide-line">
               {items.map((contact) => (
@@ -76,7 +78,7 @@ export function ContactsPanel({ isPrompting }: { isPrompting: boolean }) {
       <Dialog
         open={isAdding ?? (isPrompting && needsFirst)}
         onClose={() => setAdding(false)}
-        title={words.add}
+        title={messages.add}
       >
         {data && <ContactForm offer={data} onDone={onDone} />}
       </Dialog>
@@ -99,9 +101,9 @@ function ContactForm({
   });
   const { field, example, hint } = notices.ways[way];
   return (
-    <Form action={add} submit={words.send} onSubmit={() => add.run()}>
+    <Form action={add} submit={messages.send} onSubmit={() => add.run()}>
       <SelectField
-        label={words.way}
+        label={messages.way}
         value={way}
         onChange={(event) => {
           setWay(event.target.value as Way);
@@ -137,7 +139,7 @@ function ContactForm({
       )}
       {way === "ntfy" && (
         <TextField
-          label={words.token}
+          label={messages.token}
           autoComplete="off"
           autoCapitalize="none"
           spellCheck={false}

@@ -13,7 +13,7 @@ const RULES = {
 const COLOUR_RULES = { type: "rule", values: ["color-contrast", "link-in-text-block"] };
 
 /** Checks both themes and sizes, then restores the page's size and theme. */
-export async function look(page, name) {
+export async function inspectPage(page, name) {
   await settled(page);
   const size = page.viewportSize();
   const theme = await themeOf(page);
@@ -47,7 +47,7 @@ const themeOf = (page) =>
   page.evaluate(() => (matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light"));
 
 /** Runs in the page. Charts resize one frame later. */
-async function comeToRest() {
+async function waitForResize() {
   scrollTo(0, 0);
   await new Promise(requestAnimationFrame);
   await new Promise(requestAnimationFrame);
@@ -56,7 +56,7 @@ async function comeToRest() {
 /** Returns axe's violations, one line each. */
 export async function violations(page, rules = RULES) {
   // On a scrolled page, the header can cover part of a control.
-  await page.evaluate(comeToRest);
+  await page.evaluate(waitForResize);
   if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe);
   const { violations: found } = await page.evaluate(
     (runOnly) => window.axe.run(document, { runOnly, resultTypes: ["violations"] }),

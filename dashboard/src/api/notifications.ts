@@ -20,7 +20,7 @@ export type NoticeHours = Schemas["NoticeHours"];
 export type Notice = Schemas["At_PageBack_Notice"]["items"][number];
 
 const CONTACTS = "/api/v1/account/contacts";
-const NOTICES = "/api/v1/account/notices";
+const NOTIFICATIONS = "/api/v1/account/notices";
 const HISTORY_EVERY_MS = 30_000;
 const UNVERIFIED_EVERY_MS = 3_000;
 
@@ -34,17 +34,17 @@ export const contactsQuery = queryOptions({
       : false,
 });
 
-export const noticeSettingsQuery = queryOptions({
+export const notificationSettingsQuery = queryOptions({
   queryKey: ["account", "notices", "settings"],
-  queryFn: ({ signal }) => dataOf(client.GET(`${NOTICES}/settings`, { signal })),
+  queryFn: ({ signal }) => dataOf(client.GET(`${NOTIFICATIONS}/settings`, { signal })),
 });
 
-export const noticesQuery = infiniteQueryOptions({
+export const notificationsQuery = infiniteQueryOptions({
   queryKey: ["account", "notices", "history"],
   initialPageParam: null as number | null,
   queryFn: ({ pageParam, signal }) => {
     const query = { limit: PAGE_ROWS, ...(pageParam !== null && { before: pageParam }) };
-    return dataOf(client.GET(NOTICES, { params: { query }, signal }));
+    return dataOf(client.GET(NOTIFICATIONS, { params: { query }, signal }));
   },
   getNextPageParam: (page) => page.next_before,
   refetchInterval: HISTORY_EVERY_MS,
@@ -69,9 +69,10 @@ export const changeContact = (id: number, body: Schemas["ChangeContact"]) =>
 export const removeContact = (id: number) => doneOf(client.DELETE(`${CONTACTS}/{id}`, of(id)));
 
 export const setRule = (rule: NoticeRule) =>
-  doneOf(client.PATCH(`${NOTICES}/rules`, { body: { rules: [rule] } }));
+  doneOf(client.PATCH(`${NOTIFICATIONS}/rules`, { body: { rules: [rule] } }));
 
-export const setHours = (body: NoticeHours) => doneOf(client.PUT(`${NOTICES}/hours`, { body }));
+export const setHours = (body: NoticeHours) =>
+  doneOf(client.PUT(`${NOTIFICATIONS}/hours`, { body }));
 
 export const unsubscribe = (token: string) =>
   doneOf(client.POST("/api/v1/account/unsubscribe/{token}", { params: { path: { token } } }));

@@ -14,12 +14,12 @@ export const loggedIn = (page) => button(page, "Log out").waitFor();
 /**
  * Runs `steps` in a new browser context, in which the only allowed errors are rejected requests.
  */
-export async function visit(world, steps, options) {
-  const { page, complaints, close } = await openPage(world.browser, options);
+export async function visit(fixture, steps, options) {
+  const { page, browserErrors, close } = await openPage(fixture.browser, options);
   try {
-    await steps(page, world);
+    await steps(page, fixture);
     assert.deepEqual(
-      complaints.filter((text) => !text.startsWith("Failed to load resource")),
+      browserErrors.filter((text) => !text.startsWith("Failed to load resource")),
       [],
     );
   } catch (error) {
@@ -31,8 +31,8 @@ export async function visit(world, steps, options) {
   }
 }
 
-export async function register(page, world, name, address = "") {
-  await page.goto(`${world.balancer.url}/account/register`);
+export async function register(page, fixture, name, address = "") {
+  await page.goto(`${fixture.balancer.url}/account/register`);
   await field(page, "Username").fill(name);
   await field(page, "Password").fill(PASSWORD);
   await field(page, "Address to track (optional)").fill(address);

@@ -1,6 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { accountQuery } from "@/api/account";
-import { noticeSettingsQuery } from "@/api/notices";
+import { notificationSettingsQuery } from "@/api/notifications";
 import { Loaded } from "@/ui/panel";
 import { useAlertSearch } from "../alert-address";
 import { ContactsPanel } from "./contacts-panel";
@@ -11,8 +11,8 @@ import { SwitchesPanel } from "./switches-panel";
 import { NoAddressWarning, TrackPanel } from "./tracking";
 
 /** Notification channels, rules, quiet hours and history. */
-export default function NoticesPage() {
-  const query = useQuery(noticeSettingsQuery);
+export default function NotificationsPage() {
+  const query = useQuery(notificationSettingsQuery);
   const { track } = useAlertSearch();
   const addresses = useQuery(accountQuery).data?.addresses;
   const isTracked = addresses?.some(({ address }) => address === track);

@@ -1,11 +1,11 @@
 import { Link, useLocation } from "@tanstack/react-router";
 import { useAction } from "@/api/action";
-import { unsubscribe } from "@/api/notices";
-import { notices } from "@/lib/messages/notices";
+import { unsubscribe } from "@/api/notifications";
+import { notices } from "@/lib/messages/notifications";
 import { Card } from "@/ui/card";
 import { Form, Note, Problem } from "@/ui/form";
 
-const words = notices.unsubscribe;
+const messages = notices.unsubscribe;
 
 /** Mail scanners open links and run scripts, so only the button changes anything. */
 export default function UnsubscribePage() {
@@ -13,22 +13,22 @@ export default function UnsubscribePage() {
   const stop = useAction(unsubscribe);
   const footer = (
     <Link to="/account/notifications" className="link">
-      {words.manage}
+      {messages.manage}
     </Link>
   );
   if (stop.isDone) {
     return (
-      <Card title={words.doneTitle} footer={footer}>
-        <Note>{words.done}</Note>
+      <Card title={messages.doneTitle} footer={footer}>
+        <Note>{messages.done}</Note>
       </Card>
     );
   }
   return (
-    <Card title={words.title} intro={words.intro} footer={footer}>
+    <Card title={messages.title} intro={messages.intro} footer={footer}>
       {token === "" ? (
-        <Problem>{words.broken}</Problem>
+        <Problem>{messages.broken}</Problem>
       ) : (
-        <Form action={stop} submit={words.act} onSubmit={() => stop.run(token)} />
+        <Form action={stop} submit={messages.act} onSubmit={() => stop.run(token)} />
       )}
     </Card>
   );

@@ -1,21 +1,21 @@
 import { useAction } from "@/api/action";
-import { type NoticeSwitch, noticeSettingsQuery, setRule } from "@/api/notices";
-import { notices } from "@/lib/messages/notices";
+import { type NoticeSwitch, notificationSettingsQuery, setRule } from "@/api/notifications";
+import { notices } from "@/lib/messages/notifications";
 import { Panel } from "@/ui/panel";
 import { Switch } from "@/ui/switch";
 import { kindName, LimitField } from "./kinds";
 
-const words = notices.switches;
+const messages = notices.switches;
 const SCOPES = ["worker", "address", "account"] as const;
 
 /** The account-wide switch of each notification kind. */
 export function SwitchesPanel({ kinds }: { kinds: NoticeSwitch[] }) {
   return (
-    <Panel title={words.title}>
+    <Panel title={messages.title}>
       <div className="grid gap-x-8 gap-y-6 md:grid-cols-3">
         {SCOPES.map((scope) => (
           <fieldset key={scope} className="flex min-w-0 flex-col gap-3.5">
-            <legend className="eyebrow mb-3">{words.scopes[scope]}</legend>
+            <legend className="eyebrow mb-3">{messages.scopes[scope]}</legend>
             {kinds
               .filter(({ finest }) => finest === scope)
               .map((set) => (
@@ -29,12 +29,12 @@ export function SwitchesPanel({ kinds }: { kinds: NoticeSwitch[] }) {
 }
 
 function KindSwitch({ set: { kind, is_on, is_mandatory, percent } }: { set: NoticeSwitch }) {
-  const change = useAction(setRule, { refresh: noticeSettingsQuery.queryKey });
+  const change = useAction(setRule, { refresh: notificationSettingsQuery.queryKey });
   return (
     <div>
       <Switch
         label={kindName(kind)}
-        hint={is_mandatory && !is_on ? words.mandatory : notices.kinds[kind]?.[1]}
+        hint={is_mandatory && !is_on ? messages.mandatory : notices.kinds[kind]?.[1]}
         error={change.error}
         isOn={is_on}
         isBusy={change.isBusy}

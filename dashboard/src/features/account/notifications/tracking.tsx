@@ -2,18 +2,18 @@ import { Link } from "@tanstack/react-router";
 import { followAddress } from "@/api/account";
 import { useAction } from "@/api/action";
 import { shortAddress } from "@/lib/address";
-import { notices } from "@/lib/messages/notices";
+import { notices } from "@/lib/messages/notifications";
 import { Form, Warning } from "@/ui/form";
 import { Panel } from "@/ui/panel";
 
-const words = notices.tracking;
+const messages = notices.tracking;
 
 /** Asks first, because anybody can send a link with any address. */
 export function TrackPanel({ address }: { address: string }) {
   const action = useAction(followAddress);
   return (
-    <Panel title={words.title(shortAddress(address))} note={words.note}>
-      <Form action={action} submit={words.track} onSubmit={() => action.run(address)} />
+    <Panel title={messages.title(shortAddress(address))} note={messages.note}>
+      <Form action={action} submit={messages.track} onSubmit={() => action.run(address)} />
     </Panel>
   );
 }
@@ -21,9 +21,9 @@ export function TrackPanel({ address }: { address: string }) {
 export function NoAddressWarning() {
   return (
     <Warning>
-      {words.none}{" "}
+      {messages.none}{" "}
       <Link to="/account" activeOptions={{ exact: true }} className="underline">
-        {words.add}
+        {messages.add}
       </Link>
     </Warning>
   );

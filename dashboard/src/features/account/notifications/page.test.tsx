@@ -1,7 +1,7 @@
 import { fireEvent, screen, waitFor, within } from "@testing-library/react";
 import { expect, test } from "vitest";
-import { type Answers, renderPage, serve } from "@/testing/render";
-import NoticesPage from "./page";
+import { type MockResponses, renderPage, serve } from "@/testing/render";
+import NotificationsPage from "./page";
 import UnsubscribePage from "./unsubscribe-page";
 
 const BASE = "/api/v1/account";
@@ -15,16 +15,16 @@ const kinds = [
 ];
 
 /** Renders the page and returns the bodies of its mutations. */
-function open(answers: Answers = {}) {
-  const asked = serve({
+function open(responses: MockResponses = {}) {
+  const requests = serve({
     [BASE]: { addresses: [{ address: "xet:a" }], items: [] },
     [`${BASE}/contacts`]: { ...OFFER, items: [MAIL] },
     [`${BASE}/notices/settings`]: { kinds, rules: [], hours: { time_zone: "UTC" } },
     [`${BASE}/notices/rules`]: DONE,
-    ...answers,
+    ...responses,
   });
-  renderPage(<NoticesPage />);
-  return () => asked.filter(({ method }) => method !== "GET").map(({ body }) => body);
+  renderPage(<NotificationsPage />);
+  return () => requests.filter(({ method }) => method !== "GET").map(({ body }) => body);
 }
 
 const press = async (name: string) =>
@@ -89,8 +89,8 @@ test("the history shows a notification's subject and why it failed", async () =>
 });
 
 test("an unsubscribe link takes effect only with its button", async () => {
-  const asked = serve({ [BASE]: DONE });
-  const posts = () => asked.filter(({ method }) => method === "POST").map(({ path }) => path);
+  const requests = serve({ [BASE]: DONE });
+  const posts = () => requests.filter(({ method }) => method === "POST").map(({ path }) => path);
   renderPage(<UnsubscribePage />, "/#abc");
   await screen.findByText("Unsubscribe");
   expect(posts()).toEqual([]);

@@ -1,10 +1,10 @@
 import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { useCoins } from "@/api/coins";
-import { type Contact, contactsQuery, type Notice, noticesQuery } from "@/api/notices";
+import { type Contact, contactsQuery, type Notice, notificationsQuery } from "@/api/notifications";
 import { shortAddress } from "@/lib/address";
 import { formatShortAmount } from "@/lib/amount";
 import { type Coin, DEFAULT_COIN } from "@/lib/coin";
-import { notices } from "@/lib/messages/notices";
+import { notices } from "@/lib/messages/notifications";
 import { formatCount } from "@/lib/number";
 import { State } from "@/ui/badge";
 import { LoadMore } from "@/ui/load-more";
@@ -13,8 +13,8 @@ import { TableHead } from "@/ui/table-head";
 import { When } from "@/ui/when";
 import { kindName } from "./kinds";
 
-const words = notices.history;
-const { columns } = words;
+const messages = notices.history;
+const { columns } = messages;
 const HEAD = [
   { name: columns.notice },
   { name: columns.about },
@@ -31,20 +31,20 @@ const TONES = {
 } as const;
 
 export function HistoryPanel() {
-  const query = useInfiniteQuery(noticesQuery);
+  const query = useInfiniteQuery(notificationsQuery);
   const contacts = useQuery(contactsQuery).data?.items ?? [];
   return (
-    <Panel title={words.title} note={words.note} flush>
+    <Panel title={messages.title} note={messages.note} flush>
       <Loaded query={query} skeleton={<RowsSkeleton rows={2} />}>
         {({ pages }) => {
           const items = pages.flatMap((page) => page.items);
-          if (items.length === 0) return <Empty title={words.none} />;
+          if (items.length === 0) return <Empty title={messages.none} />;
           return (
             <table className="table">
               <TableHead columns={HEAD} />
               <tbody>
-                {items.map((notice) => (
-                  <Row key={notice.id} notice={notice} contacts={contacts} />
+                {items.map((notification) => (
+                  <Row key={notification.id} notice={notification} contacts={contacts} />
                 ))}
               </tbody>
             </table>
@@ -64,7 +64,7 @@ function aboutOf({ subjects, more, amount_atomic, coin }: Notice, coins: readonl
   // The history has the notifications of all coins, whichever the page shows.
   const of = coin ? coins.find(({ name }) => name === coin) : DEFAULT_COIN;
   const amount = amount_atomic && of && `${formatShortAmount(amount_atomic, { of })} ${of.symbol}`;
-  return [amount, ...new Set(names), more > 0 && words.more(formatCount(more))]
+  return [amount, ...new Set(names), more > 0 && messages.more(formatCount(more))]
     .filter(Boolean)
     .join(", ");
 }
@@ -73,7 +73,7 @@ function Row({ notice, contacts }: { notice: Notice; contacts: Contact[] }) {
   const coins = useCoins();
   const { state, way, tries, due_at_ms } = notice;
   const to = contacts.find(({ id }) => id === notice.contact)?.to;
-  const why = [tries > 1 && words.tries(tries), notice.words].filter(Boolean).join(": ");
+  const why = [tries > 1 && messages.tries(tries), notice.words].filter(Boolean).join(": ");
   return (
     <tr>
       <td data-headline className="whitespace-nowrap font-semibold">
@@ -87,10 +87,10 @@ function Row({ notice, contacts }: { notice: Notice; contacts: Contact[] }) {
       </td>
       <td data-label={columns.state}>
         <div>
-          <State tone={TONES[state]}>{words.states[state]}</State>
+          <State tone={TONES[state]}>{messages.states[state]}</State>
           {due_at_ms !== null && (
             <p className="text-sm text-muted">
-              {words.due} <When at_ms={due_at_ms} />
+              {messages.due} <When at_ms={due_at_ms} />
             </p>
           )}
           <p className="max-w-sm text-sm text-muted [overflow-wrap:anywhere]">{why}</p>

@@ -1,14 +1,14 @@
 import { Link, useLocation } from "@tanstack/react-router";
 import { useEffect, useEffectEvent } from "react";
 import { useAction } from "@/api/action";
-import { confirmContact } from "@/api/notices";
+import { confirmContact } from "@/api/notifications";
 import { common } from "@/lib/messages";
-import { notices } from "@/lib/messages/notices";
+import { notices } from "@/lib/messages/notifications";
 import { Button } from "@/ui/button";
 import { Note, Problem } from "@/ui/form";
 import { Panel } from "@/ui/panel";
 
-const words = notices.verify;
+const messages = notices.verify;
 
 /** The link of a verification message. It needs the account's session, which a mail scanner lacks. */
 export default function VerifyPage() {
@@ -20,12 +20,12 @@ export default function VerifyPage() {
   }, [code]);
   const error = code ? verify.error : notices.unsubscribe.broken;
   return (
-    <Panel title={words.title}>
+    <Panel title={messages.title}>
       <div className="flex flex-col gap-3">
         {error ? (
           <Problem>{error}</Problem>
         ) : (
-          <Note>{verify.isDone ? words.done : words.busy}</Note>
+          <Note>{verify.isDone ? messages.done : messages.busy}</Note>
         )}
         {code && verify.error && (
           <Button className="w-fit" onClick={() => verify.run(code)}>

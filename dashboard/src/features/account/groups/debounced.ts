@@ -3,7 +3,7 @@ import { useEffect, useState } from "react";
 const PAUSE_MS = 250;
 
 /** Debounces an input, so that not every keystroke sends a request. */
-export function useSettled(typed: string): string {
+export function useDebounced(typed: string): string {
   const [settled, setSettled] = useState(typed);
   useEffect(() => {
     const timer = setTimeout(() => setSettled(typed), PAUSE_MS);

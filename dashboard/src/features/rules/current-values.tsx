@@ -7,7 +7,7 @@ import { formatDuration } from "@/lib/time";
 import { StatSheet } from "@/ui/stat";
 
 /** The current values of the rules. */
-export function InForce({ pool }: { pool: Pool | undefined }) {
+export function CurrentValues({ pool }: { pool: Pool | undefined }) {
   const settings = pool?.settings;
   const fees = settings?.schemes.map((offered) => ({
     label: `${schemes.names[offered.name] ?? offered.name}`,

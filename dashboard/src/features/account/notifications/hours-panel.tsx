@@ -1,14 +1,14 @@
 import { useState } from "react";
 import { useAction } from "@/api/action";
-import { type NoticeHours, setHours } from "@/api/notices";
-import { notices } from "@/lib/messages/notices";
+import { type NoticeHours, setHours } from "@/api/notifications";
+import { notices } from "@/lib/messages/notifications";
 import { State } from "@/ui/badge";
 import { SelectField, TextField } from "@/ui/field";
 import { Form } from "@/ui/form";
 import { Panel } from "@/ui/panel";
 import { Switch } from "@/ui/switch";
 
-const words = notices.hours;
+const messages = notices.hours;
 const NIGHT = { quiet_from: "22:00", quiet_until: "07:00" };
 const NEVER = { quiet_from: null, quiet_until: null };
 
@@ -25,7 +25,7 @@ export function HoursPanel({ hours }: { hours: NoticeHours }) {
     <span role="status">{save.isDone && <State tone="good">{notices.saved}</State>}</span>
   );
   return (
-    <Panel title={words.title}>
+    <Panel title={messages.title}>
       <Form
         action={save}
         kind="plain"
@@ -35,8 +35,8 @@ export function HoursPanel({ hours }: { hours: NoticeHours }) {
       >
         <ZoneField zone={typed.time_zone} onChange={(time_zone) => change({ time_zone })} />
         <Switch
-          label={words.quiet}
-          hint={words.quietHint}
+          label={messages.quiet}
+          hint={messages.quietHint}
           isOn={isQuiet}
           isBusy={false}
           onChange={(isOn) => change(isOn ? NIGHT : NEVER)}
@@ -45,14 +45,14 @@ export function HoursPanel({ hours }: { hours: NoticeHours }) {
           <div className="grid grid-cols-2 gap-3">
             <TextField
               type="time"
-              label={words.from}
+              label={messages.from}
               required
               value={typed.quiet_from ?? ""}
               onChange={(event) => change({ quiet_from: event.target.value })}
             />
             <TextField
               type="time"
-              label={words.until}
+              label={messages.until}
               required
               value={typed.quiet_until ?? ""}
               onChange={(event) => change({ quiet_until: event.target.value })}
@@ -69,12 +69,12 @@ function ZoneField({ zone, onChange }: { zone: string; onChange: (zone: string) 
   const zones = new Set(["UTC", ...Intl.supportedValuesOf("timeZone"), zone]);
   const offer = here !== zone && (
     <button type="button" className="link min-h-7" onClick={() => onChange(here)}>
-      {words.takeZone(here)}
+      {messages.takeZone(here)}
     </button>
   );
   return (
     <SelectField
-      label={words.zone}
+      label={messages.zone}
       hint={offer}
       value={zone}
       onChange={(event) => onChange(event.target.value)}

@@ -9,12 +9,12 @@ const ACCOUNT = "/api/v1/account";
 export type SecondFactor = { code?: string; passkey?: PasskeyProof };
 export type Factors = SecondFactor & { password?: string };
 /** The result of an accepted proof. */
-export type Verdict = "proved" | "second_factor_required";
+export type AuthResult = "proved" | "second_factor_required";
 
-export const door = {
+export const authApi = {
   logIn: (body: Factors & { name?: string }) =>
-    verdictOf(doneOf(client.POST(`${ACCOUNT}/session`, { body }))),
-  stepUp: (body: Factors) => verdictOf(doneOf(client.POST(`${ACCOUNT}/step-up`, { body }))),
+    authResultOf(doneOf(client.POST(`${ACCOUNT}/session`, { body }))),
+  stepUp: (body: Factors) => authResultOf(doneOf(client.POST(`${ACCOUNT}/step-up`, { body }))),
   passkey: async () => provePasskey(await dataOf(client.POST(`${ACCOUNT}/passkey-challenge`))),
   logOut: () =>
     doneOf(client.DELETE(`${ACCOUNT}/session`)).catch((error: unknown) => {
@@ -22,9 +22,9 @@ export const door = {
     }),
 };
 
-export type Door = typeof door;
+export type AuthApi = typeof authApi;
 
-export async function verdictOf(proof: Promise<void>): Promise<Verdict> {
+export async function authResultOf(proof: Promise<void>): Promise<AuthResult> {
   try {
     await proof;
     return "proved";
